@@ -9,7 +9,8 @@ namespace AspireElection.AppHost;
 /// Prints the address of each project and the login links when the resources are running. With <c>--open</c>, it also
 /// opens the Aspire dashboard and the election page in a browser.
 /// </summary>
-internal sealed class AddressLines(ResourceNotificationService notifications, IConfiguration configuration, AdminAccess admin, bool openBrowser)
+internal sealed class AddressLines(
+    ResourceNotificationService notifications, IConfiguration configuration, AdminAccess admin, bool openBrowser)
     : EarlyService
 {
     private const string AspireDashboardResource = "aspire-dashboard";
@@ -21,19 +22,22 @@ internal sealed class AddressLines(ResourceNotificationService notifications, IC
         var opened = new Dictionary<string, Task>();
         await foreach (var change in notifications.WatchAsync(stoppingToken))
         {
-            if (change.Snapshot.State?.Text != KnownResourceStates.Running || AddressOf(change.Resource) is not { } address)
+            if (change.Snapshot.State?.Text != KnownResourceStates.Running ||
+                AddressOf(change.Resource) is not { } address)
                 continue;
             var name = change.Resource.Name;
             if (printed.Add(name))
             {
                 Console.WriteLine($"{(name == AspireDashboardResource ? "aspire" : name)}: {address}");
                 if (name == ElectionPageResource)
-                    Console.WriteLine($"dashboard-admin: {address}/admin?token={Uri.EscapeDataString(admin.PageToken)}");
+                    Console.WriteLine(
+                        $"dashboard-admin: {address}/admin?token={Uri.EscapeDataString(admin.PageToken)}");
             }
 
             // Open the read-only election page, not the admin link: anyone who can list this machine's processes could
             // read the token from the browser's command line.
-            if (openBrowser && name is AspireDashboardResource or ElectionPageResource && change.Snapshot.HealthStatus == HealthStatus.Healthy && !opened.ContainsKey(name))
+            if (openBrowser && name is AspireDashboardResource or ElectionPageResource &&
+                change.Snapshot.HealthStatus == HealthStatus.Healthy && !opened.ContainsKey(name))
                 opened[name] = Browser.OpenAsync(new Uri(address), stoppingToken);
         }
     }
@@ -48,12 +52,16 @@ internal sealed class AddressLines(ResourceNotificationService notifications, IC
     private string LoginLink()
     {
         var address = configuration["ASPNETCORE_URLS"]?.TrimEnd('/');
-        return configuration["AppHost:BrowserToken"] is { Length: > 0 } token ? $"{address}/login?t={token}" : $"{address}/";
+        return configuration["AppHost:BrowserToken"] is { Length: > 0 } token
+            ? $"{address}/login?t={token}"
+            : $"{address}/";
     }
 }
 
 internal static class AddressLinesExtensions
 {
-    public static void PrintAddresses(this IDistributedApplicationBuilder builder, AdminAccess admin, bool openBrowser) =>
-        builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<AddressLines>(services, admin, openBrowser));
+    public static void PrintAddresses(
+        this IDistributedApplicationBuilder builder, AdminAccess admin, bool openBrowser) =>
+        builder.Services.AddHostedService(services =>
+            ActivatorUtilities.CreateInstance<AddressLines>(services, admin, openBrowser));
 }

@@ -19,7 +19,10 @@ internal sealed class AdminAccess
         WorkersParameter = builder.AddParameter("admin-token", WorkersToken, secret: true);
         PageParameter = builder.AddParameter("dashboard-admin-token", PageToken, secret: true);
 
-        string GetOrCreateToken(string name) => builder.Configuration[name] is { Length: > 0 } token ? token : RandomNumberGenerator.GetHexString(32, lowercase: true);
+        string GetOrCreateToken(string name) =>
+            builder.Configuration[name] is { Length: > 0 } token
+                ? token
+                : RandomNumberGenerator.GetHexString(32, lowercase: true);
     }
 
     public string WorkersToken { get; }

@@ -14,7 +14,8 @@ internal static class AspireLinks
     public static IResourceBuilder<ProjectResource> WithAspireLinks(this IResourceBuilder<ProjectResource> project)
     {
         var builder = project.ApplicationBuilder;
-        return builder.HasAspireDashboard() && builder.Configuration["ASPNETCORE_URLS"]?.Split(';')[0] is { Length: > 0 } address
+        return builder.HasAspireDashboard() &&
+            builder.Configuration["ASPNETCORE_URLS"]?.Split(';')[0] is { Length: > 0 } address
             ? project.WithEnvironment(Variable, address)
             : project;
     }

@@ -21,7 +21,8 @@ internal static class BuiltProgram
     public static IResourceBuilder<ProjectResource> WithPrebuiltAssembly(this IResourceBuilder<ProjectResource> project)
     {
         var configuration = project.ApplicationBuilder.Configuration;
-        if (configuration["DOTNET_WATCH"] is "1" or "true" || !string.IsNullOrEmpty(configuration["DEBUG_SESSION_PORT"])) return project;
+        if (configuration["DOTNET_WATCH"] is "1" or "true" ||
+            !string.IsNullOrEmpty(configuration["DEBUG_SESSION_PORT"])) return project;
 
         // The build output has one folder per project, with one subfolder per configuration.
         var outputFolder = new DirectoryInfo(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
@@ -34,7 +35,8 @@ internal static class BuiltProgram
         return project.WithLaunchToolArgs(
             start =>
             {
-                if (File.Exists(assemblyPath) && IsUnchanged(projectPath, File.GetLastWriteTimeUtc(stamp))) start.Args.Add(assemblyPath);
+                if (File.Exists(assemblyPath) &&
+                    IsUnchanged(projectPath, File.GetLastWriteTimeUtc(stamp))) start.Args.Add(assemblyPath);
             },
             showInCommandLine: false);
 #pragma warning restore ASPIREEXTENSION001
@@ -48,7 +50,8 @@ internal static class BuiltProgram
     {
         if (!File.Exists(project)) return false;
         var folder = Path.GetDirectoryName(project)!;
-        return Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).All(file => File.GetLastWriteTimeUtc(file) <= time)
+        return Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+            .All(file => File.GetLastWriteTimeUtc(file) <= time)
             && XDocument.Load(project).Descendants("ProjectReference")
                 .Select(reference => reference.Attribute("Include")?.Value.Replace('\\', '/'))
                 .OfType<string>()

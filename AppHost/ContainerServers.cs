@@ -8,7 +8,8 @@ internal static class ContainerServers
     private const string EngineSetting = "DcpPublisher:ContainerRuntime";
 
     /// <summary>Aspire's settings that select the container engine, in order of precedence.</summary>
-    private static readonly string[] s_engineSettings = [EngineSetting, "ASPIRE_CONTAINER_RUNTIME", "DOTNET_ASPIRE_CONTAINER_RUNTIME"];
+    private static readonly string[] s_engineSettings =
+        [EngineSetting, "ASPIRE_CONTAINER_RUNTIME", "DOTNET_ASPIRE_CONTAINER_RUNTIME"];
 
     /// <summary>
     /// Adds the servers as containers and configures Aspire to use the first engine that can run them. If no engine
@@ -18,11 +19,13 @@ internal static class ContainerServers
         this IDistributedApplicationBuilder builder, string store)
     {
         var before = builder.Resources.ToList();
-        List<IResourceBuilder<IResourceWithConnectionString>> servers = [builder.AddRedis("redis"), builder.AddPostgres("postgres")];
+        List<IResourceBuilder<IResourceWithConnectionString>> servers =
+            [builder.AddRedis("redis"), builder.AddPostgres("postgres")];
         if (store == "etcd") servers.Add(builder.AddEtcdContainer());
         var probes = servers.ConvertAll(GetProbeArguments);
 
-        var configuredEngine = s_engineSettings.Select(name => builder.Configuration[name]).FirstOrDefault(engine => !string.IsNullOrEmpty(engine));
+        var configuredEngine = s_engineSettings.Select(name => builder.Configuration[name])
+            .FirstOrDefault(engine => !string.IsNullOrEmpty(engine));
         string[] names = configuredEngine is null ? ["docker", "podman"] : [configuredEngine];
         var problems = new List<string>();
         foreach (var engine in names.Select(name => new ContainerEngine(name)))

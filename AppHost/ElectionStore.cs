@@ -19,10 +19,14 @@ internal sealed record ElectionStore(
 /// </summary>
 internal static class ElectionStoreExtensions
 {
-    public static async Task<ElectionStore> AddStoreAsync(this IDistributedApplicationBuilder builder, TopologyOptions options)
+    public static async Task<ElectionStore> AddStoreAsync(
+        this IDistributedApplicationBuilder builder, TopologyOptions options)
     {
         if (options.Store == "file") return AddFileStore(builder);
-        if (options.Store == "quorum") return new ElectionStore("quorum", [], Folder: null) { Quorum = QuorumPeers.Add(builder, options.Replicas) };
+        if (options.Store == "quorum") return new ElectionStore("quorum", [], Folder: null)
+        {
+            Quorum = QuorumPeers.Add(builder, options.Replicas),
+        };
 
         var reason = "--servers local was specified";
         if (options.Servers != "local")
@@ -30,22 +34,26 @@ internal static class ElectionStoreExtensions
             (var containers, reason) = await builder.TryAddContainersAsync(options.Store);
             if (containers is not null)
             {
-                foreach (var server in containers) Console.WriteLine($"{server.Resource.Name}: runs in a container, because {reason}");
+                foreach (var server in containers) Console.WriteLine(
+                    $"{server.Resource.Name}: runs in a container, because {reason}");
                 return new ElectionStore(options.Store, containers, Folder: null);
             }
 
             if (options.Servers == "containers")
-                throw new DistributedApplicationException($"--servers containers: {reason}. Start or fix the container engine, or omit --servers");
+                throw new DistributedApplicationException(
+                    $"--servers containers: {reason}. Start or fix the container engine, or omit --servers");
         }
 
         var (servers, missing) = builder.TryAddLocalServers(options.Store, reason);
         if (servers is not null) return new ElectionStore(options.Store, servers, Folder: null);
         if (options.Servers == "local") throw new DistributedApplicationException($"--servers local: {missing}");
-        Console.WriteLine($"{options.Store}: not started, because {reason}, and {missing}; using the file store instead");
+        Console.WriteLine(
+            $"{options.Store}: not started, because {reason}, and {missing}; using the file store instead");
         return AddFileStore(builder);
     }
 
-    public static IResourceBuilder<ProjectResource> WithStore(this IResourceBuilder<ProjectResource> project, ElectionStore store)
+    public static IResourceBuilder<ProjectResource> WithStore(
+        this IResourceBuilder<ProjectResource> project, ElectionStore store)
     {
         project.WithEnvironment("ELECTION_STORE", store.Name);
         if (store.Folder is not null) project.WithEnvironment("LOCK_DIR", store.Folder);

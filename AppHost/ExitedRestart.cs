@@ -36,12 +36,17 @@ internal sealed partial class ExitedRestart(
             {
                 restarts.RemoveAll(r => r.IsCompleted);
                 // Any state change during the delay, such as a manual start or stop, cancels the restart.
-                restarts.Add(RestartAsync(change.ResourceId, change.Snapshot.ExitCode, () => lastStates[change.ResourceId].Changes == changes, stoppingToken));
+                restarts.Add(RestartAsync(
+                    change.ResourceId,
+                    change.Snapshot.ExitCode,
+                    () => lastStates[change.ResourceId].Changes == changes,
+                    stoppingToken));
             }
         }
     }
 
-    private async Task RestartAsync(string replica, int? exitCode, Func<bool> stillExited, CancellationToken stoppingToken)
+    private async Task RestartAsync(
+        string replica, int? exitCode, Func<bool> stillExited, CancellationToken stoppingToken)
     {
         LogExited(replica, exitCode, s_delay.TotalSeconds);
         await Task.Delay(s_delay, clock, stoppingToken);
@@ -50,7 +55,8 @@ internal sealed partial class ExitedRestart(
         if (!result.Success) LogNotStarted(replica, result.Message);
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Replica} exited with code {ExitCode}; restarting it in {Seconds} s")]
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "{Replica} exited with code {ExitCode}; restarting it in {Seconds} s")]
     private partial void LogExited(string replica, int? exitCode, double seconds);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Failed to restart {Replica}: {Reason}")]
@@ -59,7 +65,8 @@ internal sealed partial class ExitedRestart(
 
 internal static class ExitedRestartExtensions
 {
-    public static void RestartOnExit(this IDistributedApplicationBuilder builder, IResourceBuilder<IResource> resource) =>
+    public static void RestartOnExit(
+        this IDistributedApplicationBuilder builder, IResourceBuilder<IResource> resource) =>
         builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<ExitedRestart>(
             services, resource.Resource, TimeProvider.System));
 }

@@ -32,5 +32,7 @@ internal static class InheritedSettings
 
     private static string? GetError(string name, string value) => s_tokens.Contains(name)
         ? AdminTokenRule.Validate(name, value, name == AdminAccess.WorkersVariable)
-        : DurationText.Parse(value) is null ? $"{name} is '{value.ReplaceLineEndings(" ")}'; allowed: {DurationText.Allowed}" : null;
+        : DurationText.Parse(value) is null
+            ? $"{name} is '{value.ReplaceLineEndings(" ")}'; allowed: {DurationText.Allowed}"
+            : null;
 }

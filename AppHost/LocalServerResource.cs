@@ -16,7 +16,8 @@ internal sealed class LocalServerResource(LocalServer server, ParameterResource 
             if (server.Kind == "etcd") return ReferenceExpression.Create($"http://127.0.0.1:{port}");
             return server.Kind == "redis"
                 ? ReferenceExpression.Create($"127.0.0.1:{port},password={password}")
-                : ReferenceExpression.Create($"Host=127.0.0.1;Port={port};Username=postgres;Password={password};Database=postgres");
+                : ReferenceExpression.Create(
+                    $"Host=127.0.0.1;Port={port};Username=postgres;Password={password};Database=postgres");
         }
     }
 }

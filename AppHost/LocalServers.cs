@@ -16,23 +16,40 @@ internal static class LocalServers
     {
         if (!OperatingSystem.IsLinux()) return (null, "local servers are supported only on Linux");
         List<(string Name, string Program, int Port, LocalServer? Found)> servers =
-            [("redis", "redis-server", 6379, LocalServer.Redis(port: 0)), ("postgres", "postgres", 5432, LocalServer.Postgres(port: 0))];
+            [
+                ("redis", "redis-server", 6379, LocalServer.Redis(port: 0)),
+                ("postgres", "postgres", 5432, LocalServer.Postgres(port: 0)),
+            ];
         if (store == "etcd") servers.Add(("etcd", "etcd", 2379, LocalServer.Etcd(port: 0)));
         if (servers.Find(s => s.Name == store) is { Found: null, Program: var needed })
             return (null, $"this machine has no {needed} (./run downloads it)");
-        if (!LocalServer.CanRun()) return (null, "this machine has no working setpriv or flock (package util-linux), which local servers need");
+        if (!LocalServer.CanRun()) return (
+            null, "this machine has no working setpriv or flock (package util-linux), which local servers need");
 
         foreach (var (name, program, _, _) in servers.Where(s => s.Found is null))
-            Console.WriteLine($"{name}: not started, because this machine has no {program} (./run downloads it); jobs that need it are skipped");
-        return ([.. servers.Where(s => s.Found is not null).Select(s => Add(builder, s.Found! with { Port = builder.FixedOrFreePort(s.Name, s.Port) }, reason))], "");
+            Console.WriteLine(
+                $"{name}: not started, because this machine has no {program} (./run downloads it); " +
+                "jobs that need it are skipped");
+        return (
+            [
+                .. servers.Where(s => s.Found is not null)
+                    .Select(s =>
+                        Add(builder, s.Found! with { Port = builder.FixedOrFreePort(s.Name, s.Port) }, reason)),
+            ],
+            "");
     }
 
-    private static IResourceBuilder<LocalServerResource> Add(IDistributedApplicationBuilder builder, LocalServer server, string reason)
+    private static IResourceBuilder<LocalServerResource> Add(
+        IDistributedApplicationBuilder builder, LocalServer server, string reason)
     {
         var password = builder.AddParameter($"{server.Kind}-password", server.Password, secret: true);
         var check = $"{server.Kind}_answers";
         builder.Services.AddHealthChecks().Add(new HealthCheckRegistration(
-            check, _ => new ServerHealthCheck(server), failureStatus: null, tags: null, timeout: TimeSpan.FromSeconds(13)));
+            check,
+            _ => new ServerHealthCheck(server),
+            failureStatus: null,
+            tags: null,
+            timeout: TimeSpan.FromSeconds(13)));
         Console.WriteLine($"{server.Kind}: {server.Executable.Path} on 127.0.0.1:{server.Port}, because {reason}");
         return builder.AddResource(new LocalServerResource(server, password.Resource))
             .WithEndpoint(port: server.Port, scheme: "tcp", name: LocalServerResource.Endpoint, isProxied: false)

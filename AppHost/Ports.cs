@@ -14,7 +14,9 @@ internal static class Ports
     public static int FixedOrFreePort(this IDistributedApplicationBuilder builder, string resource, int preferred)
     {
         if (UsesRandomPorts(builder)) return LoopbackPort.Free();
-        var port = PortClaim.TryReserve(preferred, ServerCache.Folder) ? LoopbackPort.PreferredOrFree(preferred) : LoopbackPort.Free();
+        var port = PortClaim.TryReserve(preferred, ServerCache.Folder)
+            ? LoopbackPort.PreferredOrFree(preferred)
+            : LoopbackPort.Free();
         if (port != preferred) Console.WriteLine($"Port {preferred} for {resource} is in use; using {port} instead");
         return port;
     }

@@ -5,7 +5,8 @@ internal static class ProxyBypass
 {
     private const string LoopbackHosts = "localhost,127.0.0.1,[::1]";
 
-    private static readonly string[] s_proxyVariables = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"];
+    private static readonly string[] s_proxyVariables =
+        ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"];
 
     /// <summary>Adds the loopback addresses to <c>NO_PROXY</c> for this process and its children.</summary>
     /// <remarks>
@@ -14,7 +15,8 @@ internal static class ProxyBypass
     /// </remarks>
     public static void Apply()
     {
-        if (!Array.Exists(s_proxyVariables, name => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)))) return;
+        if (!Array.Exists(s_proxyVariables, name =>
+            !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)))) return;
         // Clients differ in which of the two spellings they read first, so both are set.
         var existing = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
         var bypass = string.IsNullOrEmpty(existing) ? LoopbackHosts : $"{existing},{LoopbackHosts}";

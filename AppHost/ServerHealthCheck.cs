@@ -17,7 +17,8 @@ internal sealed class ServerHealthCheck(LocalServer server) : IHealthCheck
     private static readonly TimeSpan s_retryTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(50);
 
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var watch = Stopwatch.StartNew();
         var result = await ProbeAsync(cancellationToken);
@@ -42,7 +43,8 @@ internal sealed class ServerHealthCheck(LocalServer server) : IHealthCheck
             });
             return HealthCheckResult.Healthy();
         }
-        catch (Exception exception) when (exception is SocketException or IOException or NpgsqlException or HttpRequestException)
+        catch (Exception exception)
+            when (exception is SocketException or IOException or NpgsqlException or HttpRequestException)
         {
             return HealthCheckResult.Unhealthy(exception.Message);
         }

@@ -29,9 +29,13 @@ internal sealed class ServerStartupMonitor(IResource server, ResourceNotificatio
             // The timeout elapsed, which is reported below.
         }
 
-        var reason = snapshot?.HealthReports.FirstOrDefault(r => r.Status != HealthStatus.Healthy)?.Description?.ReplaceLineEndings(" ");
-        var state = string.Join(", ", new[] { snapshot?.State?.Text ?? "not started", reason }.Where(text => !string.IsNullOrEmpty(text)));
-        Console.WriteLine($"{server.Name}: not healthy, and the workers are waiting for it ({state}); its console log is in the Aspire dashboard. To run without it, use --store file");
+        var reason = snapshot?.HealthReports.FirstOrDefault(r => r.Status != HealthStatus.Healthy)
+            ?.Description?.ReplaceLineEndings(" ");
+        var state = string.Join(
+            ", ", new[] { snapshot?.State?.Text ?? "not started", reason }.Where(text => !string.IsNullOrEmpty(text)));
+        Console.WriteLine(
+            $"{server.Name}: not healthy, and the workers are waiting for it ({state}); " +
+            "its console log is in the Aspire dashboard. To run without it, use --store file");
     }
 }
 

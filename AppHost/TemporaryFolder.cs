@@ -9,7 +9,8 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
     /// <summary>Adds a folder that is unique to this AppHost, so that two topologies never share an election.</summary>
     public static string Add(IDistributedApplicationBuilder builder, string purpose)
     {
-        var folder = Path.Combine(Path.GetTempPath(), $"aspire-election-{purpose}-{Environment.ProcessId}-{Path.GetRandomFileName()}");
+        var folder = Path.Combine(
+            Path.GetTempPath(), $"aspire-election-{purpose}-{Environment.ProcessId}-{Path.GetRandomFileName()}");
         builder.Services.AddHostedService(_ => new TemporaryFolder(folder));
         return folder;
     }

@@ -30,7 +30,8 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
     public string[] AspireArguments { get; private init; } = [];
 
     /// <summary>Parses the flags. If any value is invalid, writes one line per error and returns false.</summary>
-    public static bool TryParse(IReadOnlyList<string> args, TextWriter errors, [NotNullWhen(true)] out TopologyOptions? options)
+    public static bool TryParse(
+        IReadOnlyList<string> args, TextWriter errors, [NotNullWhen(true)] out TopologyOptions? options)
     {
         var problems = new List<string>();
         var store = Read("--store", "redis", "redis, postgres, etcd, file or quorum");
@@ -43,7 +44,8 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
 
         var count = 0;
         if (replicas is not null
-            && !(int.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out count) && count is >= 1 and <= MaxReplicas))
+            && !(int.TryParse(replicas, NumberStyles.None, CultureInfo.InvariantCulture, out count)
+                && count is >= 1 and <= MaxReplicas))
         {
             problems.Add($"--replicas {replicas}: invalid value; allowed: a number from 1 to {MaxReplicas}");
         }
@@ -54,7 +56,8 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
         }
 
         string[] aspireArguments = [.. args.Where(a => a != OpenFlag)];
-        problems.AddRange(FindUnparsableFlags(aspireArguments).Select(a => $"{a}: a flag with a value needs two dashes; use -{a}"));
+        problems.AddRange(
+            FindUnparsableFlags(aspireArguments).Select(a => $"{a}: a flag with a value needs two dashes; use -{a}"));
         problems.ForEach(errors.WriteLine);
         options = problems.Count == 0 ? new TopologyOptions(store!, count, servers!)
         {
@@ -74,7 +77,9 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
                 }
                 else if (args[i] == flag)
                 {
-                    value = i + 1 < args.Count && !args[i + 1].StartsWith("--", StringComparison.Ordinal) ? args[++i] : "";
+                    value = i + 1 < args.Count && !args[i + 1].StartsWith("--", StringComparison.Ordinal)
+                        ? args[++i]
+                        : "";
                 }
             }
 

@@ -20,10 +20,12 @@ internal static class DashboardApp
         builder.AddServiceDefaults();
         builder.Services.AddSingleton(_ => openStore());
         var page = settings.ToPageSettings();
-        builder.Services.AddSingleton(services => new ElectionPage(page, _ => services.GetRequiredService<IElectionStore>(), services));
+        builder.Services.AddSingleton(services =>
+            new ElectionPage(page, _ => services.GetRequiredService<IElectionStore>(), services));
 
         var app = builder.Build();
-        app.Use((http, next) => IsAllowedHost(http.Request.Host.Host, settings.Hosts) ? next(http) : RejectAsync(http.Response));
+        app.Use((http, next) =>
+            IsAllowedHost(http.Request.Host.Host, settings.Hosts) ? next(http) : RejectAsync(http.Response));
         app.MapDefaultEndpoints();
         app.MapPage("/", app.Services.GetRequiredService<ElectionPage>());
         return app;
@@ -33,7 +35,8 @@ internal static class DashboardApp
     /// Guards against DNS rebinding, in which another site points its own host name at this server to read the page.
     /// The attack needs a host name, so requests for an IP address are always allowed.
     /// </summary>
-    private static bool IsAllowedHost(string host, HostList hosts) => HostList.ParseAddress(host) is not null || HostList.IsLoopback(host) || hosts.Contains(host);
+    private static bool IsAllowedHost(string host, HostList hosts) =>
+        HostList.ParseAddress(host) is not null || HostList.IsLoopback(host) || hosts.Contains(host);
 
     private static Task RejectAsync(HttpResponse response)
     {

@@ -39,17 +39,21 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
 
     /// <summary>The remote hosts on which the page may query workers.</summary>
     public static readonly Setting WorkerHosts = new("--worker-hosts", PageSettings.WorkerHosts, "none",
-        "hosts on which the page may query workers for their version and store latency: comma-separated names, *.example.org, IP addresses or ranges such as 10.0.0.0/8");
+        "hosts on which the page may query workers for their version and store latency: comma-separated names, " +
+        "*.example.org, IP addresses or ranges such as 10.0.0.0/8");
 
     /// <summary>The host names that the page accepts in requests.</summary>
     public static readonly Setting PageHosts = new("--page-hosts", PageSettings.PageHosts, "localhost",
-        "comma-separated host names that the page accepts, such as elections.example.org; IP addresses are always accepted");
+        "comma-separated host names that the page accepts, such as elections.example.org; " +
+        "IP addresses are always accepted");
 
     private static readonly Setting[] s_all =
     [
-        SharedSettings.Store, s_elections, SharedSettings.LockDirectory, SharedSettings.Port, SharedSettings.Urls, SharedSettings.HttpPorts,
+        SharedSettings.Store, s_elections, SharedSettings.LockDirectory, SharedSettings.Port, SharedSettings.Urls,
+        SharedSettings.HttpPorts,
         PageHosts, WorkerHosts,
-        SharedSettings.Peers, SharedSettings.InitialLeader, SharedSettings.ClusterKey, SharedSettings.Database, SharedSettings.Redis, SharedSettings.Postgres, SharedSettings.Etcd,
+        SharedSettings.Peers, SharedSettings.InitialLeader, SharedSettings.ClusterKey, SharedSettings.Database,
+        SharedSettings.Redis, SharedSettings.Postgres, SharedSettings.Etcd,
         SharedSettings.Kubeconfig, SharedSettings.Namespace,
         PageToken, WorkersToken, s_aspire,
     ];
@@ -96,7 +100,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     };
 
     /// <summary>The output of <c>--help</c>.</summary>
-    public static string Help => $"Serves the election page. Flags override environment variables.\n\n{Setting.FormatHelp(s_all)}\n";
+    public static string Help =>
+        $"Serves the election page. Flags override environment variables.\n\n{Setting.FormatHelp(s_all)}\n";
 
     /// <summary>
     /// Reads the flags and environment variables. Returns null if help was requested or if a setting is invalid, in
@@ -156,15 +161,19 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         {
             if (value is null)
                 return null;
-            if (Uri.TryCreate(value.Text, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" })
+            if (Uri.TryCreate(value.Text, UriKind.Absolute, out var uri) &&
+                uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" })
                 return uri;
-            problems.Add($"{value.Source} is not a valid URL; allowed: an HTTP or HTTPS URL without a token, such as http://localhost:15080");
+            problems.Add(
+                $"{value.Source} is not a valid URL; allowed: an HTTP or HTTPS URL without a token, " +
+                "such as http://localhost:15080");
             return null;
         }
 
         string? ReadToken(Setting setting)
         {
-            if (given[setting] is { } token && AdminTokenRule.Validate(token.Source, token.Text, setting == WorkersToken) is { } problem)
+            if (given[setting] is { } token &&
+                AdminTokenRule.Validate(token.Source, token.Text, setting == WorkersToken) is { } problem)
                 problems.Add(problem);
             return given[setting]?.Text;
         }

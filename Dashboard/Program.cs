@@ -17,7 +17,8 @@ try
 {
     await app.StartAsync();
 }
-catch (Exception exception) when (ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line)
+catch (Exception exception)
+    when (ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line)
 {
     // Exit code 1, as in the workers. Code 2 is reserved for invalid settings, and a port in use is not one.
     Console.Error.WriteLine(line);
@@ -25,6 +26,7 @@ catch (Exception exception) when (ListenUrls.DescribeBindFailure(settings.UrlsSo
 }
 
 Console.WriteLine(
-    $"Election page for {string.Join(", ", settings.Elections)} ({settings.Store.Description}): {string.Join(" ", app.Urls)}");
+    $"Election page for {string.Join(", ", settings.Elections)} ({settings.Store.Description}): " +
+    $"{string.Join(" ", app.Urls)}");
 await app.WaitForShutdownAsync();
 return 0;

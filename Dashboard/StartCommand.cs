@@ -6,7 +6,8 @@ namespace AspireElection.Dashboard;
 /// <summary>Builds the shell command that starts the first worker of an election.</summary>
 internal static class StartCommand
 {
-    private static readonly char[] s_shellSafe = [.. "/._-:,=@+".Concat("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789")];
+    private static readonly char[] s_shellSafe =
+        [.. "/._-:,=@+".Concat("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789")];
 
     public static string For(DashboardSettings settings, string election)
     {
@@ -21,8 +22,12 @@ internal static class StartCommand
             // The connection string may contain a password, so the command only names the variable.
             "redis" => $"{command} --store redis   # use the same ConnectionStrings__redis as the election page",
             "etcd" => $"{command} --store etcd   # use the same ConnectionStrings__etcd as the election page",
-            "kubernetes" => $"{command} --store kubernetes --namespace {store.Cluster!.Namespace}   # use the same KUBECONFIG as the election page",
-            "quorum" => $"{command} --store quorum --peers {Quote(Peers(settings.Quorum!))}   # use the same ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running",
+            "kubernetes" =>
+                $"{command} --store kubernetes --namespace {store.Cluster!.Namespace}   # use the same KUBECONFIG as " +
+                "the election page",
+            "quorum" =>
+                $"{command} --store quorum --peers {Quote(Peers(settings.Quorum!))}   # use the same " +
+                "ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running",
             _ => $"{command} --store postgres   # use the same DATABASE_URL as the election page",
         };
     }
@@ -31,5 +36,7 @@ internal static class StartCommand
         string.Join(',', quorum.Peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"));
 
     private static string Quote(string path) =>
-        path.AsSpan().ContainsAnyExcept(s_shellSafe) ? $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'" : path;
+        path.AsSpan().ContainsAnyExcept(s_shellSafe)
+            ? $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'"
+            : path;
 }

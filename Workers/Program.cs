@@ -27,7 +27,8 @@ internal static class Program
         using var lines = new LineWriter(output);
         try
         {
-            return await Build(settings, lines, election => election.Services.AddSingleton<IHostedService>(earlyStop).AddHostedService<StopOnEndOfInput>())
+            return await Build(settings, lines, election =>
+                election.Services.AddSingleton<IHostedService>(earlyStop).AddHostedService<StopOnEndOfInput>())
                 .RunUntilShutdownAsync(settings);
         }
         catch (StoreUnavailableException exception)
@@ -41,7 +42,8 @@ internal static class Program
     /// <param name="settings">The validated settings.</param>
     /// <param name="lines">The writer for event lines.</param>
     /// <param name="extend">Adds further jobs or services, for example in tests.</param>
-    public static WebApplication Build(WorkerSettings settings, LineWriter lines, Action<ElectionBuilder>? extend = null)
+    public static WebApplication Build(
+        WorkerSettings settings, LineWriter lines, Action<ElectionBuilder>? extend = null)
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions
         {

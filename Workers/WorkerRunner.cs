@@ -29,7 +29,8 @@ internal static class WorkerRunner
             // Shutdown was requested before startup completed, or the shutdown timeout expired.
             return await GetExitCodeAsync(app);
         }
-        catch (Exception exception) when (ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line)
+        catch (Exception exception)
+            when (ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line)
         {
             await Console.Error.WriteLineAsync(line);
             return StartupFailedExitCode;

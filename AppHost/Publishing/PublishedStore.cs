@@ -15,7 +15,9 @@ internal static class PublishedStore
     /// Adds the store's server, if it has one, and returns an action that configures a container for the store.
     /// </summary>
     public static Action<IResourceBuilder<ContainerResource>> AddPublishedStore(
-        this IDistributedApplicationBuilder builder, string store, IReadOnlyList<IResourceBuilder<ContainerResource>> workers) => store switch
+        this IDistributedApplicationBuilder builder,
+        string store,
+        IReadOnlyList<IResourceBuilder<ContainerResource>> workers) => store switch
         {
             "redis" => UseConnectionString(builder.AddRedis(store).WithDataVolume("redis-data").WithDurableWrites()),
             "postgres" => UseConnectionString(builder.AddPostgres(store).WithDataVolume("postgres-data")),
@@ -30,14 +32,17 @@ internal static class PublishedStore
     /// </summary>
     private static Action<IResourceBuilder<ContainerResource>> UseConnectionString<T>(IResourceBuilder<T> server)
         where T : IResourceWithConnectionString =>
-        container => container.WithEnvironment($"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
+        container =>
+            container.WithEnvironment(
+                $"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
 
     /// <summary>
     /// Syncs every write to disk. If Redis lost a lease in a restart, it would grant it a second time.
     /// </summary>
-    private static IResourceBuilder<RedisResource> WithDurableWrites(this IResourceBuilder<RedisResource> redis) => redis
-        // Aspire starts the server through a shell, and the last argument is the command.
-        .WithArgs(context => context.Args[^1] = $"{context.Args[^1]} --appendonly yes --appendfsync always");
+    private static IResourceBuilder<RedisResource> WithDurableWrites(this IResourceBuilder<RedisResource> redis) =>
+        redis
+            // Aspire starts the server through a shell, and the last argument is the command.
+            .WithArgs(context => context.Args[^1] = $"{context.Args[^1]} --appendonly yes --appendfsync always");
 
     /// <summary>
     /// Adds a data volume, as Aspire does for Redis and PostgreSQL, and advertises the endpoint's address to clients
@@ -47,7 +52,8 @@ internal static class PublishedStore
         .WithVolume("etcd-data", "/etcd-data")
         .WithArgs(context =>
         {
-            context.Args[context.Args.IndexOf("--advertise-client-urls") + 1] = etcd.GetEndpoint(EtcdContainer.Endpoint);
+            context.Args[context.Args.IndexOf("--advertise-client-urls") + 1] =
+                etcd.GetEndpoint(EtcdContainer.Endpoint);
             context.Args.Add("--data-dir");
             context.Args.Add("/etcd-data");
         });
@@ -59,7 +65,8 @@ internal static class PublishedStore
     private static Action<IResourceBuilder<ContainerResource>> UseQuorum(
         IDistributedApplicationBuilder builder, IReadOnlyList<IResourceBuilder<ContainerResource>> workers)
     {
-        var key = builder.AddParameter("cluster-key", new GenerateParameterDefault { MinLength = 32, Special = false }, secret: true);
+        var key = builder.AddParameter(
+            "cluster-key", new GenerateParameterDefault { MinLength = 32, Special = false }, secret: true);
         var peers = new ReferenceExpressionBuilder();
         foreach (var worker in workers)
         {
@@ -68,7 +75,8 @@ internal static class PublishedStore
             if (worker != workers[0]) peers.AppendLiteral(",");
             // Use the container's port, not a proxy's, because a peer listens on the port that the list specifies for
             // it.
-            peers.Append($"{name}=http://{http.Property(EndpointProperty.Host)}:{http.Property(EndpointProperty.TargetPort)}");
+            peers.Append(
+                $"{name}=http://{http.Property(EndpointProperty.Host)}:{http.Property(EndpointProperty.TargetPort)}");
             worker.WithVolume($"{name}-data", Home).WithEnvironment("DATA_DIR", Home);
         }
 

@@ -18,13 +18,18 @@ internal static class PublishedTopology
     /// <returns>The exit code.</returns>
     public static async Task<int> PublishAsync(this IDistributedApplicationBuilder builder, TopologyOptions options)
     {
-        if (builder.Configuration["Publishing:Publisher"] == "manifest" && string.IsNullOrEmpty(builder.Configuration["Pipeline:OutputPath"]))
-            throw new DistributedApplicationException("--output-path is required; specify the file to write, such as manifest.json");
+        if (builder.Configuration["Publishing:Publisher"] == "manifest" &&
+            string.IsNullOrEmpty(builder.Configuration["Pipeline:OutputPath"]))
+            throw new DistributedApplicationException(
+                "--output-path is required; specify the file to write, such as manifest.json");
         builder.AddPublishedTopology(options);
         await using var app = builder.Build();
         await app.RunAsync();
         // Aspire logs a publishing failure but then exits normally.
-        return app.Services.GetServices<IHostedService>().OfType<BackgroundService>().Any(s => s.ExecuteTask is { IsFaulted: true }) ? 1 : 0;
+        return app.Services.GetServices<IHostedService>().OfType<BackgroundService>()
+            .Any(s => s.ExecuteTask is { IsFaulted: true })
+            ? 1
+            : 0;
     }
 
     private static void AddPublishedTopology(this IDistributedApplicationBuilder builder, TopologyOptions options)
@@ -47,9 +52,11 @@ internal static class PublishedTopology
             .WithEnvironment("DASHBOARD_WORKER_HOSTS", hosts.Build());
 
         var configureStore = builder.AddPublishedStore(options.Store, workers);
-        foreach (var container in workers.Append(dashboard)) configureStore(container.WithEnvironment("ELECTION_STORE", options.Store));
+        foreach (var container in workers.Append(dashboard)) configureStore(
+            container.WithEnvironment("ELECTION_STORE", options.Store));
     }
 
-    private static IResourceBuilder<ContainerResource> AddImage(this IDistributedApplicationBuilder builder, string name, string image) =>
+    private static IResourceBuilder<ContainerResource> AddImage(
+        this IDistributedApplicationBuilder builder, string name, string image) =>
         builder.AddContainer(name, image).WithHttpEndpoint(port: HttpPort, targetPort: HttpPort, name: Http);
 }

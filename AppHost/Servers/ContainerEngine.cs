@@ -51,7 +51,8 @@ internal sealed record ContainerEngine(string Name)
     {
         var name = $"aspire-election-trial-{Guid.NewGuid():N}";
         // Publish a port, because the servers need one and some engines fail only at that step.
-        var problem = await TryCommandAsync(RunTimeout, ["run", "--rm", "--name", name, "--publish", "127.0.0.1::1", .. probe]);
+        var problem =
+            await TryCommandAsync(RunTimeout, ["run", "--rm", "--name", name, "--publish", "127.0.0.1::1", .. probe]);
         // The engine does not remove a container that was created but never started.
         if (problem is not null) await TryCommandAsync(CommandTimeout, "rm", "--force", name);
         return problem;
@@ -62,14 +63,18 @@ internal sealed record ContainerEngine(string Name)
         using var timeoutSource = new CancellationTokenSource(timeout);
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(Name, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            using var process = Process.Start(
+                new ProcessStartInfo(Name, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             try
             {
                 // A full pipe would block the client and prevent it from exiting.
                 var output = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
                 var errors = process.StandardError.ReadToEndAsync(timeoutSource.Token);
-                await Task.WhenAll(output, errors, process.WaitForExitAsync(timeoutSource.Token)).WaitAsync(timeoutSource.Token);
-                return process.ExitCode == 0 ? null : $"{Name} {arguments[0]} failed: {ExtractError(await errors, process.ExitCode)}";
+                await Task.WhenAll(output, errors, process.WaitForExitAsync(timeoutSource.Token))
+                    .WaitAsync(timeoutSource.Token);
+                return process.ExitCode == 0
+                    ? null
+                    : $"{Name} {arguments[0]} failed: {ExtractError(await errors, process.ExitCode)}";
             }
             catch (OperationCanceledException)
             {
@@ -90,7 +95,8 @@ internal sealed record ContainerEngine(string Name)
     private static string ExtractError(string errors, int exitCode)
     {
         var lines = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var line = lines.FirstOrDefault(l => l.Contains("error", StringComparison.OrdinalIgnoreCase)) ?? lines.LastOrDefault() ?? $"exit code {exitCode}";
+        var line = lines.FirstOrDefault(l => l.Contains("error", StringComparison.OrdinalIgnoreCase))
+            ?? lines.LastOrDefault() ?? $"exit code {exitCode}";
         return line.Length <= MaxErrorLength ? line : $"{line[..MaxErrorLength]}…";
     }
 }

@@ -61,9 +61,10 @@ internal sealed record LocalServer
     public static LocalServer? Redis(int port) => Find("redis", "redis-server", port);
 
     /// <summary>Describes a PostgreSQL server, or returns null if <c>postgres</c> is not installed.</summary>
-    public static LocalServer? Postgres(int port, string? database = null) => Find("postgres", "postgres", port) is { } found
-        ? found with { Database = database }
-        : null;
+    public static LocalServer? Postgres(int port, string? database = null) =>
+        Find("postgres", "postgres", port) is { } found
+            ? found with { Database = database }
+            : null;
 
     /// <summary>Describes an etcd server, or returns null if <c>etcd</c> is not installed.</summary>
     public static LocalServer? Etcd(int port) => Find("etcd", "etcd", port);
@@ -76,7 +77,9 @@ internal sealed record LocalServer
     {
         try
         {
-            using var probe = Process.Start(new ProcessStartInfo("setpriv", ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"]) { RedirectStandardError = true })!;
+            using var probe = Process.Start(new ProcessStartInfo(
+                "setpriv",
+                ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"]) { RedirectStandardError = true })!;
             probe.StandardError.ReadToEnd();
             probe.WaitForExit();
             return probe.ExitCode == 0;
@@ -94,7 +97,12 @@ internal sealed record LocalServer
 
     public string[] Arguments =>
     [
-        Path.Combine(AppContext.BaseDirectory, "Servers", "serve.sh"), Kind, Executable.Path, Folder, Format(Port), Format(OwnerProcessId),
+        Path.Combine(AppContext.BaseDirectory, "Servers", "serve.sh"),
+        Kind,
+        Executable.Path,
+        Folder,
+        Format(Port),
+        Format(OwnerProcessId),
     ];
 
     /// <summary>

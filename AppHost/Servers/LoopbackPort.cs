@@ -13,7 +13,8 @@ internal static class LoopbackPort
     public static int Free() => TryBind(0) ?? throw new InvalidOperationException("No port on 127.0.0.1 is free.");
 
     /// <summary>Returns the preferred port if it is free, and otherwise any free port.</summary>
-    public static int PreferredOrFree(int preferred) => (HasWildcardListener(preferred) ? null : TryBind(preferred)) ?? Free();
+    public static int PreferredOrFree(int preferred) =>
+        (HasWildcardListener(preferred) ? null : TryBind(preferred)) ?? Free();
 
     /// <summary>
     /// Returns whether a process listens on the port on all addresses. Windows and macOS would still allow a bind to
@@ -24,7 +25,9 @@ internal static class LoopbackPort
         try
         {
             return !OperatingSystem.IsLinux() && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
-                .Any(listener => listener.Port == port && (listener.Address.Equals(IPAddress.Any) || listener.Address.Equals(IPAddress.IPv6Any)));
+                .Any(listener =>
+                    listener.Port == port &&
+                    (listener.Address.Equals(IPAddress.Any) || listener.Address.Equals(IPAddress.IPv6Any)));
         }
         catch (NetworkInformationException)
         {

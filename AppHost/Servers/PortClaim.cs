@@ -17,7 +17,8 @@ internal static class PortClaim
         try
         {
             var folder = Directory.CreateDirectory(Path.Combine(cache, "ports")).FullName;
-            s_lockFiles.Add(new FileStream(Path.Combine(folder, $"{port}.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            s_lockFiles.Add(new FileStream(
+                Path.Combine(folder, $"{port}.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
             return true;
         }
         catch (IOException exception) when (IsLocked(exception))

@@ -8,5 +8,7 @@ internal static class ServerCache
     /// folder that does not exist yet.
     /// </summary>
     public static string Folder { get; } = Path.Combine(
-        Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify), ".cache", "aspire-election");
+        Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify),
+        ".cache",
+        "aspire-election");
 }

@@ -12,7 +12,8 @@ internal sealed record ServerExecutable(string Path)
 
     private static ServerExecutable? InPath(string name)
     {
-        foreach (string folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(System.IO.Path.PathSeparator))
+        foreach (string folder in (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(System.IO.Path.PathSeparator))
         {
             string file = System.IO.Path.Combine(folder, name);
             if (!System.IO.Path.IsPathFullyQualified(file) || !File.Exists(file)) continue;

@@ -8,8 +8,11 @@ internal static class ServerFolder
     public static string Choose(string server)
     {
         // The unprivileged account that the server runs as cannot access root's home folder.
-        string parent = Environment.IsPrivilegedProcess ? GetAccessibleTempFolder() : Path.Combine(ServerCache.Folder, "data");
-        return Path.Combine(parent, $"aspire-election-{server}-{RandomNumberGenerator.GetHexString(8, lowercase: true)}");
+        string parent = Environment.IsPrivilegedProcess
+            ? GetAccessibleTempFolder()
+            : Path.Combine(ServerCache.Folder, "data");
+        return Path.Combine(
+            parent, $"aspire-election-{server}-{RandomNumberGenerator.GetHexString(8, lowercase: true)}");
     }
 
     private static string GetAccessibleTempFolder()

@@ -17,12 +17,14 @@ public static class ElectionDashboardExtensions
     /// which makes the page read-only. To restrict who can view the page, add <c>.RequireAuthorization(…)</c>.
     /// </param>
     /// <exception cref="InvalidOperationException">No election is registered with the host.</exception>
-    public static RouteGroupBuilder MapElectionDashboard(this IEndpointRouteBuilder app, string pattern = "/election", string? policy = null)
+    public static RouteGroupBuilder MapElectionDashboard(
+        this IEndpointRouteBuilder app, string pattern = "/election", string? policy = null)
     {
         ArgumentNullException.ThrowIfNull(app);
         var candidates = app.ServiceProvider.GetService<Elections>()?.Candidates ?? [];
         if (candidates.Count == 0)
-            throw new InvalidOperationException($"The election page requires an election. Call {nameof(ElectionHostExtensions.AddElection)} first.");
+            throw new InvalidOperationException(
+                $"The election page requires an election. Call {nameof(ElectionHostExtensions.AddElection)} first.");
         var settings = new PageSettings
         {
             Elections = [.. candidates.Select(c => c.Election)],
@@ -31,7 +33,8 @@ public static class ElectionDashboardExtensions
             LocalCandidate = CandidateOf,
             Policy = policy,
         };
-        return app.MapPage(pattern, new ElectionPage(settings, election => CandidateOf(election).Store, app.ServiceProvider));
+        return app.MapPage(
+            pattern, new ElectionPage(settings, election => CandidateOf(election).Store, app.ServiceProvider));
 
         Candidate CandidateOf(string election) => candidates.First(c => c.Election == election);
     }

@@ -21,7 +21,9 @@ public static class ElectionHealthExtensions
     {
         ArgumentNullException.ThrowIfNull(checks);
         return checks
-            .Add(new HealthCheckRegistration($"election {election}", s => new StoreCheck(s.GetElection(election)), null, null))
-            .Add(new HealthCheckRegistration($"election {election} loop", s => new LoopCheck(s.GetElection(election)), null, [LiveTag]));
+            .Add(new HealthCheckRegistration(
+                $"election {election}", s => new StoreCheck(s.GetElection(election)), null, null))
+            .Add(new HealthCheckRegistration(
+                $"election {election} loop", s => new LoopCheck(s.GetElection(election)), null, [LiveTag]));
     }
 }

@@ -20,7 +20,9 @@ internal static class HostInterface
                 .Select(i => i.GetIPProperties())
                 // Interfaces without a gateway, such as a container engine's bridges, are unreachable from other hosts.
                 .OrderBy(i => i.GatewayAddresses.Count == 0)
-                .SelectMany(i => i.UnicastAddresses.Select(a => a.Address).OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork))
+                .SelectMany(i =>
+                    i.UnicastAddresses.Select(a => a.Address)
+                        .OrderBy(a => a.AddressFamily != AddressFamily.InterNetwork))
                 .FirstOrDefault(a => !IPAddress.IsLoopback(a) && !a.IsIPv6LinkLocal);
         }
         catch (NetworkInformationException)

@@ -35,7 +35,8 @@ internal sealed class HostList
                 ranges.Add(range);
             else if (ParseAddress(item) is { } address)
                 ranges.Add(new IPNetwork(address, address.GetAddressBytes().Length * 8));
-            else if (Uri.CheckHostName(item.StartsWith("*.", StringComparison.Ordinal) ? item[2..] : item) == UriHostNameType.Dns)
+            else if (Uri.CheckHostName(
+                item.StartsWith("*.", StringComparison.Ordinal) ? item[2..] : item) == UriHostNameType.Dns)
                 names.Add(item);
             else
                 return null;
@@ -52,15 +53,18 @@ internal sealed class HostList
             : host.Equals(n, StringComparison.OrdinalIgnoreCase));
 
     public static bool IsLoopback(string host) =>
-        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (ParseAddress(host) is { } address && IPAddress.IsLoopback(address));
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) ||
+        (ParseAddress(host) is { } address && IPAddress.IsLoopback(address));
 
-    public static bool IsLoopbackUrl(string url) => Uri.TryCreate(url, UriKind.Absolute, out var uri) && IsLoopback(uri.Host);
+    public static bool IsLoopbackUrl(string url) =>
+        Uri.TryCreate(url, UriKind.Absolute, out var uri) && IsLoopback(uri.Host);
 
     /// <summary>
     /// Parses a host as an IP address, converting an IPv4-mapped IPv6 address to IPv4. Returns null for a host name.
     /// </summary>
     public static IPAddress? ParseAddress(string host) =>
-        Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6 && IPAddress.TryParse(host, out var address)
+        Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6 &&
+            IPAddress.TryParse(host, out var address)
             ? address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address
             : null;
 

@@ -30,7 +30,10 @@ public static class LeaderEndpointExtensions
         {
             var candidate = endpointBuilder.ApplicationServices.GetElection(election);
             var handler = endpointBuilder.RequestDelegate;
-            endpointBuilder.RequestDelegate = http => candidate.IsLeader && handler is not null ? handler(http) : RedirectOrRejectAsync(http, candidate, redirect);
+            endpointBuilder.RequestDelegate = http =>
+                candidate.IsLeader && handler is not null
+                    ? handler(http)
+                    : RedirectOrRejectAsync(http, candidate, redirect);
         });
         return endpoint;
     }
@@ -39,19 +42,23 @@ public static class LeaderEndpointExtensions
     {
         http.Response.Headers.CacheControl = "no-store";
         var snapshot = candidate.Snapshot();
-        if (redirect && FindLeaderAddress(snapshot, candidate.Id) is { } address && IsSafeRedirect(address, http.Request))
+        if (redirect && FindLeaderAddress(snapshot, candidate.Id) is { } address &&
+            IsSafeRedirect(address, http.Request))
         {
             http.Response.StatusCode = StatusCodes.Status307TemporaryRedirect;
             // Resolving the path as a relative URI would let a path that starts with two slashes select another host.
-            http.Response.Headers.Location = address.GetLeftPart(UriPartial.Authority) + http.Request.GetEncodedPathAndQuery();
+            http.Response.Headers.Location =
+                address.GetLeftPart(UriPartial.Authority) + http.Request.GetEncodedPathAndQuery();
             return Task.CompletedTask;
         }
 
         http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-        http.Response.Headers.RetryAfter = Math.Max(1, Math.Ceiling(snapshot.LeaseRemaining.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
+        http.Response.Headers.RetryAfter =
+            Math.Max(1, Math.Ceiling(snapshot.LeaseRemaining.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
         return http.Response.WriteAsync(snapshot.Leader is null
             ? $"election '{candidate.Election}' currently has no leader\n"
-            : $"this node is not the leader of election '{candidate.Election}'; the leader is {snapshot.Leader.NodeId}\n");
+            : $"this node is not the leader of election '{candidate.Election}'; " +
+              $"the leader is {snapshot.Leader.NodeId}\n");
     }
 
     /// <summary>
@@ -62,9 +69,13 @@ public static class LeaderEndpointExtensions
     {
         if (snapshot.Leader is not { } leader || leader.Incarnation == self.Incarnation)
             return null;
-        var advertised = leader.Address ?? snapshot.Members.FirstOrDefault(m => m.Id.Incarnation == leader.Incarnation)?.Address;
+        var advertised =
+            leader.Address ?? snapshot.Members.FirstOrDefault(m => m.Id.Incarnation == leader.Incarnation)?.Address;
         // The store may have other writers, so only a plain HTTP or HTTPS URL is accepted as a redirect target.
-        return Uri.TryCreate(advertised, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" } ? address : null;
+        return Uri.TryCreate(advertised, UriKind.Absolute, out var address) &&
+            address is { Scheme: "http" or "https", UserInfo: "" }
+            ? address
+            : null;
     }
 
     /// <summary>
@@ -72,5 +83,6 @@ public static class LeaderEndpointExtensions
     /// machine, and from HTTPS to HTTP.
     /// </summary>
     private static bool IsSafeRedirect(Uri leader, HttpRequest request) =>
-        (!HostList.IsLoopback(leader.Host) || HostList.IsLoopback(request.Host.Host)) && (!request.IsHttps || leader.Scheme == Uri.UriSchemeHttps);
+        (!HostList.IsLoopback(leader.Host) || HostList.IsLoopback(request.Host.Host)) &&
+        (!request.IsHttps || leader.Scheme == Uri.UriSchemeHttps);
 }

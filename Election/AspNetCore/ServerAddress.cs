@@ -20,7 +20,8 @@ internal static class ServerAddress
         if (server.Features.Get<IServerAddressesFeature>()?.Addresses is not { Count: > 0 } addresses)
             return null;
         // Other nodes cannot connect to a Unix socket or a named pipe.
-        var bound = addresses.Select(BindingAddress.Parse).Where(b => b is { IsUnixPipe: false, IsNamedPipe: false }).ToList();
+        var bound =
+            addresses.Select(BindingAddress.Parse).Where(b => b is { IsUnixPipe: false, IsNamedPipe: false }).ToList();
         if (bound.Count == 0)
             return null;
         // A loopback address is advertised only if there is no other.

@@ -15,7 +15,8 @@ public static class WebElectionExtensions
     /// <c>WithElection</c>, the AppHost can also query this node for the leader and make it resign.
     /// </summary>
     /// <inheritdoc cref="ElectionHostExtensions.AddElection(IHostApplicationBuilder, string, Action{ElectionOptions}?)"/>
-    public static ElectionBuilder AddElection(this WebApplicationBuilder builder, string election, Action<ElectionOptions>? configure = null)
+    public static ElectionBuilder AddElection(
+        this WebApplicationBuilder builder, string election, Action<ElectionOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.AddOptions<ElectionOptions>(election).Configure<IServer>((options, server) =>
@@ -26,8 +27,11 @@ public static class WebElectionExtensions
         if (builder.Configuration[AppHostEndpoints.TokenVariable] is { Length: >= AdminTokenRule.MinLength } token)
         {
             builder.Services.TryAddKeyedSingleton(election, (_, _) => new Drill(BootClock.Instance));
-            builder.Services.TryAddKeyedSingleton(election, (services, _) => new StoreWrapper(store => new DrilledStore(store, services.GetRequiredKeyedService<Drill>(election))));
-            builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IStartupFilter, AppHostEndpoints>(services => new AppHostEndpoints(token, services)));
+            builder.Services.TryAddKeyedSingleton(election, (services, _) =>
+                new StoreWrapper(store => new DrilledStore(store, services.GetRequiredKeyedService<Drill>(election))));
+            builder.Services.TryAddEnumerable(
+                ServiceDescriptor.Singleton<IStartupFilter, AppHostEndpoints>(services =>
+                    new AppHostEndpoints(token, services)));
         }
 
         return builder.Services.AddElection(election, configure);

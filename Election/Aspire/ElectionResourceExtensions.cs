@@ -23,21 +23,29 @@ public static class ElectionResourceExtensions
     /// null, for a project that needs no store resource or already references it.
     /// </param>
     public static IResourceBuilder<ProjectResource> WithElection(
-        this IResourceBuilder<ProjectResource> project, string election, IResourceBuilder<IResourceWithConnectionString>? store = null)
+        this IResourceBuilder<ProjectResource> project,
+        string election,
+        IResourceBuilder<IResourceWithConnectionString>? store = null)
     {
         ArgumentNullException.ThrowIfNull(project);
         ArgumentException.ThrowIfNullOrEmpty(election);
         if (store is not null)
             project.WithReference(store).WaitFor(store);
         var builder = project.ApplicationBuilder;
-        var token = builder.Configuration[TokenVariable] is { Length: > 0 } configured ? configured : RandomNumberGenerator.GetHexString(32, lowercase: true);
+        var token = builder.Configuration[TokenVariable] is { Length: > 0 } configured
+            ? configured
+            : RandomNumberGenerator.GetHexString(32, lowercase: true);
         if (builder.ExecutionContext.IsPublishMode)
             return project;
-        return project.WithElection(election, builder.AddParameter($"{project.Resource.Name}-election-token", token, secret: true), token);
+        return project.WithElection(
+            election, builder.AddParameter($"{project.Resource.Name}-election-token", token, secret: true), token);
     }
 
     internal static IResourceBuilder<ProjectResource> WithElection(
-        this IResourceBuilder<ProjectResource> project, string? election, IResourceBuilder<ParameterResource> parameter, string token)
+        this IResourceBuilder<ProjectResource> project,
+        string? election,
+        IResourceBuilder<ParameterResource> parameter,
+        string token)
     {
         project.ApplicationBuilder.ShowRoles(project, election, token);
         return project

@@ -29,5 +29,6 @@ internal sealed record PausedRenewals(int Seconds, TimeSpan LeaseDuration)
 
     public string Description => TimeSpan.FromSeconds(Seconds) > LeaseDuration
         ? $"Pauses the leader's renewals for {Seconds} s. Another replica takes over when the lease expires"
-        : $"Pauses the leader's renewals for {Seconds} s, the maximum. The lease lasts longer, so the leader does not change";
+        : $"Pauses the leader's renewals for {Seconds} s, the maximum. The lease lasts longer, " +
+          "so the leader does not change";
 }

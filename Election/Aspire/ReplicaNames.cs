@@ -17,7 +17,8 @@ internal static class ReplicaNames
     /// <summary>
     /// Sets the number of replicas and gives each a name that serves as both resource name and node ID.
     /// </summary>
-    public static IResourceBuilder<ProjectResource> WithNamedReplicas(this IResourceBuilder<ProjectResource> project, int replicas)
+    public static IResourceBuilder<ProjectResource> WithNamedReplicas(
+        this IResourceBuilder<ProjectResource> project, int replicas)
     {
         if (TryCreateInstancesAnnotation(project.Resource.Name, replicas) is { } named) project.WithAnnotation(named);
         return project
@@ -34,7 +35,8 @@ internal static class ReplicaNames
         var aspire = typeof(IResourceAnnotation).Assembly;
         if (aspire.GetType($"{Aspire}.DcpInstance") is not { } type
             || type.GetConstructor([typeof(string), typeof(string), typeof(int)]) is not { } instance
-            || aspire.GetType($"{Aspire}.DcpInstancesAnnotation")?.GetConstructor([typeof(ImmutableArray<>).MakeGenericType(type)]) is not { } annotation)
+            || aspire.GetType($"{Aspire}.DcpInstancesAnnotation")
+                ?.GetConstructor([typeof(ImmutableArray<>).MakeGenericType(type)]) is not { } annotation)
         {
             return null;
         }
@@ -46,7 +48,9 @@ internal static class ReplicaNames
             instances.SetValue(instance.Invoke([$"{project}-{number}", number, i]), i);
         }
 
-        var toImmutable = new Func<object[], ImmutableArray<object>>(ImmutableArray.Create).Method.GetGenericMethodDefinition().MakeGenericMethod(type);
+        var toImmutable = new Func<object[], ImmutableArray<object>>(ImmutableArray.Create).Method
+            .GetGenericMethodDefinition()
+            .MakeGenericMethod(type);
         return (IResourceAnnotation)annotation.Invoke([toImmutable.Invoke(null, [instances])]);
     }
 }

@@ -13,7 +13,8 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
     /// <summary>The base path of a replica's admin endpoints.</summary>
     private const string Root = "/_election";
 
-    private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
+    private static readonly HttpClient Http = new(
+        new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
     {
         // A command is sent only once, so it must survive a stall of a busy machine.
         Timeout = TimeSpan.FromSeconds(10),
@@ -28,14 +29,16 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
     /// <param name="election">The name of the election, or null for the project's first election.</param>
     /// <param name="token">The admin token of the replicas.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    public static async Task<ReportedElection?> QueryAsync(ProjectResource workers, string? election, string token, CancellationToken cancellationToken)
+    public static async Task<ReportedElection?> QueryAsync(
+        ProjectResource workers, string? election, string token, CancellationToken cancellationToken)
     {
         if (workers.GetEndpoint("http") is not { Exists: true, IsAllocated: true } endpoint)
             return null;
         try
         {
             var response = await GetAsync(new Uri($"http://127.0.0.1:{endpoint.Port}"), token, cancellationToken);
-            return JsonSerializer.Deserialize<ReportedElection[]>(response, JsonSerializerOptions.Web)?.FirstOrDefault(e => election is null || e.Election == election);
+            return JsonSerializer.Deserialize<ReportedElection[]>(response, JsonSerializerOptions.Web)
+                ?.FirstOrDefault(e => election is null || e.Election == election);
         }
         catch (Exception e) when (e is HttpRequestException or JsonException
             || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
@@ -71,7 +74,8 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
     /// <summary>
     /// Sends a failover test command to a replica. Returns an error message, or null if it was accepted.
     /// </summary>
-    public async Task<string?> SendCommandAsync(ReportedMember replica, string command, string token, CancellationToken cancellationToken)
+    public async Task<string?> SendCommandAsync(
+        ReportedMember replica, string command, string token, CancellationToken cancellationToken)
     {
         // Commands are not encrypted, so they are sent only to loopback addresses.
         if (replica.LocalAddress is not { } address)
@@ -81,7 +85,8 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
         try
         {
             return await DrillProof.SendAsync(
-                Http, address, Election, $"{Root}/{Election}/{command}", $"{replica.NodeId}#{replica.InstanceId}", token, cancellationToken, Root) switch
+                Http, address, Election, $"{Root}/{Election}/{command}", $"{replica.NodeId}#{replica.InstanceId}",
+                token, cancellationToken, Root) switch
             {
                 HttpStatusCode.Accepted => null,
                 HttpStatusCode.Conflict => $"{replica.NodeId} is not the leader",
@@ -95,7 +100,8 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"{replica.NodeId} did not respond within {Http.Timeout.TotalSeconds:0} s; it may still run the command";
+            return $"{replica.NodeId} did not respond within {Http.Timeout.TotalSeconds:0} s; " +
+                "it may still run the command";
         }
     }
 
@@ -103,19 +109,24 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
     /// Verifies that the replica still owns its address, because another process may have bound the port after the
     /// replica exited. Returns an error message, or null on success.
     /// </summary>
-    private async Task<string?> VerifyIdentityAsync(Uri address, ReportedMember replica, string token, CancellationToken cancellationToken)
+    private async Task<string?> VerifyIdentityAsync(
+        Uri address, ReportedMember replica, string token, CancellationToken cancellationToken)
     {
         try
         {
             var response = await GetAsync(address, token, cancellationToken);
             var identities = JsonSerializer.Deserialize<ReportedIdentity[]>(response, JsonSerializerOptions.Web) ?? [];
-            return identities.Contains(new ReportedIdentity(Election, replica.NodeId, replica.InstanceId)) ? null : $"the process at {address.Authority} is not {replica.NodeId}";
+            return identities.Contains(new ReportedIdentity(Election, replica.NodeId, replica.InstanceId))
+                ? null
+                : $"the process at {address.Authority} is not {replica.NodeId}";
         }
         catch (JsonException)
         {
             return $"the process at {address.Authority} is not an election node";
         }
-        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        catch (Exception e)
+            when (e is HttpRequestException ||
+                (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return $"{replica.NodeId} is unreachable";
         }
@@ -129,12 +140,16 @@ internal sealed record ReportedLeader(string NodeId, string? Address, long Term)
 internal sealed record ReportedIdentity(string Election, string NodeId, string InstanceId);
 
 /// <summary>A member of the election, as a replica reports it.</summary>
-internal sealed record ReportedMember(string NodeId, string InstanceId, string? Address, string Role, long Term, DateTimeOffset LastHeartbeat)
+internal sealed record ReportedMember(
+    string NodeId, string InstanceId, string? Address, string Role, long Term, DateTimeOffset LastHeartbeat)
 {
     /// <summary>
     /// The member's address if it is an HTTP or HTTPS loopback address, otherwise null. Anyone with write access to the
     /// store can set the address, so it is not trusted.
     /// </summary>
     public Uri? LocalAddress =>
-        Uri.TryCreate(Address, UriKind.Absolute, out var address) && address.IsLoopback && address.Scheme is "http" or "https" ? address : null;
+        Uri.TryCreate(Address, UriKind.Absolute, out var address) && address.IsLoopback &&
+            address.Scheme is "http" or "https"
+            ? address
+            : null;
 }

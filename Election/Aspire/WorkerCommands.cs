@@ -8,13 +8,21 @@ internal static class WorkerCommands
     public const string Resign = "resign";
     public const string Pause = "pause-renewals";
 
-    public static IResourceBuilder<ProjectResource> WithDrillCommands(this IResourceBuilder<ProjectResource> worker, string? election, string token)
+    public static IResourceBuilder<ProjectResource> WithDrillCommands(
+        this IResourceBuilder<ProjectResource> worker, string? election, string token)
     {
         var pause = PausedRenewals.FromLeaseDuration(worker.ApplicationBuilder.Configuration["LEASE_DURATION"]);
         return worker
             .WithCommand(Resign, "Resign", c => RunAsync(worker.Resource, election, token, "resign", c),
-                CreateOptions("Drains the leader's jobs and hands leadership over to another replica", "ArrowExit", hasButton: true))
-            .WithCommand(Pause, "Pause renewals", c => RunAsync(worker.Resource, election, token, pause.Command, c), CreateOptions(pause.Description, "Pause"));
+                CreateOptions(
+                    "Drains the leader's jobs and hands leadership over to another replica",
+                    "ArrowExit",
+                    hasButton: true))
+            .WithCommand(
+                Pause,
+                "Pause renewals",
+                c => RunAsync(worker.Resource, election, token, pause.Command, c),
+                CreateOptions(pause.Description, "Pause"));
     }
 
     private static CommandOptions CreateOptions(string description, string icon, bool hasButton = false) => new()
@@ -23,17 +31,19 @@ internal static class WorkerCommands
         IconName = icon,
         // The Aspire dashboard shows two buttons per row, and one of them is Stop.
         IsHighlighted = hasButton,
-        UpdateState = context => context.ResourceSnapshot is { State.Text: var state, HealthStatus: HealthStatus.Healthy } replica
-            && state == KnownResourceStates.Running && WorkerRoles.GetRole(replica) == WorkerRoles.Leader
-            ? ResourceCommandState.Enabled
-            : ResourceCommandState.Disabled,
+        UpdateState =
+            context => context.ResourceSnapshot is { State.Text: var state, HealthStatus: HealthStatus.Healthy } replica
+                && state == KnownResourceStates.Running && WorkerRoles.GetRole(replica) == WorkerRoles.Leader
+                ? ResourceCommandState.Enabled
+                : ResourceCommandState.Disabled,
     };
 
     /// <summary>
     /// Sends a command to one specific replica. Aspire's built-in HTTP commands go through the shared endpoint, which
     /// can route to any replica.
     /// </summary>
-    private static async Task<ExecuteCommandResult> RunAsync(ProjectResource workers, string? name, string token, string drill, ExecuteCommandContext context)
+    private static async Task<ExecuteCommandResult> RunAsync(
+        ProjectResource workers, string? name, string token, string drill, ExecuteCommandContext context)
     {
         if (await ReportedElection.QueryAsync(workers, name, token, context.CancellationToken) is not { } election)
             return Failed("no replica responded");

@@ -5,7 +5,12 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Resources;
 
 /// <summary>Shows each replica's role and term in the Aspire dashboard.</summary>
-internal sealed class WorkerRoles(ProjectResource workers, string? election, string token, ResourceNotificationService notifications, TimeProvider clock) : EarlyService
+internal sealed class WorkerRoles(
+    ProjectResource workers,
+    string? election,
+    string token,
+    ResourceNotificationService notifications,
+    TimeProvider clock) : EarlyService
 {
     public const string Role = "election.role";
     public const string Term = "election.term";
@@ -76,7 +81,12 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
             // Aspire forwards an update only if the snapshot has changed.
             await notifications.PublishUpdateAsync(workers, id, replica => replica with
             {
-                Properties = [.. replica.Properties.Where(p => p.Name is not (Role or Term)), HighlightedProperty(Role, "Role", role), HighlightedProperty(Term, "Term", $"{term}")],
+                Properties =
+                [
+                    .. replica.Properties.Where(p => p.Name is not (Role or Term)),
+                    HighlightedProperty(Role, "Role", role),
+                    HighlightedProperty(Term, "Term", $"{term}"),
+                ],
                 Urls = [.. replica.Urls.Where(u => u.Name is not null), .. RoleLink(member, role, term)],
             });
         }
@@ -90,15 +100,30 @@ internal sealed class WorkerRoles(ProjectResource workers, string? election, str
     /// Creates a link to the replica that is labeled with its role. Link text is the only free-form text in Aspire's
     /// resource list.
     /// </summary>
-    private static IEnumerable<UrlSnapshot> RoleLink(ReportedMember? member, string role, long term) => member?.LocalAddress is { } address
-        ? [new UrlSnapshot(Name: null, address.AbsoluteUri, IsInternal: false) { DisplayProperties = new(role == Leader ? $"{role}, term {term}" : role, SortOrder: 1) }]
-        : [];
+    private static IEnumerable<UrlSnapshot> RoleLink(ReportedMember? member, string role, long term) =>
+        member?.LocalAddress is { } address
+            ?
+            [
+                new UrlSnapshot(Name: null, address.AbsoluteUri, IsInternal: false)
+                {
+                    DisplayProperties = new(role == Leader ? $"{role}, term {term}" : role, SortOrder: 1),
+                },
+            ]
+            : [];
 }
 
 internal static class WorkerRolesExtensions
 {
-    public static void ShowRoles(this IDistributedApplicationBuilder builder, IResourceBuilder<ProjectResource> workers, string? election, string token) =>
+    public static void ShowRoles(
+        this IDistributedApplicationBuilder builder,
+        IResourceBuilder<ProjectResource> workers,
+        string? election,
+        string token) =>
         // AddHostedService would register only one instance of this type, but each project needs its own.
         builder.Services.AddSingleton<IHostedService>(services => new WorkerRoles(
-            workers.Resource, election, token, services.GetRequiredService<ResourceNotificationService>(), TimeProvider.System));
+            workers.Resource,
+            election,
+            token,
+            services.GetRequiredService<ResourceNotificationService>(),
+            TimeProvider.System));
 }

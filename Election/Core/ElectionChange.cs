@@ -11,7 +11,8 @@ public abstract record ElectionChange(DateTimeOffset At)
     public sealed record BecameLeader(DateTimeOffset At, Leadership Leadership) : ElectionChange(At);
 
     /// <summary>This node's leadership ended.</summary>
-    public sealed record LostLeadership(DateTimeOffset At, Leadership Leadership, LossReason Reason) : ElectionChange(At);
+    public sealed record LostLeadership(DateTimeOffset At, Leadership Leadership, LossReason Reason)
+        : ElectionChange(At);
 
     /// <summary>A node, possibly this one, became the leader.</summary>
     public sealed record NewLeader(DateTimeOffset At, Leader Leader) : ElectionChange(At);

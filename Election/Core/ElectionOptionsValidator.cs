@@ -44,7 +44,8 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
         var problems = Problems(name ?? string.Empty, options);
         return problems.Count == 0
             ? ValidateOptionsResult.Success
-            : ValidateOptionsResult.Fail(problems.Select(p => $"election '{name}': {p.Setting} is {p.Value}; allowed: {p.Allowed}"));
+            : ValidateOptionsResult.Fail(
+                problems.Select(p => $"election '{name}': {p.Setting} is {p.Value}; allowed: {p.Allowed}"));
     }
 
     /// <summary>
@@ -67,11 +68,21 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
             return problems;
 
         var times = ElectionDurations.From(options);
-        Check(times.LeaseDuration >= MinLeaseDuration, nameof(options.LeaseDuration), Format(times.LeaseDuration), "at least 100ms");
-        Check(times.Margin >= TimeSpan.Zero && times.Margin < times.LeaseDuration, nameof(options.Margin), Format(times.Margin),
+        Check(
+            times.LeaseDuration >= MinLeaseDuration,
+            nameof(options.LeaseDuration),
+            Format(times.LeaseDuration),
+            "at least 100ms");
+        Check(
+            times.Margin >= TimeSpan.Zero && times.Margin < times.LeaseDuration,
+            nameof(options.Margin),
+            Format(times.Margin),
             $"from 0 to below the lease duration of {Format(times.LeaseDuration)}");
-        Check(times.RenewPeriod > TimeSpan.Zero && times.RenewPeriod <= times.TrustDuration / 2, nameof(options.RenewPeriod),
-            Format(times.RenewPeriod), $"above 0, at most {Format(times.TrustDuration / 2)}: half of the lease duration minus the margin");
+        Check(
+            times.RenewPeriod > TimeSpan.Zero && times.RenewPeriod <= times.TrustDuration / 2,
+            nameof(options.RenewPeriod),
+            Format(times.RenewPeriod),
+            $"above 0, at most {Format(times.TrustDuration / 2)}: half of the lease duration minus the margin");
         Check(times.RetryPeriod > TimeSpan.Zero && times.RetryPeriod < times.LeaseDuration, nameof(options.RetryPeriod),
             Format(times.RetryPeriod), $"above 0, below the lease duration of {Format(times.LeaseDuration)}");
         Check(times.DrainLimit >= TimeSpan.Zero, nameof(options.DrainLimit), Format(times.DrainLimit), "0 or more");

@@ -30,5 +30,6 @@ public sealed record Leader(string NodeId, string Incarnation, string? Address, 
     /// Returns whether both describe the same term. The token alone is not enough, because a store without a clock can
     /// reuse it after losing its data.
     /// </summary>
-    internal bool IsSameTerm(Leader? other) => other is not null && Term == other.Term && NodeId == other.NodeId && Incarnation == other.Incarnation;
+    internal bool IsSameTerm(Leader? other) =>
+        other is not null && Term == other.Term && NodeId == other.NodeId && Incarnation == other.Incarnation;
 }

@@ -63,7 +63,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// Gets how long this node remains the leader if no further renewal is confirmed, or zero if the leadership has
     /// ended.
     /// </summary>
-    public TimeSpan TrustLeft => _window.Until is var until && until == long.MinValue ? TimeSpan.Zero : _clock.Until(until);
+    public TimeSpan TrustLeft =>
+        _window.Until is var until && until == long.MinValue ? TimeSpan.Zero : _clock.Until(until);
 
     /// <summary>
     /// Gets a token that is canceled when the leader's work should stop. On a resignation, it is canceled while the
@@ -82,10 +83,12 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// processed. If the process was paused, this is the actual end rather than the later time at which it was
     /// detected. For display only.
     /// </summary>
-    public DateTimeOffset? EndedAt => Volatile.Read(ref _endedAt) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
+    public DateTimeOffset? EndedAt =>
+        Volatile.Read(ref _endedAt) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
 
     /// <summary>Gets the reason why the leadership ended, or null if it has not ended.</summary>
-    public LossReason? EndedBecause => Volatile.Read(ref _lossReason) is >= 0 and var reason ? (LossReason)reason : null;
+    public LossReason? EndedBecause =>
+        Volatile.Read(ref _lossReason) is >= 0 and var reason ? (LossReason)reason : null;
 
     /// <summary>
     /// Resigns: cancels <see cref="Resigning"/>, waits up to <see cref="ElectionOptions.DrainLimit"/> for the work to
@@ -143,7 +146,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// <summary>
     /// Why the work was signaled to stop, or null if it was not. The leadership may still end for a different reason.
     /// </summary>
-    internal LossReason? StopReason => Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;
+    internal LossReason? StopReason =>
+        Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;
 
     internal void SignalStop(LossReason reason)
     {

@@ -8,7 +8,9 @@ public sealed class StaleTermException : InvalidOperationException
 {
     /// <summary>Initializes a new instance for a write by <paramref name="term"/> that was refused.</summary>
     public StaleTermException(Term term)
-        : base($"A write by {term.Candidate} under term {term.Token} of election '{term.Election}' was refused: a newer term has written.") =>
+        : base(
+            $"A write by {term.Candidate} under term {term.Token} of election '{term.Election}' was refused: " +
+            "a newer term has written.") =>
         Term = term;
 
     /// <summary>Gets the stale term.</summary>

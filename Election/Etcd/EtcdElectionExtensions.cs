@@ -26,13 +26,19 @@ public static class EtcdElectionExtensions
         if (connectionString.AsSpan().ContainsAny(":/;=,"))
             return election.UseEtcd(EtcdOptions.Parse(connectionString).WithPrefix(keyPrefix));
         return election.UseStore(services => new EtcdStore(
-            EtcdOptions.Parse(services.GetService<IConfiguration>()?.GetConnectionString(connectionString) ?? throw new InvalidOperationException(
-                $"The host's configuration has no connection string named {UntrustedText.Name(connectionString)}. Add it as ConnectionStrings:NAME, or pass an address that starts with http:// or https://.")).WithPrefix(keyPrefix),
+            EtcdOptions.Parse(
+                services.GetService<IConfiguration>()?.GetConnectionString(connectionString)
+                ?? throw new InvalidOperationException(
+                    "The host's configuration has no connection string named " +
+                    $"{UntrustedText.Name(connectionString)}. Add it as ConnectionStrings:NAME, " +
+                    "or pass an address that starts with http:// or https://."))
+                        .WithPrefix(keyPrefix),
             BootClock.Instance));
     }
 
     /// <inheritdoc cref="UseEtcd(ElectionBuilder, string, string)"/>
-    public static ElectionBuilder UseEtcd(this ElectionBuilder election, string connectionString) => election.UseEtcd(connectionString, "");
+    public static ElectionBuilder UseEtcd(this ElectionBuilder election, string connectionString) =>
+        election.UseEtcd(connectionString, "");
 
     /// <summary>Uses etcd as the election's store.</summary>
     /// <param name="election">The election builder.</param>

@@ -5,7 +5,8 @@ public sealed class EtcdOptions
 {
     /// <summary>Describes the connection string format, for error messages.</summary>
     internal const string FormatHelp =
-        "http://host:2379, several separated by commas, with user:password@ or ;Username=…;Password=…, for https also ;CaFile=…;CertificateFile=…;KeyFile=…";
+        "http://host:2379, several separated by commas, with user:password@ or ;Username=…;Password=…, " +
+        "for https also ;CaFile=…;CertificateFile=…;KeyFile=…";
 
     /// <summary>
     /// The <c>http</c> or <c>https</c> addresses of the etcd members. At least one is required. If one fails, the next
@@ -75,7 +76,8 @@ public sealed class EtcdOptions
         var settings = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (var part in parts.Skip(1))
         {
-            if (part.Split('=', 2) is not [var name, { Length: > 0 } value] || !IsKnown(name.Trim()) || !settings.TryAdd(name.Trim(), value.Trim()))
+            if (part.Split('=', 2) is not [var name, { Length: > 0 } value] || !IsKnown(name.Trim()) ||
+                !settings.TryAdd(name.Trim(), value.Trim()))
                 throw CreateFormatError();
         }
 
@@ -83,11 +85,13 @@ public sealed class EtcdOptions
         var endpoints = new List<Uri>();
         foreach (var text in parts.FirstOrDefault()?.Split(',', StringSplitOptions.TrimEntries) ?? [])
         {
-            if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https") || uri.Host.Length == 0 ||
+            if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https") ||
+                uri.Host.Length == 0 ||
                 uri.PathAndQuery is not ("/" or "") || uri.Fragment.Length > 0)
                 throw CreateFormatError();
             if (uri.UserInfo.Split(':', 2) is [{ Length: > 0 } name, .. var rest])
-                (user, password) = (Uri.UnescapeDataString(name), rest.Length == 0 ? password : Uri.UnescapeDataString(rest[0]));
+                (user, password) =
+                    (Uri.UnescapeDataString(name), rest.Length == 0 ? password : Uri.UnescapeDataString(rest[0]));
             endpoints.Add(new UriBuilder(uri.Scheme, uri.Host, Port(text, uri)).Uri);
         }
 
@@ -114,5 +118,6 @@ public sealed class EtcdOptions
     private static int Port(string text, Uri uri) =>
         uri.IsDefaultPort && !text.TrimEnd('/').EndsWith($":{uri.Port}", StringComparison.Ordinal) ? 2379 : uri.Port;
 
-    private static FormatException CreateFormatError() => new($"The etcd connection string is invalid; expected {FormatHelp}.");
+    private static FormatException CreateFormatError() =>
+        new($"The etcd connection string is invalid; expected {FormatHelp}.");
 }

@@ -28,7 +28,8 @@ public sealed partial class EtcdStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
+    public async ValueTask AppendAsync(
+        Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
@@ -41,7 +42,8 @@ public sealed partial class EtcdStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var response = await _client.ExecuteAsync(Txn.Of(Txn.Get(EtcdKeys.Log(election, log))), cancellationToken);
@@ -81,8 +83,10 @@ public sealed partial class EtcdStore
         }
 
         throw new StoreUnavailableException(
-            $"etcd: a ledger write of election '{term.Election}' conflicted with concurrent writes {MaxWriteAttempts} times; check what else writes to its keys");
+            $"etcd: a ledger write of election '{term.Election}' conflicted with concurrent writes " +
+            $"{MaxWriteAttempts} times; check what else writes to its keys");
     }
 
-    private static List<string> ParseEntries(string? log) => log is { Length: > 0 } ? JsonSerializer.Deserialize<List<string>>(log)! : [];
+    private static List<string> ParseEntries(string? log) =>
+        log is { Length: > 0 } ? JsonSerializer.Deserialize<List<string>>(log)! : [];
 }

@@ -21,7 +21,8 @@ public sealed partial class EtcdStore
         {
             // Another client of this incarnation may have joined before.
             var before = await _client.ExecuteAsync(Txn.Of(Txn.Get(key)), cancellationToken);
-            joined = _joined[(self.Election, self.Id)] = Parse(self.Election, before.KeyOf(0))?.Joined ?? _client.Time.Now;
+            joined =
+                _joined[(self.Election, self.Id)] = Parse(self.Election, before.KeyOf(0))?.Joined ?? _client.Time.Now;
         }
 
         var record = new JsonObject
@@ -34,7 +35,12 @@ public sealed partial class EtcdStore
             ["address"] = self.Address,
         };
         var response = await _client.ExecuteAsync(
-            Txn.Of([Txn.Put(key, record.ToJsonString()), Txn.GetAll(EtcdKeys.Members(self.Election)), .. LeaseSnapshot.Operations(self.Election, limit: 1)]),
+            Txn.Of(
+            [
+                Txn.Put(key, record.ToJsonString()),
+                Txn.GetAll(EtcdKeys.Members(self.Election)),
+                .. LeaseSnapshot.Operations(self.Election, limit: 1),
+            ]),
             cancellationToken);
         GetCache(self.Election).Update(LeaseSnapshot.Of(response, 2));
         return RecordMembers(self.Election, response.KeysOf(1));
@@ -44,7 +50,9 @@ public sealed partial class EtcdStore
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return RecordMembers(election, (await _client.ExecuteAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0));
+        return RecordMembers(
+            election,
+            (await _client.ExecuteAsync(Txn.Of(Txn.GetAll(EtcdKeys.Members(election))), cancellationToken)).KeysOf(0));
     }
 
     /// <inheritdoc/>
@@ -56,7 +64,8 @@ public sealed partial class EtcdStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    public async ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var removed = 0;
@@ -72,12 +81,14 @@ public sealed partial class EtcdStore
         return removed;
     }
 
-    private HeartbeatTracker<long> GetUnresponsiveMembers(string election) => _unresponsive.GetOrAdd(election, static (_, clock) => new(clock), _clock);
+    private HeartbeatTracker<long> GetUnresponsiveMembers(string election) =>
+        _unresponsive.GetOrAdd(election, static (_, clock) => new(clock), _clock);
 
     private Member[] RecordMembers(string election, List<KeyValue> keys)
     {
         var members = keys.ConvertAll(k => (k.Key, k.Modified, Member: Parse(election, k)));
-        GetUnresponsiveMembers(election).Update(members.Select(m => (m.Key, m.Modified, _client.Time.Now - m.Member?.LastHeartbeat)));
+        GetUnresponsiveMembers(election)
+            .Update(members.Select(m => (m.Key, m.Modified, _client.Time.Now - m.Member?.LastHeartbeat)));
         return members.Select(m => m.Member).OfType<Member>().Ranked();
     }
 

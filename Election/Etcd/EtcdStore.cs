@@ -48,10 +48,12 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(clock);
         if (options.Endpoints.Count == 0)
-            throw new ArgumentException($"No etcd endpoint is configured; expected {EtcdOptions.FormatHelp}", nameof(options));
+            throw new ArgumentException(
+                $"No etcd endpoint is configured; expected {EtcdOptions.FormatHelp}", nameof(options));
         _clock = clock;
         _client = new EtcdClient(options, clock, connect);
-        _observations = new Observations(Kind, observed => new EtcdLeaseWatch(_client, clock, GetCache(observed.Election), GetTermsWatch, observed));
+        _observations = new Observations(Kind, observed =>
+            new EtcdLeaseWatch(_client, clock, GetCache(observed.Election), GetTermsWatch, observed));
     }
 
     /// <inheritdoc/>
@@ -62,7 +64,8 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
 
     /// <inheritdoc/>
     public string Promise =>
-        "one leader at a time, unless etcd loses data or a leader's lease is revoked manually; stale writes are always rejected";
+        "one leader at a time, unless etcd loses data or a leader's lease is revoked manually; " +
+        "stale writes are always rejected";
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -78,7 +81,8 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
     }
 
     /// <inheritdoc/>
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    public async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         if (_held.Find(term) is not { } heldLease)
@@ -101,7 +105,8 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
 
         // The term belongs to another process that has exited. Release it as its holder would have.
         var response = await _client.ExecuteAsync(Txn.Of(Txn.Get(EtcdKeys.Term(term.Election))), cancellationToken);
-        if (TermRecord.Parse(response.KeyOf(0).Value) is { Released: false } record && record.Holder == term.Candidate && record.Token == term.Token)
+        if (TermRecord.Parse(response.KeyOf(0).Value) is { Released: false } record &&
+            record.Holder == term.Candidate && record.Token == term.Token)
             await _client.ReleaseAsync(term.Election, record, handover: null, cancellationToken);
     }
 
@@ -124,9 +129,11 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
     /// <summary>
     /// Returns how many waiting candidates the leader in this process knows of, or -1 if there is no leader.
     /// </summary>
-    internal int GetKnownWaiterCount(string election) => _held.All.FirstOrDefault(s => s.Term.Election == election)?.KnownWaiterCount ?? -1;
+    internal int GetKnownWaiterCount(string election) =>
+        _held.All.FirstOrDefault(s => s.Term.Election == election)?.KnownWaiterCount ?? -1;
 
-    private LeaseCache GetCache(string election) => _caches.GetOrAdd(election, static (_, clock) => new LeaseCache(clock), _clock);
+    private LeaseCache GetCache(string election) =>
+        _caches.GetOrAdd(election, static (_, clock) => new LeaseCache(clock), _clock);
 
     /// <summary>
     /// Returns the shared watch on the term records of all elections, and restarts it if it has failed.

@@ -24,7 +24,8 @@ public static class KubernetesElectionExtensions
     /// Resolves the client, for example <c>services => services.GetRequiredService&lt;IKubernetes&gt;()</c>.
     /// </param>
     /// <param name="space">The namespace of the Lease.</param>
-    public static ElectionBuilder UseKubernetes(this ElectionBuilder election, Func<IServiceProvider, IKubernetes> client, string space)
+    public static ElectionBuilder UseKubernetes(
+        this ElectionBuilder election, Func<IServiceProvider, IKubernetes> client, string space)
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(client);

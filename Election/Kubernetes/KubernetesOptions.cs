@@ -5,7 +5,8 @@ namespace AspireElection.Stores.Kubernetes;
 /// <summary>The address and credentials of a Kubernetes API server, and the namespace of the Leases.</summary>
 public sealed class KubernetesOptions
 {
-    private const string ConfigurationAdvice = "run in a pod with a service account, or provide a kubeconfig (KUBECONFIG, or ~/.kube/config)";
+    private const string ConfigurationAdvice =
+        "run in a pod with a service account, or provide a kubeconfig (KUBECONFIG, or ~/.kube/config)";
 
     internal KubernetesOptions(KubernetesClientConfiguration configuration, string? space = null)
     {
@@ -21,7 +22,8 @@ public sealed class KubernetesOptions
             // minutes for every watch.
             sockets.ActivityHeadersPropagator = null;
         };
-        Namespace = space is { Length: > 0 } ? space : configuration.Namespace?.Trim() is { Length: > 0 } found ? found : "default";
+        Namespace = space is { Length: > 0 } ? space
+            : configuration.Namespace?.Trim() is { Length: > 0 } found ? found : "default";
     }
 
     /// <summary>The namespace of the Leases.</summary>
@@ -47,7 +49,8 @@ public sealed class KubernetesOptions
         try
         {
             var configuration =
-                kubeconfig is { Length: > 0 } && kubeconfig != kubeconfigVariable ? KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig)
+                kubeconfig is { Length: > 0 } && kubeconfig != kubeconfigVariable
+                    ? KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig)
                 // KUBECONFIG can list several files, which must be merged.
                 : kubeconfigVariable.Length > 0 ? KubernetesClientConfiguration.BuildDefaultConfig()
                 : KubernetesClientConfiguration.IsInCluster() ? CreateInClusterConfiguration()
@@ -57,7 +60,10 @@ public sealed class KubernetesOptions
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             // Invalid files, YAML, certificates and addresses each throw a different exception type.
-            throw new ArgumentException($"no usable Kubernetes configuration was found ({UntrustedText.Line(exception.Message)}); {ConfigurationAdvice}", exception);
+            throw new ArgumentException(
+                $"no usable Kubernetes configuration was found ({UntrustedText.Line(exception.Message)}); " +
+                $"{ConfigurationAdvice}",
+                exception);
         }
     }
 

@@ -142,7 +142,8 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
+        string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return (await GetLeases(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
@@ -153,7 +154,8 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
-        return GetLeases(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value, isIdempotent: true, cancellationToken);
+        return GetLeases(term.Election).Ledger.WriteAsync(
+            term, d => d.Values[key] = value, isIdempotent: true, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -162,11 +164,13 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        return GetLeases(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep), isIdempotent: false, cancellationToken);
+        return GetLeases(term.Election).Ledger.WriteAsync(
+            term, d => d.Append(log, entry, keep), isIdempotent: false, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return (await GetLeases(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
@@ -190,7 +194,10 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
             var cache = new LeaseCache(api, LeaseNames.Leader(name));
             var members = new MembersLease(api, LeaseNames.Members(name));
             var queue = new WaitQueue(members);
-            return new ElectionLeases(new LeaderLease(api, name, cache, members, queue), new MemberList(api, cache, members, queue), new LedgerLease(api, name));
+            return new ElectionLeases(
+                new LeaderLease(api, name, cache, members, queue),
+                new MemberList(api, cache, members, queue),
+                new LedgerLease(api, name));
         }, _api);
     }
 

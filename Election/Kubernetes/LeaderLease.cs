@@ -6,18 +6,25 @@ namespace AspireElection.Stores.Kubernetes;
 /// waiter measures expiry on its own clock from when it first saw a version. That is later than the holder sent the
 /// version, so the holder's trust window ends first.
 /// </remarks>
-internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cache, MembersLease members, WaitQueue queue)
+internal sealed class LeaderLease(
+    LeaseApi api, string election, LeaseCache cache, MembersLease members, WaitQueue queue)
 {
     /// <summary>An attempt fails only if it conflicts with another node's write.</summary>
     private const int MaxAttempts = 10;
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
-        LeaseWaiter.AcquireAsync(new KubernetesQueueEntry(this, cache, queue, members, api.Clock, candidacy), api.Clock, cancellationToken);
+        LeaseWaiter.AcquireAsync(
+            new KubernetesQueueEntry(this, cache, queue, members, api.Clock, candidacy), api.Clock, cancellationToken);
 
     public ILeaseWatch Watch(ObservedLease observed) => new KubernetesLeaseWatch(cache, api.Clock, observed);
 
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        await UpdateTermAsync(term, RequestTimeout.ForLease(leaseDuration), r => ValueTask.FromResult(r with { Milliseconds = leaseDuration.TotalMilliseconds }), cancellationToken)
+    public async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
+        await UpdateTermAsync(
+            term,
+            RequestTimeout.ForLease(leaseDuration),
+            r => ValueTask.FromResult(r with { Milliseconds = leaseDuration.TotalMilliseconds }),
+            cancellationToken)
             ? RenewAnswer.Renewed
             : RenewAnswer.Lost;
 
@@ -27,7 +34,13 @@ internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cach
     public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => await UpdateTermAsync(
         term,
         RequestTimeout.Max,
-        async r => r with { Released = true, Successor = await queue.NextAsync(term.Candidate, RequestTimeout.ForLease(r.LeaseDuration), cancellationToken) },
+        async r =>
+            r with
+            {
+                Released = true,
+                Successor =
+                    await queue.NextAsync(term.Candidate, RequestTimeout.ForLease(r.LeaseDuration), cancellationToken),
+            },
         cancellationToken);
 
     /// <summary>
@@ -38,8 +51,13 @@ internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cach
     {
         try
         {
-            if (cache.Latest is { IsReleased: true, OwnRecord: { } record } view && record.Successor == MembersLease.KeyOf(leaving))
-                await cache.WriteAsync(view, record with { Successor = await queue.NextAsync(leaving, timeout, CancellationToken.None) }, timeout, CancellationToken.None);
+            if (cache.Latest is { IsReleased: true, OwnRecord: { } record } view &&
+                record.Successor == MembersLease.KeyOf(leaving))
+                await cache.WriteAsync(
+                    view,
+                    record with { Successor = await queue.NextAsync(leaving, timeout, CancellationToken.None) },
+                    timeout,
+                    CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {
@@ -50,11 +68,17 @@ internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cach
     /// <returns>
     /// Null if another candidate was faster or the leader is still alive. The cache is refreshed in that case.
     /// </returns>
-    public async ValueTask<Grant?> TryAcquireAsync(LeaseView view, Candidacy candidacy, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<Grant?> TryAcquireAsync(
+        LeaseView view, Candidacy candidacy, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var (anchor, now) = (api.Clock.GetTimestamp(), api.Time.Now);
         var token = FencingToken.Next(view.Token, candidacy.HighestToken, api.Time.Microseconds);
-        var record = TermRecord.Create(candidacy, token, view.FirstToken == 0 ? token : view.FirstToken, now, view.Lease is null ? 0 : view.Transitions + 1);
+        var record = TermRecord.Create(
+            candidacy,
+            token,
+            view.FirstToken == 0 ? token : view.FirstToken,
+            now,
+            view.Lease is null ? 0 : view.Transitions + 1);
         var term = new Term(election, candidacy.Id, token);
         var write = cache.WriteAsync(view, record, timeout, CancellationToken.None).AsTask();
         try
@@ -71,7 +95,12 @@ internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cach
             throw;
         }
 
-        return new Grant(term, anchor) { PreviousTermReleased = view.Lease is null || view.Leader?.Incarnation == candidacy.Id.Incarnation ? null : view.IsReleased };
+        return new Grant(term, anchor)
+        {
+            PreviousTermReleased = view.Lease is null || view.Leader?.Incarnation == candidacy.Id.Incarnation
+                ? null
+                : view.IsReleased,
+        };
     }
 
     /// <summary>
@@ -92,7 +121,11 @@ internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cach
 
     /// <summary>Updates the record of a term that holds the lease.</summary>
     /// <returns>False if the term does not hold the lease.</returns>
-    private async ValueTask<bool> UpdateTermAsync(Term term, TimeSpan timeout, Func<TermRecord, ValueTask<TermRecord>> change, CancellationToken cancellationToken)
+    private async ValueTask<bool> UpdateTermAsync(
+        Term term,
+        TimeSpan timeout,
+        Func<TermRecord, ValueTask<TermRecord>> change,
+        CancellationToken cancellationToken)
     {
         TermRecord? changed = null;
         var view = cache.Latest;
@@ -111,6 +144,8 @@ internal sealed class LeaderLease(LeaseApi api, string election, LeaseCache cach
                 return false;
         }
 
-        throw new StoreUnavailableException($"kubernetes: a write to the Lease of election '{election}' conflicted {MaxAttempts} times in a row; check what else writes to it");
+        throw new StoreUnavailableException(
+            $"kubernetes: a write to the Lease of election '{election}' conflicted {MaxAttempts} times in a row; " +
+            "check what else writes to it");
     }
 }

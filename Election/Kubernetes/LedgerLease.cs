@@ -36,9 +36,11 @@ internal sealed class LedgerLease(LeaseApi api, string election)
     private readonly SemaphoreSlim _writeLock = new(1);
     private V1Lease? _latest;
 
-    public async ValueTask<LedgerDocument> ReadAsync(CancellationToken cancellationToken) => Parse(await ReadLeaseAsync(cancellationToken))?.Document ?? new([], []);
+    public async ValueTask<LedgerDocument> ReadAsync(CancellationToken cancellationToken) =>
+        Parse(await ReadLeaseAsync(cancellationToken))?.Document ?? new([], []);
 
-    public async ValueTask WriteAsync(Term term, Action<LedgerDocument> change, bool isIdempotent, CancellationToken cancellationToken)
+    public async ValueTask WriteAsync(
+        Term term, Action<LedgerDocument> change, bool isIdempotent, CancellationToken cancellationToken)
     {
         // Writes from this process are serialized, because they would only conflict with each other.
         await _writeLock.WaitAsync(cancellationToken);
@@ -52,7 +54,11 @@ internal sealed class LedgerLease(LeaseApi api, string election)
                     throw new StaleTermException(term);
                 var document = previous?.Document ?? new LedgerDocument([], []);
                 change(document);
-                if (await ReplaceAsync(lease, new LedgerText(LedgerText.CurrentVersion, term.Token, term.Candidate, document), isIdempotent, cancellationToken) is { } written)
+                if (await ReplaceAsync(
+                    lease,
+                    new LedgerText(LedgerText.CurrentVersion, term.Token, term.Candidate, document),
+                    isIdempotent,
+                    cancellationToken) is { } written)
                 {
                     _latest = written;
                     return;
@@ -73,15 +79,23 @@ internal sealed class LedgerLease(LeaseApi api, string election)
         }
 
         throw new StoreUnavailableException(
-            $"kubernetes: a write to the ledger of election '{term.Election}' conflicted {MaxAttempts} times; check what else writes to it");
+            $"kubernetes: a write to the ledger of election '{term.Election}' conflicted {MaxAttempts} times; " +
+            "check what else writes to it");
     }
 
-    private ValueTask<V1Lease?> ReplaceAsync(V1Lease? previous, LedgerText ledger, bool isIdempotent, CancellationToken cancellationToken)
+    private ValueTask<V1Lease?> ReplaceAsync(
+        V1Lease? previous, LedgerText ledger, bool isIdempotent, CancellationToken cancellationToken)
     {
         var annotations = new Dictionary<string, string> { [Annotation] = Compress(ledger) };
         return previous is null
-            ? api.CreateAsync(_name, annotations, new V1LeaseSpec(), RequestTimeout.Max, cancellationToken, isIdempotent)
-            : api.PatchAsync(_name, Patches.Create(annotations!, previous.Metadata.ResourceVersion), RequestTimeout.Max, cancellationToken, isIdempotent);
+            ? api.CreateAsync(
+                _name, annotations, new V1LeaseSpec(), RequestTimeout.Max, cancellationToken, isIdempotent)
+            : api.PatchAsync(
+                _name,
+                Patches.Create(annotations!, previous.Metadata.ResourceVersion),
+                RequestTimeout.Max,
+                cancellationToken,
+                isIdempotent);
     }
 
     private async ValueTask<V1Lease?> ReadLeaseAsync(CancellationToken cancellationToken) =>
@@ -95,12 +109,15 @@ internal sealed class LedgerLease(LeaseApi api, string election)
         var text = Convert.ToBase64String(compressed.GetBuffer(), 0, (int)compressed.Length);
         return text.Length <= MaxCompressedLength
             ? text
-            : throw new ArgumentException($"In Kubernetes, the compressed ledger of an election is limited to {MaxCompressedLength:N0} characters, but this write would make it {text.Length:N0}; store less data in it.");
+            : throw new ArgumentException(
+                $"In Kubernetes, the compressed ledger of an election is limited to {MaxCompressedLength:N0} " +
+                $"characters, but this write would make it {text.Length:N0}; store less data in it.");
     }
 
     private static ReadOnlySpan<byte> Decompress(string text)
     {
-        using var decompressor = new BrotliStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
+        using var decompressor =
+            new BrotliStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
         var buffer = new byte[64 * 1024];
         for (var length = 0; ;)
         {
@@ -121,14 +138,19 @@ internal sealed class LedgerLease(LeaseApi api, string election)
             return null;
         try
         {
-            if (JsonSerializer.Deserialize(Decompress(text), LeaseJson.Default.LedgerText) is { Version: LedgerText.CurrentVersion } ledger)
+            if (JsonSerializer.Deserialize(Decompress(text), LeaseJson.Default.LedgerText)
+                is { Version: LedgerText.CurrentVersion } ledger)
                 return ledger;
             throw new JsonException("it was written by a newer version");
         }
-        catch (Exception exception) when (exception is JsonException or FormatException or InvalidDataException or InvalidOperationException)
+        catch (Exception exception)
+            when (exception is JsonException or FormatException or InvalidDataException or InvalidOperationException)
         {
             // An unreadable ledger must never be treated as empty, because jobs would run a second time.
-            throw new StoreUnavailableException($"kubernetes: the ledger in the Lease {_name} cannot be read ({exception.Message}); delete that Lease to start with an empty ledger", exception);
+            throw new StoreUnavailableException(
+                $"kubernetes: the ledger in the Lease {_name} cannot be read ({exception.Message}); " +
+                "delete that Lease to start with an empty ledger",
+                exception);
         }
     }
 }

@@ -50,7 +50,8 @@ public static class PostgresElectionExtensions
     /// <param name="configure">Sets the options. It is called immediately.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     [OverloadResolutionPriority(-1)]
-    public static ElectionBuilder UsePostgres(this ElectionBuilder election, NpgsqlDataSource dataSource, Action<PostgresStoreOptions> configure)
+    public static ElectionBuilder UsePostgres(
+        this ElectionBuilder election, NpgsqlDataSource dataSource, Action<PostgresStoreOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(dataSource);
         return UseDataSource(election, dataSource, Configure(configure));
@@ -63,7 +64,8 @@ public static class PostgresElectionExtensions
     /// (<c>ConnectionStrings:name</c>). For a connection string, a data source is created and is disposed with the
     /// host.
     /// </param>
-    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name) => UseName(election, name, new PostgresStoreOptions());
+    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name) =>
+        UseName(election, name, new PostgresStoreOptions());
 
     /// <summary>
     /// Uses PostgreSQL as the store, through a named data source or connection string and with the tables in a separate
@@ -87,7 +89,8 @@ public static class PostgresElectionExtensions
     /// <param name="configure">Sets the options. It is called immediately.</param>
     /// <exception cref="ArgumentException">An argument is null, or <paramref name="name"/> is empty.</exception>
     [OverloadResolutionPriority(-1)]
-    public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name, Action<PostgresStoreOptions> configure) =>
+    public static ElectionBuilder UsePostgres(
+        this ElectionBuilder election, string name, Action<PostgresStoreOptions> configure) =>
         UseName(election, name, Configure(configure));
 
     private static PostgresStoreOptions Configure(Action<PostgresStoreOptions> configure)
@@ -98,10 +101,12 @@ public static class PostgresElectionExtensions
         return options;
     }
 
-    private static ElectionBuilder UseDataSource(ElectionBuilder election, NpgsqlDataSource? dataSource, PostgresStoreOptions options)
+    private static ElectionBuilder UseDataSource(
+        ElectionBuilder election, NpgsqlDataSource? dataSource, PostgresStoreOptions options)
     {
         ArgumentNullException.ThrowIfNull(election);
-        return UseSharedStore(election, dataSource, options, services => dataSource ?? services.GetRequiredService<NpgsqlDataSource>());
+        return UseSharedStore(election, dataSource, options, services =>
+            dataSource ?? services.GetRequiredService<NpgsqlDataSource>());
     }
 
     private static ElectionBuilder UseName(ElectionBuilder election, string name, PostgresStoreOptions options)
@@ -112,19 +117,30 @@ public static class PostgresElectionExtensions
         var ownedSourceKey = (typeof(PostgresStore), name);
         election.Services.TryAddKeyedSingleton(ownedSourceKey, (services, _) => NpgsqlDataSource.Create(
             services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
-                $"This host has neither an {nameof(NpgsqlDataSource)} with the key {UntrustedText.Name(name)} nor a connection string of that name (ConnectionStrings:NAME).")));
+                $"This host has neither an {nameof(NpgsqlDataSource)} with the key {UntrustedText.Name(name)} nor a " +
+                "connection string of that name (ConnectionStrings:NAME).")));
         election.Services.AddKeyedSingleton(election.Election, new ElectionDatabase(
-            services => services.GetKeyedService<NpgsqlDataSource>(name) ?? services.GetRequiredKeyedService<NpgsqlDataSource>(ownedSourceKey)));
-        return UseSharedStore(election, name, options, services => services.GetRequiredKeyedService<ElectionDatabase>(election.Election).Find(services));
+            services =>
+                services.GetKeyedService<NpgsqlDataSource>(name)
+                ?? services.GetRequiredKeyedService<NpgsqlDataSource>(ownedSourceKey)));
+        return UseSharedStore(election, name, options, services =>
+            services.GetRequiredKeyedService<ElectionDatabase>(election.Election).Find(services));
     }
 
     private static ElectionBuilder UseSharedStore(
-        ElectionBuilder election, object? database, PostgresStoreOptions options, Func<IServiceProvider, NpgsqlDataSource> find)
+        ElectionBuilder election,
+        object? database,
+        PostgresStoreOptions options,
+        Func<IServiceProvider, NpgsqlDataSource> find)
     {
         var (schema, behindSessionPooler) = (options.Schema, options.BehindSessionPooler);
         var storeKey = (typeof(PostgresStore), database, schema, behindSessionPooler);
         election.Services.TryAddKeyedSingleton(storeKey, (services, _) =>
-            new PostgresStore(find(services), BootClock.Instance) { Schema = schema, BehindSessionPooler = behindSessionPooler });
+            new PostgresStore(find(services), BootClock.Instance)
+            {
+                Schema = schema,
+                BehindSessionPooler = behindSessionPooler,
+            });
         return election.UseStore(services => services.GetRequiredKeyedService<PostgresStore>(storeKey));
     }
 }

@@ -44,8 +44,13 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
     private const string Read = "SELECT key, value FROM election_ledger WHERE election = $1 AND starts_with(key, $2)";
     private const string ReadLog = "SELECT entry FROM election_log WHERE election = $1 AND log = $2 ORDER BY position";
 
-    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
-        (await pool.QueryAsync(() => [Sql.Command(Read, election, prefix)], row => (row.GetString(0), row.GetString(1)), cancellationToken)).ToDictionary();
+    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
+        string election, string prefix, CancellationToken cancellationToken) =>
+        (await pool.QueryAsync(
+            () => [Sql.Command(Read, election, prefix)],
+            row => (row.GetString(0), row.GetString(1)),
+            cancellationToken))
+            .ToDictionary();
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
         RunFencedAsync(term, () => [Sql.ForTerm(term, Write, key, value)], cancellationToken);
@@ -53,13 +58,18 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
-        return RunFencedAsync(term, () => [Sql.ForTerm(term, Append, log, entry), Sql.Command(Trim, term.Election, log, (long)keep)], cancellationToken);
+        return RunFencedAsync(
+            term,
+            () => [Sql.ForTerm(term, Append, log, entry), Sql.Command(Trim, term.Election, log, (long)keep)],
+            cancellationToken);
     }
 
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken) =>
         await pool.QueryAsync(() => [Sql.Command(ReadLog, election, log)], row => row.GetString(0), cancellationToken);
 
-    private async ValueTask RunFencedAsync(Term term, Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken)
+    private async ValueTask RunFencedAsync(
+        Term term, Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken)
     {
         if (await pool.QueryAsync(statements, row => row.GetInt64(0), cancellationToken) is not [1])
             throw new StaleTermException(term);

@@ -67,10 +67,14 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
         {
             await using var create = connection.Batch(
             [
-                .. connections.Schema is { } schema ? [SearchPath(schema, isLocal: true)] : Array.Empty<NpgsqlBatchCommand>(),
+                .. connections.Schema is { } schema
+                    ? [SearchPath(schema, isLocal: true)]
+                    : Array.Empty<NpgsqlBatchCommand>(),
                 // IF NOT EXISTS is not enough: concurrent creators collide in the catalog (23505).
                 // The commit does not wait for a standby, whose outage must not prevent the election.
-                Sql.Command("SELECT pg_advisory_xact_lock($1), set_config('synchronous_commit', 'local', true)", AdvisoryLockKeys.SchemaKey),
+                Sql.Command(
+                    "SELECT pg_advisory_xact_lock($1), set_config('synchronous_commit', 'local', true)",
+                    AdvisoryLockKeys.SchemaKey),
                 // Even with IF NOT EXISTS, creating a schema requires a permission on the database.
                 .. connections.Schema is { } missing && !found.HasSchema
                     ? [new($"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(missing)}")]
@@ -81,11 +85,14 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
             // One round trip, because the server would wait forever for a frozen client inside an open transaction.
             await create.ExecuteNonQueryAsync(cancellationToken);
         }
-        catch (PostgresException exception) when (found.HasRequiredTables && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        catch (PostgresException exception)
+            when (found.HasRequiredTables && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
             // An older version created the tables, and this user may use them but not create the missing one.
         }
-        catch (PostgresException exception) when (connections.Schema is { } name && !found.HasSchema && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        catch (PostgresException exception)
+            when (connections.Schema is { } name && !found.HasSchema &&
+                exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
             throw errors.SchemaIsInaccessible(name, exception);
         }
@@ -97,7 +104,10 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
     /// Runs statements in the election's schema, without changing the search path beyond their transaction.
     /// </summary>
     public async Task<List<T>> QueryAsync<T>(
-        NpgsqlConnection connection, NpgsqlBatchCommand[] statements, Func<NpgsqlDataReader, T> readRow, CancellationToken cancellationToken)
+        NpgsqlConnection connection,
+        NpgsqlBatchCommand[] statements,
+        Func<NpgsqlDataReader, T> readRow,
+        CancellationToken cancellationToken)
     {
         if (connections.Schema is not { } schema)
             return await connection.QueryAsync(statements, readRow, cancellationToken);
@@ -118,9 +128,13 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
         // The table was restored or altered. Its row would survive a crash, so candidates would not wait for the terms
         // that were lost in the crash to expire.
         if (row[1] is true)
-            throw errors.CreateException("the table election_marker is not UNLOGGED, so a server crash would go undetected; as its owner, run ALTER TABLE election_marker SET UNLOGGED");
+            throw errors.CreateException(
+                "the table election_marker is not UNLOGGED, so a server crash would go undetected; as its owner, " +
+                "run ALTER TABLE election_marker SET UNLOGGED");
         if (row[3] is string foreign)
-            throw errors.CreateException($"the table {foreign} exists and does not belong to the election; rename it, or give the election a separate schema (Search Path in the connection string, or the store's Schema option)");
+            throw errors.CreateException(
+                $"the table {foreign} exists and does not belong to the election; rename it, or give the election a " +
+                $"separate schema (Search Path in the connection string, or the store's Schema option)");
         errors.Schema = row[4] as string;
         return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[4] is string, row[5] as string);
     }

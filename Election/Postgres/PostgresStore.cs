@@ -69,13 +69,22 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
         _pool = new PooledStatements(_connections, schema, errors, clock);
         _membership = new PostgresMembership(_pool, piggybacked);
         _ledger = new PostgresLedger(_pool);
-        _observation = new PostgresObservation(() => new ListeningSession(_connections, pooler, schema, clock), errors, clock, ElectionThreads.Default);
+        _observation = new PostgresObservation(
+            () => new ListeningSession(_connections, pooler, schema, clock), errors, clock, ElectionThreads.Default);
         _observers = new Observations(Kind, _observation.CreateWatch);
-        _leases = new PostgresLeases(new LeaseServer(_connections, pooler, schema, _pool, _observation, piggybacked, errors, clock), errors, clock, ElectionThreads.Default);
+        _leases = new PostgresLeases(
+            new LeaseServer(_connections, pooler, schema, _pool, _observation, piggybacked, errors, clock),
+            errors,
+            clock,
+            ElectionThreads.Default);
     }
 
     /// <inheritdoc cref="PostgresStoreOptions.BehindSessionPooler"/>
-    public bool BehindSessionPooler { get => _connections.BehindSessionPooler; init => _connections.BehindSessionPooler = value; }
+    public bool BehindSessionPooler
+    {
+        get => _connections.BehindSessionPooler;
+        init => _connections.BehindSessionPooler = value;
+    }
 
     /// <inheritdoc cref="PostgresStoreOptions.Schema"/>
     public string? Schema { get => _connections.Schema; init => _connections.Schema = value; }
@@ -153,7 +162,8 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
+    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
+        string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return _ledger.ReadAsync(election, prefix, cancellationToken);
@@ -174,7 +184,8 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    public ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return _ledger.ReadLogAsync(election, log, cancellationToken);
@@ -195,8 +206,11 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
             await _ownedDataSource.DisposeAsync();
     }
 
-    async Task<DatabaseCreation?> IDatabaseStore.CreateIfMissingAsync(StoreUnavailableException failure, CancellationToken cancellationToken) =>
-        failure.InnerException is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName } ? await MissingDatabase.CreateAsync(_connections.Source, cancellationToken) : null;
+    async Task<DatabaseCreation?> IDatabaseStore.CreateIfMissingAsync(
+        StoreUnavailableException failure, CancellationToken cancellationToken) =>
+        failure.InnerException is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName }
+            ? await MissingDatabase.CreateAsync(_connections.Source, cancellationToken)
+            : null;
 
     internal static int CheckLockSessions(int lockSessions)
     {

@@ -72,12 +72,14 @@ internal sealed class Candidacies(TimeProvider clock)
     {
         var candidacy = waiting.Candidacy;
         var now = clock.GetUtcNow();
-        return waiting.Bid ??= new Bid(candidacy.Priority, candidacy.LeaseDuration, Holder.From(candidacy, now).ToBytes())
+        return waiting.Bid ??= new Bid(
+            candidacy.Priority, candidacy.LeaseDuration, Holder.From(candidacy, now).ToBytes())
         {
             Name = candidacy.Id.NodeId,
             MinTerm = FencingToken.NextAt(0, candidacy.HighestToken, now),
         };
     }
 
-    private static bool IsBetter(Candidacy one, Candidacy other) => Rank.Compare(one.Priority, one.Id.NodeId, other.Priority, other.Id.NodeId) < 0;
+    private static bool IsBetter(Candidacy one, Candidacy other) =>
+        Rank.Compare(one.Priority, one.Id.NodeId, other.Priority, other.Id.NodeId) < 0;
 }

@@ -86,7 +86,8 @@ internal sealed partial class Group
         if (!TryPost(run, fail))
         {
             ObjectDisposedException.ThrowIf(_closing.IsCancellationRequested, typeof(QuorumStore));
-            throw new StoreUnavailableException($"quorum: election '{_election}' has too many pending calls; retry later");
+            throw new StoreUnavailableException(
+                $"quorum: election '{_election}' has too many pending calls; retry later");
         }
     }
 

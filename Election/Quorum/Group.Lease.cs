@@ -74,7 +74,8 @@ internal sealed partial class Group
         {
             if (_lost == (term.Token, term.Candidate))
                 _raft.ReleaseLostTerm(Now, term.Token);
-            else if (LatestLease is { Holder: { } holder } view && view.Term == term.Token && holder.Id == term.Candidate)
+            else if (LatestLease is { Holder: { } holder } view && view.Term == term.Token &&
+                holder.Id == term.Candidate)
                 _raft.ReleaseForExitedLeader(Now, term.Token);
             response.TrySetResult(false);
             return;

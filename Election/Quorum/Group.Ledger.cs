@@ -76,7 +76,8 @@ internal sealed partial class Group
     private string? RemoteLeader => _raft.Leader == _peers.Self ? null : _raft.Leader;
 
     /// <summary>Whether a later term has started or this term is being released.</summary>
-    private bool IsStale(Term term) => term.Token < Math.Max(_raft.Term, _state.Term) || (_raft.Term == term.Token && _raft.Leader == _peers.Self);
+    private bool IsStale(Term term) =>
+        term.Token < Math.Max(_raft.Term, _state.Term) || (_raft.Term == term.Token && _raft.Leader == _peers.Self);
 
     private void TrackProposal(Proposal proposal, long term, TaskCompletionSource<LedgerResponse> response)
     {

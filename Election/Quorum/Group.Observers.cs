@@ -45,7 +45,8 @@ internal sealed partial class Group
         }
     }
 
-    private TimeSpan RemainingFor(long term) => _leaseTerm == term && _leaseUntil > Now ? _leaseUntil - Now : TimeSpan.Zero;
+    private TimeSpan RemainingFor(long term) =>
+        _leaseTerm == term && _leaseUntil > Now ? _leaseUntil - Now : TimeSpan.Zero;
 
     private void ExtendLease(long term, TimeSpan until)
     {

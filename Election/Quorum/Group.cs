@@ -37,7 +37,8 @@ internal sealed partial class Group : IAsyncDisposable
     private readonly Action<RaftMessage> _send;
     private readonly QuorumReporter _reporter;
     private readonly long _origin;
-    private readonly Channel<WorkItem> _work = Channel.CreateBounded<WorkItem>(new BoundedChannelOptions(MaxQueuedWork) { SingleReader = true });
+    private readonly Channel<WorkItem> _work =
+        Channel.CreateBounded<WorkItem>(new BoundedChannelOptions(MaxQueuedWork) { SingleReader = true });
     private readonly WakeSignal _wakeSignal;
     private readonly CancellationTokenSource _closing = new();
     private readonly FanOut<Sighting> _observers;
@@ -57,7 +58,13 @@ internal sealed partial class Group : IAsyncDisposable
 
     /// <remarks><paramref name="send"/> must neither block nor throw.</remarks>
     public Group(
-        string election, PeerList peers, string path, TimeProvider clock, Random random, Action<RaftMessage> send, QuorumReporter reporter)
+        string election,
+        PeerList peers,
+        string path,
+        TimeProvider clock,
+        Random random,
+        Action<RaftMessage> send,
+        QuorumReporter reporter)
     {
         _election = election;
         _peers = peers;
@@ -129,7 +136,10 @@ internal sealed partial class Group : IAsyncDisposable
             _reporter.LogTruncated(_election, _path, _log.TruncatedBytes);
         var restored = _log.Restored;
         _raft = new RaftState(
-            new RaftSettings { Self = _peers.Self, Peers = _peers.All, InitialEligible = _peers.Initial }, restored, _random, Now);
+            new RaftSettings { Self = _peers.Self, Peers = _peers.All, InitialEligible = _peers.Initial },
+            restored,
+            _random,
+            Now);
         _state = restored.Snapshot is { } snapshot ? ElectionState.Load(snapshot.Data) : new ElectionState();
         _appliedIndex = _snapshotIndex = restored.Snapshot?.Index ?? 0;
         _sizeSinceSnapshot = 0;
@@ -264,7 +274,8 @@ internal sealed partial class Group : IAsyncDisposable
         _currentBid = null;
         var holder = Holder.Parse(elected.Holder)!;
         if (_candidacies.Remove(holder) is { } waiting &&
-            waiting.Granted.TrySetResult(new Grant(new Term(_election, holder.Id, elected.Term), ToTimestamp(elected.AnchoredAt))))
+            waiting.Granted.TrySetResult(
+                new Grant(new Term(_election, holder.Id, elected.Term), ToTimestamp(elected.AnchoredAt))))
         {
             _held = (elected.Term, holder.Id);
             _holder = waiting.Candidacy;
@@ -290,7 +301,8 @@ internal sealed partial class Group : IAsyncDisposable
         _observers.Complete(disposed);
     }
 
-    private long ToTimestamp(TimeSpan now) => now == TimeSpan.MaxValue ? long.MaxValue : _origin + now.ToTicksOf(_clock);
+    private long ToTimestamp(TimeSpan now) =>
+        now == TimeSpan.MaxValue ? long.MaxValue : _origin + now.ToTicksOf(_clock);
 
     private sealed record WorkItem(Action Run, Action<Exception> Fail);
 }

@@ -34,8 +34,12 @@ internal sealed class MemberTable(string election, TimeProvider clock)
             var now = clock.GetUtcNow();
             var known = _rows.TryGetValue(self.Id, out var before) ? before.Row : null;
             // A later heartbeat must win even if the clock was set back.
-            var at = known is not null && known.Member.LastHeartbeat >= now ? known.Member.LastHeartbeat.AddTicks(10) : now;
-            Put(new MemberRow(self with { Joined = known is { IsTombstone: false } ? known.Member.Joined : at, LastHeartbeat = at }, IsTombstone: false));
+            var at = known is not null && known.Member.LastHeartbeat >= now
+                ? known.Member.LastHeartbeat.AddTicks(10)
+                : now;
+            Put(new MemberRow(
+                self with { Joined = known is { IsTombstone: false } ? known.Member.Joined : at, LastHeartbeat = at },
+                IsTombstone: false));
         }
     }
 
@@ -69,7 +73,8 @@ internal sealed class MemberTable(string election, TimeProvider clock)
                 if (!_rows.TryGetValue(row.Member.Id, out var known)
                     ? !row.IsTombstone || (clock.GetUtcNow() - row.Member.LastHeartbeat).Duration() < MaxTombstoneAge
                     : row.Member.LastHeartbeat > known.Row.Member.LastHeartbeat ||
-                    (row.Member.LastHeartbeat == known.Row.Member.LastHeartbeat && row.IsTombstone && !known.Row.IsTombstone))
+                    (row.Member.LastHeartbeat == known.Row.Member.LastHeartbeat && row.IsTombstone &&
+                        !known.Row.IsTombstone))
                 {
                     Put(row);
                 }
@@ -83,7 +88,9 @@ internal sealed class MemberTable(string election, TimeProvider clock)
         lock (_gate)
         {
             var cutoff = clock.GetTimestamp() - TombstoneRetention.ToTicksOf(clock);
-            foreach (var id in _rows.Where(r => r.Value.Row.IsTombstone && r.Value.UpdatedAt < cutoff).Select(r => r.Key).ToList())
+            foreach (var id in _rows.Where(r => r.Value.Row.IsTombstone && r.Value.UpdatedAt < cutoff)
+                .Select(r => r.Key)
+                .ToList())
                 _rows.Remove(id);
             return [.. _rows.Values.Select(r => r.Row)];
         }

@@ -13,7 +13,12 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
     /// Sends a request and returns the response, or null if it timed out or the peer could not serve it.
     /// </summary>
     public async Task<byte[]?> SendAsync(
-        string peer, string election, RequestKind kind, byte[] body, TimeSpan timeout, CancellationToken cancellationToken)
+        string peer,
+        string election,
+        RequestKind kind,
+        byte[] body,
+        TimeSpan timeout,
+        CancellationToken cancellationToken)
     {
         var number = Interlocked.Increment(ref _lastNumber);
         var response = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,7 +51,8 @@ internal sealed class PeerRequests(PeerList peers, TimeProvider clock, Action<st
         CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var outstanding = peers.Others.Keys.Select(async peer => (Peer: peer, Response: await SendOneAsync(peer))).ToList();
+        var outstanding =
+            peers.Others.Keys.Select(async peer => (Peer: peer, Response: await SendOneAsync(peer))).ToList();
         while (outstanding.Count > 0)
         {
             var next = await Task.WhenAny(outstanding);

@@ -29,13 +29,21 @@ public sealed class QuorumClient : IAsyncDisposable
     /// <param name="clusterKey">The secret shared by all peers.</param>
     /// <param name="clock">The clock used for timeouts and lease expiry.</param>
     public QuorumClient(
-        IReadOnlyDictionary<string, Uri> peers, IReadOnlyCollection<string> initialLeaders, string clusterKey, TimeProvider clock)
+        IReadOnlyDictionary<string, Uri> peers,
+        IReadOnlyCollection<string> initialLeaders,
+        string clusterKey,
+        TimeProvider clock)
     {
         _peers = new PeerList(Claim.Client, peers, initialLeaders);
         _clock = clock;
         _requests = new PeerRequests(_peers, clock, (peer, content) => _connections!.Send(peer, content));
         _connections = new PeerConnections(
-            _peers, new ClusterKey(clusterKey), clock, new QuorumReporter(NullLogger.Instance, clock), static () => false, OnMessage);
+            _peers,
+            new ClusterKey(clusterKey),
+            clock,
+            new QuorumReporter(NullLogger.Instance, clock),
+            static () => false,
+            OnMessage);
     }
 
     /// <summary>Yields the lease as known to a majority, and then each change. Polls four times per second.</summary>
@@ -43,7 +51,8 @@ public sealed class QuorumClient : IAsyncDisposable
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         CallerContext.Leave(ObservePeersAsync(election, cancellationToken));
 
-    private async IAsyncEnumerable<Sighting> ObservePeersAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<Sighting> ObservePeersAsync(
+        string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         LeaseView? previous = null;
         while (true)
@@ -57,7 +66,8 @@ public sealed class QuorumClient : IAsyncDisposable
                 return true;
             }, cancellationToken);
             // Report a renewal, but not a lease that is merely running down.
-            if (previous is null || view.Term != previous.Term || view.Released != previous.Released || view.Remaining > previous.Remaining - PollInterval / 2 ||
+            if (previous is null || view.Term != previous.Term || view.Released != previous.Released ||
+                view.Remaining > previous.Remaining - PollInterval / 2 ||
                 view.Remaining == TimeSpan.Zero != (previous.Remaining == TimeSpan.Zero))
             {
                 yield return view.ToSighting(_clock);
@@ -74,7 +84,12 @@ public sealed class QuorumClient : IAsyncDisposable
     {
         using var detached = CallerContext.Leave();
         var members = new MemberTable(election, _clock);
-        await QueryMajorityAsync(election, RequestKind.Members, members.ToBytes(), (_, response) => members.TryMerge(response), cancellationToken);
+        await QueryMajorityAsync(
+            election,
+            RequestKind.Members,
+            members.ToBytes(),
+            (_, response) => members.TryMerge(response),
+            cancellationToken);
         return members.List();
     }
 
@@ -82,17 +97,20 @@ public sealed class QuorumClient : IAsyncDisposable
     /// <exception cref="StoreUnavailableException">
     /// No majority is reachable, or the result cannot be determined until a leader is elected.
     /// </exception>
-    public async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
+    public async Task<IReadOnlyDictionary<string, string>> ReadAsync(
+        string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return LedgerQuery.ParseValues(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
+        return LedgerQuery.ParseValues(
+            await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
     }
 
     /// <summary>Reads the entries of a ledger log, oldest first.</summary>
     /// <exception cref="StoreUnavailableException">
     /// No majority is reachable, or the result cannot be determined until a leader is elected.
     /// </exception>
-    public async Task<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return LedgerQuery.ParseLog(await ReadAsync(election, new LedgerQuery(IsLog: true, log), cancellationToken))!;
@@ -115,12 +133,21 @@ public sealed class QuorumClient : IAsyncDisposable
         if (result is not null)
             return result;
         var known = new Dictionary<string, LocalRead>(StringComparer.Ordinal);
-        await QueryMajorityAsync(election, RequestKind.LocalRead, body, (peer, response) => LocalRead.Parse(response) is { } reported && known.TryAdd(peer, reported), cancellationToken);
+        await QueryMajorityAsync(
+            election,
+            RequestKind.LocalRead,
+            body,
+            (peer, response) => LocalRead.Parse(response) is { } reported && known.TryAdd(peer, reported),
+            cancellationToken);
         return LocalRead.Resolve(known) ?? throw new StoreUnavailableException(LocalRead.UndeterminedMessage);
     }
 
     private async Task QueryMajorityAsync(
-        string election, RequestKind kind, byte[] body, Func<string, byte[], bool> accept, CancellationToken cancellationToken)
+        string election,
+        RequestKind kind,
+        byte[] body,
+        Func<string, byte[], bool> accept,
+        CancellationToken cancellationToken)
     {
         var tally = new QuorumTally(_peers.Self, await GetVotersAsync(election, cancellationToken));
         await _requests.SendToMajorityAsync(election, kind, body, RequestTimeout, tally, accept, cancellationToken);
@@ -138,14 +165,21 @@ public sealed class QuorumClient : IAsyncDisposable
             return _peers.All;
         var tally = new QuorumTally(_peers.Self, _peers.Initial);
         var emptyQuery = Bytes.Write(new LedgerQuery(IsLog: true, string.Empty).Write);
-        await _requests.SendToMajorityAsync(election, RequestKind.LocalRead, emptyQuery, RequestTimeout, tally, (_, response) =>
-        {
-            if (LocalRead.Parse(response) is not { } reported)
-                return false;
-            if (reported.Eligible.Count > tally.Voters.Count)
-                tally.Voters = reported.Eligible;
-            return true;
-        }, cancellationToken);
+        await _requests.SendToMajorityAsync(
+            election,
+            RequestKind.LocalRead,
+            emptyQuery,
+            RequestTimeout,
+            tally,
+            (_, response) =>
+            {
+                if (LocalRead.Parse(response) is not { } reported)
+                    return false;
+                if (reported.Eligible.Count > tally.Voters.Count)
+                    tally.Voters = reported.Eligible;
+                return true;
+            },
+            cancellationToken);
         return tally.IsMajority ? tally.Voters : throw CreateNoMajorityError(tally);
     }
 

@@ -51,13 +51,17 @@ public sealed class QuorumOptions
             if (!ElectionOptionsValidator.IsName(id))
                 problems.Add($"{nameof(Peers)} has the id '{id}'; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -");
             if (address.IsAbsoluteUri && address.UserInfo.Length > 0)
-                problems.Add($"{nameof(Peers)} has an address with a user or a password for '{id}'; allowed: http://host:port");
+                problems.Add(
+                    $"{nameof(Peers)} has an address with a user or a password for '{id}'; allowed: http://host:port");
             else if (!address.IsAbsoluteUri || address.Scheme != Uri.UriSchemeHttp)
                 problems.Add($"{nameof(Peers)} has '{address}' for '{id}'; allowed: http://host:port");
         }
 
-        foreach (var duplicates in Peers.Where(p => p.Value.IsAbsoluteUri).GroupBy(p => p.Value.Authority, p => p.Key).Where(duplicates => duplicates.Count() > 1))
-            problems.Add($"{nameof(Peers)} has the address '{duplicates.Key}' for {string.Join(" and ", duplicates.Select(id => $"'{id}'"))}; allowed: a unique address for each peer");
+        foreach (var duplicates in Peers.Where(p => p.Value.IsAbsoluteUri).GroupBy(p => p.Value.Authority, p => p.Key)
+            .Where(duplicates => duplicates.Count() > 1))
+            problems.Add(
+                $"{nameof(Peers)} has the address '{duplicates.Key}' for " +
+                $"{string.Join(" and ", duplicates.Select(id => $"'{id}'"))}; allowed: a unique address for each peer");
         foreach (var id in InitialLeaders.Where(id => !Peers.ContainsKey(id)))
             problems.Add($"{nameof(InitialLeaders)} has '{id}', which {nameof(Peers)} does not contain");
         if (ClusterKey.Length < MinKeyLength)

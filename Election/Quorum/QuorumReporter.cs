@@ -7,7 +7,8 @@ namespace AspireElection.Stores.Quorum;
 /// <summary>
 /// Logs a peer's events. State changes are logged once, and recurring errors at most once per minute.
 /// </summary>
-internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<string, int, int>? majority = null, Action<string>? dropped = null)
+internal sealed class QuorumReporter(
+    ILogger logger, TimeProvider clock, Action<string, int, int>? majority = null, Action<string>? dropped = null)
 {
     private const int MaxThrottleKeys = 256;
 
@@ -42,7 +43,8 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
         majority?.Invoke(election, reachable, eligible);
     }
 
-    public void LogTruncated(string election, string path, long bytes) => QuorumLog.LogTruncated(logger, election, path, bytes);
+    public void LogTruncated(string election, string path, long bytes) =>
+        QuorumLog.LogTruncated(logger, election, path, bytes);
 
     public void Failed(string election, string error)
     {
@@ -65,7 +67,8 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
     {
         var count = Interlocked.Increment(ref _refused);
         if (ShouldLog($"refused {peer} {reason}"))
-            QuorumLog.Refused(logger, peer is { Length: > 0 } ? $"peer {peer}" : "an unknown client", Describe(reason), count);
+            QuorumLog.Refused(
+                logger, peer is { Length: > 0 } ? $"peer {peer}" : "an unknown client", Describe(reason), count);
     }
 
     public void RefusedBy(string peer, ConnectionRefusal reason)
@@ -78,7 +81,9 @@ internal sealed class QuorumReporter(ILogger logger, TimeProvider clock, Action<
     {
         ConnectionRefusal.Key => "the cluster keys differ; give all peers the same ELECTION_CLUSTER_KEY",
         ConnectionRefusal.List => "the lists of peers or initial leaders differ; give all peers the same ids",
-        _ => "the address belongs to a different peer than configured, or to the connecting peer itself; correct the peer addresses",
+        _ =>
+            "the address belongs to a different peer than configured, or to the connecting peer itself; " +
+            "correct the peer addresses",
     };
 
     private bool ShouldLog(string key)

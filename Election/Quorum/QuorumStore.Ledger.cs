@@ -32,11 +32,13 @@ public sealed partial class QuorumStore
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(prefix);
-        return LedgerQuery.ParseValues(await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
+        return LedgerQuery.ParseValues(
+            await ReadAsync(election, new LedgerQuery(IsLog: false, prefix), cancellationToken))!;
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(log);
@@ -70,7 +72,8 @@ public sealed partial class QuorumStore
     {
         using var detached = CallerContext.Leave();
         if (!_peers.All.Contains(peer))
-            throw new ArgumentException($"'{peer}' is not a known peer; the peers are {string.Join(", ", _peers.All)}", nameof(peer));
+            throw new ArgumentException(
+                $"'{peer}' is not a known peer; the peers are {string.Join(", ", _peers.All)}", nameof(peer));
         var rejection = await CallLeaderAsync(
             election,
             RequestKind.MakeEligible,
@@ -93,17 +96,22 @@ public sealed partial class QuorumStore
     {
         ArgumentNullException.ThrowIfNull(term);
         if (command.Key.Length > MaxKeyLength || command.Text.Length > MaxValueLength)
-            throw new ArgumentException($"The ledger accepts keys of up to {MaxKeyLength} and values of up to {MaxValueLength} characters.", nameof(command));
+            throw new ArgumentException(
+                $"The ledger accepts keys of up to {MaxKeyLength} and values of up to {MaxValueLength} characters.",
+                nameof(command));
         var rejection = await CallLeaderAsync(
             term.Election,
             RequestKind.Write,
             new ForwardedWrite(term.Candidate, term.Token, command).ToBytes(),
             group => group.WriteAsync(term, command, cancellationToken),
-            response => response.Outcome is LedgerOutcome.Done or LedgerOutcome.Stale or LedgerOutcome.Full or LedgerOutcome.Unknown,
+            response =>
+                response.Outcome is LedgerOutcome.Done or LedgerOutcome.Stale or LedgerOutcome.Full
+                    or LedgerOutcome.Unknown,
             cancellationToken,
             createStaleError: () => new StaleTermException(term));
         if (rejection is not null)
-            throw new StoreUnavailableException("quorum: the write was rejected because there is no leader or too many writes are pending");
+            throw new StoreUnavailableException(
+                "quorum: the write was rejected because there is no leader or too many writes are pending");
     }
 
     /// <summary>
@@ -126,9 +134,11 @@ public sealed partial class QuorumStore
             if (response is { Outcome: LedgerOutcome.Redirect, Leader: { } leader })
             {
                 var isWrite = kind == RequestKind.Write;
-                var reply = await _requests.SendAsync(leader, election, kind, body, isWrite ? WriteTimeout : LeaderRequestTimeout, cancellationToken);
+                var reply = await _requests.SendAsync(
+                    leader, election, kind, body, isWrite ? WriteTimeout : LeaderRequestTimeout, cancellationToken);
                 // Without a response the outcome of a write is unknown, and a retry could apply it twice.
-                response = (reply is null ? null : LedgerResponse.Parse(reply)) ?? (isWrite ? LedgerResponse.Unknown : response);
+                response = (reply is null ? null : LedgerResponse.Parse(reply))
+                    ?? (isWrite ? LedgerResponse.Unknown : response);
             }
 
             if (isFinal(response))
@@ -137,9 +147,11 @@ public sealed partial class QuorumStore
                 {
                     LedgerOutcome.Stale when createStaleError is not null => throw createStaleError(),
                     LedgerOutcome.Full => throw new StoreUnavailableException(
-                        $"quorum: the ledger of election '{election}' is full ({ElectionState.MaxLedgerSize} characters); store less data"),
+                        $"quorum: the ledger of election '{election}' is full ({ElectionState.MaxLedgerSize} " +
+                        "characters); store less data"),
                     LedgerOutcome.Unknown => throw new StoreUnavailableException(
-                        "quorum: the leader did not confirm the write, or its term ended first; the write may or may not have been applied, so read before retrying"),
+                        "quorum: the leader did not confirm the write, or its term ended first; " +
+                        "the write may or may not have been applied, so read before retrying"),
                     _ => null,
                 };
             }
@@ -157,7 +169,13 @@ public sealed partial class QuorumStore
         {
             var response = await ReadLocalAsync(election, query, cancellationToken);
             if (response is { Outcome: LedgerOutcome.Redirect, Leader: { } leader } &&
-                await _requests.SendAsync(leader, election, RequestKind.Read, Bytes.Write(query.Write), LeaderRequestTimeout, cancellationToken) is { } reply)
+                await _requests.SendAsync(
+                    leader,
+                    election,
+                    RequestKind.Read,
+                    Bytes.Write(query.Write),
+                    LeaderRequestTimeout,
+                    cancellationToken) is { } reply)
             {
                 response = LedgerResponse.Parse(reply) ?? response;
             }
@@ -174,7 +192,8 @@ public sealed partial class QuorumStore
     /// Reads from the local group with a timeout, because a leader without a majority would not respond until its lease
     /// expires.
     /// </summary>
-    private async Task<LedgerResponse> ReadLocalAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
+    private async Task<LedgerResponse> ReadLocalAsync(
+        string election, LedgerQuery query, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(LedgerTimeout, _clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -184,7 +203,9 @@ public sealed partial class QuorumStore
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new StoreUnavailableException($"quorum: this peer is the leader, but no majority confirmed it within {LedgerTimeout.TotalSeconds:0} s");
+            throw new StoreUnavailableException(
+                "quorum: this peer is the leader, but no majority confirmed it within " +
+                $"{LedgerTimeout.TotalSeconds:0} s");
         }
     }
 
@@ -192,13 +213,19 @@ public sealed partial class QuorumStore
     /// Reads from a majority of the peers while there is no leader. See <see cref="LocalRead.Resolve"/>.
     /// </summary>
     /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
-    private async Task<byte[]?> ReadWithoutLeaderAsync(string election, LedgerQuery query, CancellationToken cancellationToken)
+    private async Task<byte[]?> ReadWithoutLeaderAsync(
+        string election, LedgerQuery query, CancellationToken cancellationToken)
     {
         var known = new Dictionary<string, LocalRead>(StringComparer.Ordinal)
         {
             [_peers.Self] = await GetGroup(election).GetLocalReadAsync(query, cancellationToken),
         };
-        await QueryMajorityAsync(election, RequestKind.LocalRead, Bytes.Write(query.Write), (peer, response) => LocalRead.Parse(response) is { } reported && known.TryAdd(peer, reported), cancellationToken);
+        await QueryMajorityAsync(
+            election,
+            RequestKind.LocalRead,
+            Bytes.Write(query.Write),
+            (peer, response) => LocalRead.Parse(response) is { } reported && known.TryAdd(peer, reported),
+            cancellationToken);
         return LocalRead.Resolve(known);
     }
 }

@@ -35,7 +35,8 @@ public sealed partial class QuorumStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    public async ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         await ExchangeAsync(election, cancellationToken);
@@ -49,7 +50,12 @@ public sealed partial class QuorumStore
     private async Task<IReadOnlyList<Member>> ExchangeAsync(string election, CancellationToken cancellationToken)
     {
         var members = GetMembers(election);
-        await QueryMajorityAsync(election, RequestKind.Members, members.ToBytes(), (_, response) => members.TryMerge(response), cancellationToken);
+        await QueryMajorityAsync(
+            election,
+            RequestKind.Members,
+            members.ToBytes(),
+            (_, response) => members.TryMerge(response),
+            cancellationToken);
         return members.List();
     }
 
@@ -63,20 +69,28 @@ public sealed partial class QuorumStore
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>
     private async Task QueryMajorityAsync(
-        string election, RequestKind kind, byte[] body, Func<string, byte[], bool> accept, CancellationToken cancellationToken)
+        string election,
+        RequestKind kind,
+        byte[] body,
+        Func<string, byte[], bool> accept,
+        CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var tally = new QuorumTally(_peers.Self, GetGroup(election).Eligible);
         if (!tally.IsMajority)
         {
-            await _requests.SendToMajorityAsync(election, kind, body, MajorityTimeout, tally, accept, cancellationToken);
+            await _requests.SendToMajorityAsync(
+                election, kind, body, MajorityTimeout, tally, accept, cancellationToken);
         }
         else
         {
             // This peer is the only voter, so it sends the request without waiting for responses.
             foreach (var peer in _peers.Others.Keys)
                 _ = _requests.SendAsync(peer, election, kind, body, MajorityTimeout, cancellationToken).ContinueWith(
-                    static t => _ = t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+                    static t => _ = t.Exception,
+                    CancellationToken.None,
+                    TaskContinuationOptions.OnlyOnFaulted,
+                    TaskScheduler.Default);
         }
 
         _reporter.ReportReachability(election, tally.Reached, tally.Voters.Count);

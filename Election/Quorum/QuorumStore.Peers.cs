@@ -43,7 +43,8 @@ public sealed partial class QuorumStore
         {
             return GetGroup(election);
         }
-        catch (Exception refused) when (refused is ArgumentException or StoreUnavailableException or ObjectDisposedException)
+        catch (Exception refused)
+            when (refused is ArgumentException or StoreUnavailableException or ObjectDisposedException)
         {
             // The sender is authenticated, but it may run a different version, or a peer may be shutting down.
             return null;
@@ -64,7 +65,9 @@ public sealed partial class QuorumStore
             using var timeout = new CancellationTokenSource(ResponseTimeout, _clock);
             response = await HandleRequestAsync(request, connection.Peer == Claim.Client, timeout.Token);
         }
-        catch (Exception failure) when (failure is StoreUnavailableException or OperationCanceledException or ObjectDisposedException or ArgumentException)
+        catch (Exception failure)
+            when (failure is StoreUnavailableException or OperationCanceledException or ObjectDisposedException
+                or ArgumentException)
         {
             // The requester receives an empty response.
         }
@@ -76,7 +79,8 @@ public sealed partial class QuorumStore
         connection.Send(new PeerMessage.Response(request.Number, response).ToBytes());
     }
 
-    private async Task<byte[]?> HandleRequestAsync(PeerMessage.Request request, bool isFromClient, CancellationToken cancellationToken)
+    private async Task<byte[]?> HandleRequestAsync(
+        PeerMessage.Request request, bool isFromClient, CancellationToken cancellationToken)
     {
         // A read-only client must not create groups, which count toward this peer's election limit.
         if (isFromClient && !IsKnownElection(request.Election))
@@ -96,8 +100,10 @@ public sealed partial class QuorumStore
             case RequestKind.Read when Bytes.TryRead(request.Body, LedgerQuery.Read) is { } query:
                 return (await group.ReadAsync(query, cancellationToken)).ToBytes();
             case RequestKind.Write when !isFromClient && ForwardedWrite.Parse(request.Body) is { } write:
-                return (await group.WriteAsync(write.Term(request.Election), write.Command, cancellationToken)).ToBytes();
-            case RequestKind.MakeEligible when !isFromClient && Bytes.TryRead(request.Body, r => r.ReadString()) is { } peer:
+                return (await group.WriteAsync(write.Term(request.Election), write.Command, cancellationToken))
+                    .ToBytes();
+            case RequestKind.MakeEligible
+                when !isFromClient && Bytes.TryRead(request.Body, r => r.ReadString()) is { } peer:
                 return (await group.MakeEligibleAsync(peer, cancellationToken)).ToBytes();
             default:
                 return null;
@@ -105,7 +111,8 @@ public sealed partial class QuorumStore
     }
 
     private bool IsKnownElection(string election) => _groups.ContainsKey(election) ||
-        (ElectionOptionsValidator.IsName(election) && Directory.Exists(Path.GetDirectoryName(_folder.GetLogPath(election))));
+        (ElectionOptionsValidator.IsName(election) &&
+            Directory.Exists(Path.GetDirectoryName(_folder.GetLogPath(election))));
 
     private byte[]? CreateEmptyResponse(PeerMessage.Request request) => request.RequestKind switch
     {

@@ -57,7 +57,11 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     }
 
     internal QuorumStore(
-        QuorumOptions options, TimeProvider clock, ILogger? logger, Action<string, int, int>? majority, Action<string>? dropped)
+        QuorumOptions options,
+        TimeProvider clock,
+        ILogger? logger,
+        Action<string, int, int>? majority,
+        Action<string>? dropped)
     {
         ArgumentNullException.ThrowIfNull(options);
         if (options.Validate() is { Count: > 0 } problems)
@@ -69,7 +73,8 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
         if (_folder.IsTemporary)
             _reporter.TemporaryDataFolder(_folder.Root);
         _requests = new PeerRequests(_peers, clock, (peer, content) => _connections!.Send(peer, content));
-        _connections = new PeerConnections(_peers, new ClusterKey(options.ClusterKey), clock, _reporter, () => IsIsolated(), OnMessage);
+        _connections = new PeerConnections(
+            _peers, new ClusterKey(options.ClusterKey), clock, _reporter, () => IsIsolated(), OnMessage);
     }
 
     /// <inheritdoc/>
@@ -80,7 +85,8 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
 
     /// <inheritdoc/>
     public string Promise =>
-        "one leader at a time, even if a minority of peers fails, unless a data folder is lost or rolled back; stale writes are always rejected";
+        "one leader at a time, even if a minority of peers fails, unless a data folder is lost or rolled back; " +
+        "stale writes are always rejected";
 
     /// <summary>This peer's id.</summary>
     public string NodeId => _peers.Self;
@@ -132,7 +138,8 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     }
 
     /// <inheritdoc/>
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    public async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
@@ -151,7 +158,8 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     public IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         CallerContext.Leave(ObserveGroupAsync(election, cancellationToken));
 
-    private async IAsyncEnumerable<Sighting> ObserveGroupAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<Sighting> ObserveGroupAsync(
+        string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var group = GetGroup(election);
         using var subscription = group.Subscribe();
@@ -185,7 +193,8 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     }
 
     /// <summary>Returns the number of candidacies waiting at this peer.</summary>
-    internal Task<int> CountWaitingAsync(string election) => GetGroup(election).CountWaitingAsync(CancellationToken.None);
+    internal Task<int> CountWaitingAsync(string election) =>
+        GetGroup(election).CountWaitingAsync(CancellationToken.None);
 
     private Group GetGroup(string election)
     {
@@ -193,14 +202,21 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
         if (_groups.TryGetValue(election, out var known))
             return known.Value;
         if (!ElectionOptionsValidator.IsName(election))
-            throw new ArgumentException($"'{election}' is not a valid election name; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(election));
+            throw new ArgumentException(
+                $"'{election}' is not a valid election name; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -",
+                nameof(election));
         if (_groups.Count >= MaxElections)
-            throw new StoreUnavailableException($"quorum: this peer has reached the limit of {MaxElections} elections; distribute them across more clusters");
+            throw new StoreUnavailableException(
+                $"quorum: this peer has reached the limit of {MaxElections} elections; " +
+                "distribute them across more clusters");
         return _groups.GetOrAdd(election, name => new Lazy<Group>(() => new Group(
-            name, _peers, _folder.GetLogPath(name), _clock, PeerRandom.Create(), message => Send(name, message), _reporter))).Value;
+            name, _peers, _folder.GetLogPath(name), _clock, PeerRandom.Create(), message => Send(name, message),
+            _reporter))).Value;
     }
 
-    private void Send(string election, RaftMessage message) => _connections.Send(message.To, new PeerMessage.Raft(election, message).ToBytes());
+    private void Send(string election, RaftMessage message) =>
+        _connections.Send(message.To, new PeerMessage.Raft(election, message).ToBytes());
 
-    private MemberTable GetMembers(string election) => _members.GetOrAdd(election, name => new MemberTable(name, _clock));
+    private MemberTable GetMembers(string election) =>
+        _members.GetOrAdd(election, name => new MemberTable(name, _clock));
 }

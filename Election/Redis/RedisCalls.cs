@@ -39,7 +39,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// <summary>The prefix of all keys and channels.</summary>
     public string KeyPrefix { get; set; } = "";
 
-    public string ChannelPrefix(string election) => RedisKeys.ChannelPrefix(KeyPrefix, election, connection.GetDatabase().Database);
+    public string ChannelPrefix(string election) =>
+        RedisKeys.ChannelPrefix(KeyPrefix, election, connection.GetDatabase().Database);
 
     /// <summary>The full name of the channel that a leader subscribes to on its dedicated connection.</summary>
     public string LeaderChannel(Term term) =>
@@ -62,8 +63,23 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// <param name="cancellationToken">Cancels the wait, not the request.</param>
     /// <param name="onLateResponse">Receives a response that arrives after the wait has ended.</param>
     public ValueTask<RedisResult> RunLeaseScriptAsync(
-        RedisScript script, string election, string candidate, RedisValue[] values, TimeSpan timeout, CancellationToken cancellationToken, Action<RedisResult>? onLateResponse = null) =>
-        ExecuteAsync(db => db.EvaluateAsync(script, RedisKeys.LeaseScriptKeys(election), [Prefixes(election, db.Database), candidate, .. values]), timeout, cancellationToken, script.IsThrottled, onLateResponse);
+        RedisScript script,
+        string election,
+        string candidate,
+        RedisValue[] values,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Action<RedisResult>? onLateResponse = null) =>
+        ExecuteAsync(
+            db =>
+                db.EvaluateAsync(
+                    script,
+                    RedisKeys.LeaseScriptKeys(election),
+                    [Prefixes(election, db.Database), candidate, .. values]),
+            timeout,
+            cancellationToken,
+            script.IsThrottled,
+            onLateResponse);
 
     public ValueTask<T> ExecuteAsync<T>(Func<RedisTarget, Task<T>> request, CancellationToken cancellationToken) =>
         ExecuteAsync(request, RequestTimeout.Max, cancellationToken);
@@ -73,14 +89,18 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     /// next connection.
     /// </summary>
     public async ValueTask SubscribeAsync(
-        RedisChannel channel, Action<RedisChannel, RedisValue> handler, TimeSpan timeout, CancellationToken cancellationToken) =>
+        RedisChannel channel,
+        Action<RedisChannel, RedisValue> handler,
+        TimeSpan timeout,
+        CancellationToken cancellationToken) =>
         await RunAsync(
             ConnectionType.Subscription,
             async () =>
             {
                 await connection.GetSubscriber().SubscribeAsync(channel, handler);
                 if (IsCluster)
-                    await connection.GetSubscriber().SubscribeAsync(RedisKeys.RoutedChannel(KeyPrefix, channel), handler);
+                    await connection.GetSubscriber()
+                        .SubscribeAsync(RedisKeys.RoutedChannel(KeyPrefix, channel), handler);
                 return true;
             },
             timeout,
@@ -102,7 +122,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         }
     }
 
-    public StoreUnavailableException ConnectionLostError() => RedisErrors.Unavailable(connection, "closed the connection; retrying");
+    public StoreUnavailableException ConnectionLostError() =>
+        RedisErrors.Unavailable(connection, "closed the connection; retrying");
 
     public StoreUnavailableException UnconfirmedError(string problem, Exception? exception = null) =>
         RedisErrors.Unavailable(connection, problem, exception);
@@ -137,7 +158,13 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         CancellationToken cancellationToken,
         bool isThrottled = false,
         Action<T>? onLateResponse = null) =>
-        RunAsync(ConnectionType.Interactive, () => SendAsync(request), timeout, isThrottled, onLateResponse, cancellationToken);
+        RunAsync(
+            ConnectionType.Interactive,
+            () => SendAsync(request),
+            timeout,
+            isThrottled,
+            onLateResponse,
+            cancellationToken);
 
     private Task<T> SendAsync<T>(Func<RedisTarget, Task<T>> request) =>
         _sentinel?.RunAsync(request, KeyPrefix) ?? request(new RedisTarget(connection.GetDatabase(), KeyPrefix));

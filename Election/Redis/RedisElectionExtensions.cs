@@ -48,7 +48,8 @@ public static class RedisElectionExtensions
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="confirmByReplicas"/> is negative.</exception>
     /// <exception cref="ArgumentException"><paramref name="keyPrefix"/> is invalid.</exception>
-    public static ElectionBuilder UseRedis(this ElectionBuilder election, string? name, string keyPrefix = "", int confirmByReplicas = 0)
+    public static ElectionBuilder UseRedis(
+        this ElectionBuilder election, string? name, string keyPrefix = "", int confirmByReplicas = 0)
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(keyPrefix);
@@ -56,15 +57,19 @@ public static class RedisElectionExtensions
         ArgumentOutOfRangeException.ThrowIfNegative(confirmByReplicas);
         var serviceKey = (typeof(RedisStore), name);
         if (name is not null)
-            election.Services.TryAddKeyedSingleton(serviceKey, (services, _) => NamedClient.FromConfiguration(services, name));
+            election.Services.TryAddKeyedSingleton(serviceKey, (services, _) =>
+                NamedClient.FromConfiguration(services, name));
         return election.UseStore(services =>
         {
             var isService = services.GetRequiredService<IServiceProviderIsKeyedService>();
             Func<IConnectionMultiplexer> connect;
             if (name is null)
             {
-                connect = isService.IsService(typeof(IConnectionMultiplexer)) ? services.GetRequiredService<IConnectionMultiplexer> : throw new InvalidOperationException(
-                    $"Election '{election.Election}': the host has no {nameof(IConnectionMultiplexer)}; register one, or pass it or the name of a connection string to {nameof(UseRedis)}.");
+                connect = isService.IsService(typeof(IConnectionMultiplexer))
+                    ? services.GetRequiredService<IConnectionMultiplexer>
+                    : throw new InvalidOperationException(
+                        $"Election '{election.Election}': the host has no {nameof(IConnectionMultiplexer)}; " +
+                        $"register one, or pass it or the name of a connection string to {nameof(UseRedis)}.");
             }
             else
             {
@@ -73,7 +78,10 @@ public static class RedisElectionExtensions
                     : services.GetRequiredKeyedService<NamedClient>(serviceKey).Connect;
             }
 
-            return new LazyRedisStore(connect, client => new RedisStore(client, BootClock.Instance, confirmByReplicas) { KeyPrefix = keyPrefix }, confirmByReplicas);
+            return new LazyRedisStore(
+                connect,
+                client => new RedisStore(client, BootClock.Instance, confirmByReplicas) { KeyPrefix = keyPrefix },
+                confirmByReplicas);
         });
     }
 }

@@ -13,7 +13,11 @@ internal static class RedisKeys
     {
         // The client concatenates prefix and suffix while it writes the request, so the full names are never allocated.
         RedisKey start = (byte[]?)Key(election, "");
-        return [start.Append("seat"), start.Append("term"), start.Append("line"), start.Append("fence"), start.Append("members"), start.Append("ranks")];
+        return
+        [
+            start.Append("seat"), start.Append("term"), start.Append("line"), start.Append("fence"),
+            start.Append("members"), start.Append("ranks"),
+        ];
     }
 
     /// <summary>
@@ -36,14 +40,16 @@ internal static class RedisKeys
     /// Returns the prefix of an election's channels. It includes the database number, because channels, unlike keys,
     /// are shared by all databases of a server.
     /// </summary>
-    public static string ChannelPrefix(string keyPrefix, string election, int database) => $"{keyPrefix}election:{database}:{election}:";
+    public static string ChannelPrefix(string keyPrefix, string election, int database) =>
+        $"{keyPrefix}election:{database}:{election}:";
 
     /// <summary>
     /// Returns the prefix of an election's channels in a cluster. PUBLISH counts only the subscribers on its own
     /// server, so a hash tag routes subscriptions to the server that has the election's keys. Messages are also
     /// published on the plain channel, for nodes that run an earlier version.
     /// </summary>
-    public static string RoutedPrefix(string keyPrefix, string election, int database) => $"{keyPrefix}election:{database}:{{{election}}}:";
+    public static string RoutedPrefix(string keyPrefix, string election, int database) =>
+        $"{keyPrefix}election:{database}:{{{election}}}:";
 
     /// <summary>Converts a plain channel to its routed counterpart in a cluster.</summary>
     public static RedisChannel RoutedChannel(string keyPrefix, RedisChannel channel)
@@ -62,7 +68,8 @@ internal static class RedisKeys
     /// A channel on which nothing is published. The leader's subscription to it shows that the leader's connection is
     /// open.
     /// </summary>
-    public static string LeaderChannel(string prefix, long token) => string.Create(CultureInfo.InvariantCulture, $"{prefix}leads:{token}");
+    public static string LeaderChannel(string prefix, long token) =>
+        string.Create(CultureInfo.InvariantCulture, $"{prefix}leads:{token}");
 
     private static RedisKey Key(string election, string name) => $"election:{{{election}}}:{name}";
 }

@@ -23,13 +23,15 @@ internal sealed class RedisLedger(RedisCalls calls)
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
-        return WriteAsync(RedisScript.Append, term, RedisKeys.Log(term.Election, log), [entry, keep], cancellationToken);
+        return WriteAsync(
+            RedisScript.Append, term, RedisKeys.Log(term.Election, log), [entry, keep], cancellationToken);
     }
 
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
         string election, string log, CancellationToken cancellationToken)
     {
-        var entries = await calls.ExecuteAsync(db => db.ListRangeAsync(RedisKeys.Log(election, log)), cancellationToken);
+        var entries =
+            await calls.ExecuteAsync(db => db.ListRangeAsync(RedisKeys.Log(election, log)), cancellationToken);
         return [.. entries.Select(e => (string)e!)];
     }
 

@@ -17,7 +17,8 @@ internal sealed class RedisMembers(RedisCalls calls)
     /// <param name="self">The member that sends the heartbeat.</param>
     /// <param name="isWaiting">Whether the member is waiting for the lease.</param>
     /// <param name="cancellationToken">Cancels the wait for the response.</param>
-    public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, bool isWaiting, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(
+        Member self, bool isWaiting, CancellationToken cancellationToken)
     {
         var roster = RosterOf(self.Election);
         var requestAll = roster.TryStartRefresh();
@@ -29,8 +30,16 @@ internal sealed class RedisMembers(RedisCalls calls)
         try
         {
             var result = (RedisResult[])(await calls.RunLeaseScriptAsync(
-                RedisScript.Heartbeat, self.Election, self.Id.ToString(), values, RequestTimeout.Max, cancellationToken))!;
-            var rows = ((string[])result[2]!).Chunk(2).Select(pair => Parse(self.Election, pair[0], pair[1], self.Id)).ToArray();
+                RedisScript.Heartbeat,
+                self.Election,
+                self.Id.ToString(),
+                values,
+                RequestTimeout.Max,
+                cancellationToken))!;
+            var rows = ((string[])result[2]!)
+                .Chunk(2)
+                .Select(pair => Parse(self.Election, pair[0], pair[1], self.Id))
+                .ToArray();
             return (int)result[1] == 1
                 ? roster.ReplaceAll(rows, (int)result[0])
                 : roster.MergeHead(rows, (int)result[0], (int)result[3], includesAllRanked: (int)result[4] == 1);
@@ -48,7 +57,8 @@ internal sealed class RedisMembers(RedisCalls calls)
 
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
     {
-        var entries = await calls.ExecuteAsync(db => db.HashGetAllAsync(RedisKeys.Members(election)), cancellationToken);
+        var entries =
+            await calls.ExecuteAsync(db => db.HashGetAllAsync(RedisKeys.Members(election)), cancellationToken);
         return entries.Select(e => Parse(election, e.Name!, e.Value!)).Ranked();
     }
 
@@ -56,10 +66,12 @@ internal sealed class RedisMembers(RedisCalls calls)
     {
         if (_rosters.TryGetValue(election, out var roster))
             roster.Remove(id);
-        await calls.RunLeaseScriptAsync(RedisScript.Leave, election, id.ToString(), [], RequestTimeout.Max, cancellationToken);
+        await calls.RunLeaseScriptAsync(
+            RedisScript.Leave, election, id.ToString(), [], RequestTimeout.Max, cancellationToken);
     }
 
-    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    public async ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         RedisValue[] values = [nodeTimeout.TotalMilliseconds];
         var removed = (int)await calls.RunLeaseScriptAsync(
@@ -85,14 +97,18 @@ internal sealed class RedisMembers(RedisCalls calls)
             Time(1));
 
         // Other clients can write to the store, and one invalid date must not hide all members.
-        DateTimeOffset Time(int field) => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(ParseField(field), 0, MaxUnixMilliseconds));
+        DateTimeOffset Time(int field) =>
+            DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(ParseField(field), 0, MaxUnixMilliseconds));
 
         long ParseField(int field) =>
-            field < fields.Length && long.TryParse(fields[field], CultureInfo.InvariantCulture, out var number) ? number : 0;
+            field < fields.Length && long.TryParse(fields[field], CultureInfo.InvariantCulture, out var number)
+                ? number
+                : 0;
     }
 
     /// <summary>
     /// Parses a candidate ID, reusing the caller's own instance to avoid retaining copies of its strings.
     /// </summary>
-    private static CandidateId IdOf(string name, CandidateId self) => LeaseState.ParseCandidateId(name) is var id && id == self ? self : id;
+    private static CandidateId IdOf(string name, CandidateId self) =>
+        LeaseState.ParseCandidateId(name) is var id && id == self ? self : id;
 }

@@ -103,7 +103,8 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     internal static string GetGuarantee(int confirmByReplicas) => confirmByReplicas == 0
         ? "one leader at a time unless the server loses data or a lagging replica is promoted; "
             + "stale writes are always rejected"
-        : $"one leader at a time unless the server loses data, even if one of its {confirmByReplicas} replicas is promoted; "
+        : "one leader at a time unless the server loses data, "
+        + $"even if one of its {confirmByReplicas} replicas is promoted; "
             + "stale writes are always rejected";
 
     /// <inheritdoc/>
@@ -118,7 +119,9 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         try
         {
             var grant = await LeaseWaiter.AcquireAsync(queueEntry, _clock, cancellationToken);
-            var connection = candidacy.FailoverOnDisconnect ? new LeaderConnection(_calls, grant.Term, candidacy) : null;
+            var connection = candidacy.FailoverOnDisconnect
+                ? new LeaderConnection(_calls, grant.Term, candidacy)
+                : null;
             _held.Add(grant.Term, new HeldLease(candidacy, connection))?.Connection?.Dispose();
             connection?.Start();
             return grant;
@@ -130,7 +133,8 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     }
 
     /// <inheritdoc/>
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    public async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var connection = _held.Find(term)?.Connection;
@@ -142,12 +146,19 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         }
 
         var timeout = RequestTimeout.ForLease(leaseDuration);
-        var replicationId = _confirmation is null ? null : await _confirmation.GetReplicationIdAsync(timeout, cancellationToken);
+        var replicationId = _confirmation is null
+            ? null
+            : await _confirmation.GetReplicationIdAsync(timeout, cancellationToken);
         RedisValue[] values = [term.Token, LeaseState.ToMilliseconds(leaseDuration)];
         // Each term has a separate request, so that its trust window starts when that request is sent. The client
         // batches requests that are due at the same time.
         var result = await _calls.RunLeaseScriptAsync(
-            connection is null ? RedisScript.Renew : RedisScript.RenewConnected, term.Election, term.Candidate.ToString(), values, timeout, cancellationToken);
+            connection is null ? RedisScript.Renew : RedisScript.RenewConnected,
+            term.Election,
+            term.Candidate.ToString(),
+            values,
+            timeout,
+            cancellationToken);
         if ((int)result == 1)
         {
             if (replicationId is not null)
@@ -165,7 +176,12 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         using var detached = CallerContext.Leave();
         Forget(term);
         await _calls.RunLeaseScriptAsync(
-            RedisScript.Release, term.Election, term.Candidate.ToString(), [term.Token], RequestTimeout.Max, cancellationToken);
+            RedisScript.Release,
+            term.Election,
+            term.Candidate.ToString(),
+            [term.Token],
+            RequestTimeout.Max,
+            cancellationToken);
     }
 
     /// <inheritdoc/>

@@ -90,7 +90,8 @@ internal sealed class Roster
             var last = headCount > 0 ? rows[headCount - 1] : null;
             foreach (var row in _rows.Values.Where(r => r.Role != Role.Observer && !received.Contains(r.Id)).ToList())
             {
-                if (includesAllRanked || (last is not null && Rank.Compare(row.Priority, row.Id, last.Priority, last.Id) < 0))
+                if (includesAllRanked ||
+                    (last is not null && Rank.Compare(row.Priority, row.Id, last.Priority, last.Id) < 0))
                     _rows.Remove(row.Id);
             }
 

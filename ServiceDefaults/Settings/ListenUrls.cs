@@ -18,14 +18,18 @@ internal static class ListenUrls
             problems.Add($"{port.Source} is '{port.Text}' together with {urls.Source}; specify only one of them");
         // Among variables, the ASP.NET Core ones take precedence. Aspire and container images set them deliberately,
         // whereas PORT may be inherited from the parent process.
-        var selected = new[] { urls, given[SharedSettings.HttpPorts], port }.OfType<SettingValue>().MaxBy(v => v.Precedence);
+        var selected =
+            new[] { urls, given[SharedSettings.HttpPorts], port }.OfType<SettingValue>().MaxBy(v => v.Precedence);
         if (selected is null)
             return (DefaultUrl, SharedSettings.Urls.Flag!);
         if (selected != urls)
             return (selected == port ? FromPort(port, problems) : FromPorts(selected, problems), selected.Source);
-        var listen = selected.Text.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(Normalize).ToList();
+        var listen = selected.Text.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(Normalize)
+            .ToList();
         if (listen.Count == 0 || listen.Contains(null))
-            problems.Add($"{selected.Source} is '{selected.Text}'; allowed: http://ADDRESS:PORT, or a list separated by ';'");
+            problems.Add(
+                $"{selected.Source} is '{selected.Text}'; allowed: http://ADDRESS:PORT, or a list separated by ';'");
         return (string.Join(';', listen), selected.Source);
     }
 
@@ -33,9 +37,11 @@ internal static class ListenUrls
     /// Returns a one-line error message if the exception is a failure to bind, otherwise null. Kestrel throws
     /// <see cref="IOException"/> for a port that is in use, and passes other socket errors through.
     /// </summary>
-    public static string? DescribeBindFailure(string source, string urls, Exception exception) => exception is IOException or SocketException
-        ? $"{source}: cannot listen on {urls}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; choose another port, or 0 for a free one"
-        : null;
+    public static string? DescribeBindFailure(string source, string urls, Exception exception) =>
+        exception is IOException or SocketException
+            ? $"{source}: cannot listen on {urls}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; " +
+              "choose another port, or 0 for a free one"
+            : null;
 
     /// <summary>Configures the web server to listen only on the specified URLs.</summary>
     public static void Listen(this IWebHostBuilder host, string urls) => host
@@ -47,20 +53,27 @@ internal static class ListenUrls
     {
         var number = ParsePort(port.Text);
         if (number is null)
-            problems.Add($"{port.Source} is '{port.Text}'; allowed: 0 to {IPEndPoint.MaxPort}, where 0 selects a free port");
+            problems.Add(
+                $"{port.Source} is '{port.Text}'; allowed: 0 to {IPEndPoint.MaxPort}, where 0 selects a free port");
         return $"http://127.0.0.1:{number}";
     }
 
     private static string FromPorts(SettingValue ports, List<string> problems)
     {
-        var numbers = ports.Text.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(ParsePort).ToList();
+        var numbers = ports.Text.Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(ParsePort)
+            .ToList();
         if (numbers.Count == 0 || numbers.Contains(null))
-            problems.Add($"{ports.Source} is '{ports.Text}'; allowed: 0 to {IPEndPoint.MaxPort}, or a list separated by ';'");
+            problems.Add(
+                $"{ports.Source} is '{ports.Text}'; allowed: 0 to {IPEndPoint.MaxPort}, or a list separated by ';'");
         return string.Join(';', numbers.Select(n => $"http://*:{n}"));
     }
 
     private static int? ParsePort(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= IPEndPoint.MaxPort ? number : null;
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) &&
+            number <= IPEndPoint.MaxPort
+            ? number
+            : null;
 
     /// <summary>
     /// Normalizes a URL for Kestrel, or returns null if it is invalid. Host names are rejected because Kestrel would
@@ -69,9 +82,12 @@ internal static class ListenUrls
     private static string? Normalize(string url)
     {
         // Kestrel's wildcards are not valid host names, so Uri cannot parse them.
-        var isWildcard = url.Contains("://*", StringComparison.Ordinal) || url.Contains("://+", StringComparison.Ordinal);
-        var plain = url.Replace("://*", "://0.0.0.0", StringComparison.Ordinal).Replace("://+", "://0.0.0.0", StringComparison.Ordinal);
-        if (!Uri.TryCreate(plain, UriKind.Absolute, out var uri) || uri.Scheme != Uri.UriSchemeHttp || uri.PathAndQuery != "/" ||
+        var isWildcard =
+            url.Contains("://*", StringComparison.Ordinal) || url.Contains("://+", StringComparison.Ordinal);
+        var plain = url.Replace("://*", "://0.0.0.0", StringComparison.Ordinal)
+            .Replace("://+", "://0.0.0.0", StringComparison.Ordinal);
+        if (!Uri.TryCreate(plain, UriKind.Absolute, out var uri) || uri.Scheme != Uri.UriSchemeHttp ||
+            uri.PathAndQuery != "/" ||
             uri.UserInfo.Length > 0 || uri.Fragment.Length > 0)
         {
             return null;

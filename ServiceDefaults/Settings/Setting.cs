@@ -15,5 +15,6 @@ internal sealed record Setting(string? Flag, string Variable, string Default, st
 
     /// <summary>Formats settings for <c>--help</c>, one per line.</summary>
     public static string FormatHelp(IEnumerable<Setting> settings) => string.Join('\n', settings.Select(s =>
-        $"  {s.Flag,-17} {s.Variable,-28} {s.Description}" + (s.Default.Length > 0 ? $" (default: {s.Default})" : string.Empty)));
+        $"  {s.Flag,-17} {s.Variable,-28} {s.Description}" +
+        (s.Default.Length > 0 ? $" (default: {s.Default})" : string.Empty)));
 }

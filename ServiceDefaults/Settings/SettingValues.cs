@@ -64,7 +64,9 @@ internal sealed class SettingValues
             var flag = equals > 0 ? argument[..equals] : argument;
             if (_known.FirstOrDefault(s => s.Flag == flag) is not { } setting)
             {
-                problems.Add($"{flag} is not a known flag; allowed: {string.Join(' ', _known.Select(s => s.Flag).OfType<string>())}");
+                problems.Add(
+                    $"{flag} is not a known flag; allowed: " +
+                    $"{string.Join(' ', _known.Select(s => s.Flag).OfType<string>())}");
                 // Skip the flag's value, if any, so that it is not reported as another unknown flag.
                 if (equals < 0 && flag.StartsWith('-') && i + 1 < arguments.Count && !arguments[i + 1].StartsWith('-'))
                     i++;
@@ -92,5 +94,7 @@ internal sealed class SettingValues
     /// credentials.
     /// </summary>
     private static string DescribeRepeatedValue(Setting setting, string? value) =>
-        value is null || setting.IsSecret || value.Contains('@', StringComparison.Ordinal) ? string.Empty : $", the second time as '{value}'";
+        value is null || setting.IsSecret || value.Contains('@', StringComparison.Ordinal)
+            ? string.Empty
+            : $", the second time as '{value}'";
 }

@@ -9,7 +9,10 @@ internal static class SharedSettings
     public static readonly Setting LockName = new("--lock-name", "LOCK_NAME", "leader-election-demo",
         "the election name, 1 to 128 characters of A-Z a-z 0-9 . _ -");
 
-    public static readonly Setting LockDirectory = new("--lock-dir", "LOCK_DIR", "a per-user folder in the temporary directory",
+    public static readonly Setting LockDirectory = new(
+        "--lock-dir",
+        "LOCK_DIR",
+        "a per-user folder in the temporary directory",
         "file store: the folder that holds the lease files");
 
     public static readonly Setting Peers = new("--peers", "PEERS", "none",
@@ -22,10 +25,16 @@ internal static class SharedSettings
         "quorum: the secret that all peers share, at least 16 characters")
     { IsSecret = true };
 
-    public static readonly Setting Kubeconfig = new("--kubeconfig", "KUBECONFIG", "the pod's service account, otherwise ~/.kube/config",
+    public static readonly Setting Kubeconfig = new(
+        "--kubeconfig",
+        "KUBECONFIG",
+        "the pod's service account, otherwise ~/.kube/config",
         "kubernetes: the kubeconfig file with the cluster address and credentials");
 
-    public static readonly Setting Namespace = new("--namespace", "POD_NAMESPACE", "the pod's namespace, otherwise the kubeconfig's",
+    public static readonly Setting Namespace = new(
+        "--namespace",
+        "POD_NAMESPACE",
+        "the pod's namespace, otherwise the kubeconfig's",
         "kubernetes: the namespace of the election's Lease");
 
     public static readonly Setting Port = new("--port", "PORT", "",
@@ -50,6 +59,7 @@ internal static class SharedSettings
     { IsSecret = true };
 
     public static readonly Setting Etcd = new(null, "ConnectionStrings__etcd", "",
-        "the etcd connection string, as injected by Aspire: comma-separated http://host:2379 URLs, optionally followed by ;Username=…;Password=…")
+        "the etcd connection string, as injected by Aspire: comma-separated http://host:2379 URLs, " +
+        "optionally followed by ;Username=…;Password=…")
     { IsSecret = true };
 }

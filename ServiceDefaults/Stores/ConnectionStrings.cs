@@ -9,7 +9,12 @@ namespace AspireElection.ServiceDefaults.Stores;
 /// <c>ToString</c> would print them.
 /// </summary>
 internal sealed class ConnectionStrings(
-    string? redis, string? postgres, EtcdOptions? etcd, SettingValue? redisSetting, SettingValue? postgresSetting, SettingValue? etcdSetting)
+    string? redis,
+    string? postgres,
+    EtcdOptions? etcd,
+    SettingValue? redisSetting,
+    SettingValue? postgresSetting,
+    SettingValue? etcdSetting)
 {
     public string? Redis => redis;
 
@@ -37,7 +42,8 @@ internal sealed class ConnectionStrings(
             etcd);
     }
 
-    private static readonly HashSet<string> s_etcdParameters = new(StringComparer.OrdinalIgnoreCase) { "Username", "Password", "CaFile", "CertificateFile", "KeyFile" };
+    private static readonly HashSet<string> s_etcdParameters =
+        new(StringComparer.OrdinalIgnoreCase) { "Username", "Password", "CaFile", "CertificateFile", "KeyFile" };
 
     private const string InvalidAndRedacted = "invalid (the value is not shown because it may contain a password)";
 
@@ -64,7 +70,9 @@ internal sealed class ConnectionStrings(
             // The client's error message may contain the password, so the generic message below is used instead.
         }
 
-        problems.Add($"{given.Source} is {InvalidAndRedacted}; allowed: host:6379,password=…,ssl=false or redis://user:password@host:6379/0");
+        problems.Add(
+            $"{given.Source} is {InvalidAndRedacted}; allowed: " +
+            "host:6379,password=…,ssl=false or redis://user:password@host:6379/0");
         return null;
     }
 
@@ -81,7 +89,8 @@ internal sealed class ConnectionStrings(
     /// </summary>
     private static bool IsSafeToPrint(string? name, string[] parts) =>
         name is not null && name.All(char.IsAsciiLetter)
-        && Array.FindIndex(parts, part => part.TrimStart().StartsWith($"{name}=", StringComparison.OrdinalIgnoreCase)) is > 0 and var index
+        && Array.FindIndex(parts, part => part.TrimStart().StartsWith($"{name}=", StringComparison.OrdinalIgnoreCase))
+            is > 0 and var index
         && !parts[index - 1].TrimStart().StartsWith("password", StringComparison.OrdinalIgnoreCase);
 
     private static string? ReadPostgres(SettingValue given, List<string> problems)
@@ -99,10 +108,16 @@ internal sealed class ConnectionStrings(
         try
         {
             var options = EtcdOptions.Parse(given.Text);
-            foreach (var (name, file) in ((string, string?)[])[("CaFile", options.CaFile), ("CertificateFile", options.CertificateFile), ("KeyFile", options.KeyFile)])
+            foreach (var (name, file) in ((string, string?)[])
+            [
+                ("CaFile", options.CaFile),
+                ("CertificateFile", options.CertificateFile),
+                ("KeyFile", options.KeyFile),
+            ])
             {
                 if (file is not null && !File.Exists(file))
-                    problems.Add($"{given.Source} sets {name} to '{file}', which does not exist; allowed: an existing PEM file");
+                    problems.Add(
+                        $"{given.Source} sets {name} to '{file}', which does not exist; allowed: an existing PEM file");
             }
 
             return options;
@@ -114,7 +129,9 @@ internal sealed class ConnectionStrings(
         }
         catch (FormatException)
         {
-            problems.Add($"{given.Source} is {InvalidAndRedacted}; allowed: comma-separated http://host:2379 URLs, optionally followed by ;Username=…;Password=…");
+            problems.Add(
+                $"{given.Source} is {InvalidAndRedacted}; allowed: comma-separated http://host:2379 URLs, " +
+                "optionally followed by ;Username=…;Password=…");
             return null;
         }
     }

@@ -11,7 +11,8 @@ internal static partial class DatabaseUrl
 {
     /// <summary>Describes the accepted formats, for error messages.</summary>
     public const string Allowed =
-        "postgres://user:password@host:5432/database, host=… user=… password=… dbname=…, or an Npgsql connection string";
+        "postgres://user:password@host:5432/database, host=… user=… password=… dbname=…, " +
+        "or an Npgsql connection string";
 
     private static readonly Dictionary<string, string> KeywordNames = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -48,7 +49,8 @@ internal static partial class DatabaseUrl
     /// </summary>
     private static readonly HashSet<string> IgnoredKeywords = new(StringComparer.OrdinalIgnoreCase)
     {
-        "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "pgbouncer", "pool_timeout", "uselibpqcompat",
+        "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "pgbouncer",
+        "pool_timeout", "uselibpqcompat",
     };
 
     /// <summary>
@@ -69,7 +71,8 @@ internal static partial class DatabaseUrl
             unknown = exception.Name;
             return null;
         }
-        catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException or InvalidCastException)
+        catch (Exception exception)
+            when (exception is ArgumentException or FormatException or OverflowException or InvalidCastException)
         {
             // The client's error message may contain the password, so the caller reports the accepted formats instead.
             return null;
@@ -99,7 +102,8 @@ internal static partial class DatabaseUrl
             var parts = pair.Split('=', 2);
             var name = Decode(parts[0]);
             // If an @ follows, the question mark was part of an unescaped password, which must not be printed.
-            if (!IsKnown(name) && parts.Length == 2 && !query.Contains('@', StringComparison.Ordinal) && ParameterNamePattern().IsMatch(name))
+            if (!IsKnown(name) && parts.Length == 2 && !query.Contains('@', StringComparison.Ordinal) &&
+                ParameterNamePattern().IsMatch(name))
                 throw new UnknownParameterException(name);
             Set(settings, name, parts.Length == 2 ? Decode(parts[1]) : throw new FormatException());
         }
@@ -164,12 +168,15 @@ internal static partial class DatabaseUrl
             : value.Replace("-", string.Empty, StringComparison.Ordinal);
     }
 
-    private static bool IsKnown(string keyword) => KeywordNames.ContainsKey(keyword) || IgnoredKeywords.Contains(keyword);
+    private static bool IsKnown(string keyword) =>
+        KeywordNames.ContainsKey(keyword) || IgnoredKeywords.Contains(keyword);
 
     private static string Decode(string text) =>
         BadEscape().IsMatch(text) ? throw new FormatException() : System.Uri.UnescapeDataString(text);
 
-    [GeneratedRegex(@"\Apostgres(?:ql)?://(?<authority>[^/?]*)(?:/(?<database>[^?/]*))?(?:\?(?<query>.*))?\z", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"\Apostgres(?:ql)?://(?<authority>[^/?]*)(?:/(?<database>[^?/]*))?(?:\?(?<query>.*))?\z",
+        RegexOptions.IgnoreCase)]
     private static partial Regex UriPattern();
 
     [GeneratedRegex(@"\A(?<host>\[[0-9a-fA-F:.%]+\]|[^:\[\]]*)(?::(?<port>[0-9]{1,5}))?\z")]

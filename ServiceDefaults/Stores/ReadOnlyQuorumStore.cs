@@ -21,22 +21,27 @@ internal sealed class ReadOnlyQuorumStore(QuorumClient client) : IElectionStore
         string election, string prefix, CancellationToken cancellationToken) =>
         await client.ReadAsync(election, prefix, cancellationToken);
 
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken) =>
         await client.ReadLogAsync(election, log, cancellationToken);
 
-    public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) => throw new NotSupportedException(ReadOnlyMessage);
+    public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
+        throw new NotSupportedException(ReadOnlyMessage);
 
     public ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
         throw new NotSupportedException(ReadOnlyMessage);
 
-    public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => throw new NotSupportedException(ReadOnlyMessage);
+    public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) =>
+        throw new NotSupportedException(ReadOnlyMessage);
 
     public ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
         throw new NotSupportedException(ReadOnlyMessage);
 
-    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) => throw new NotSupportedException(ReadOnlyMessage);
+    public ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
+        throw new NotSupportedException(ReadOnlyMessage);
 
-    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
+    public ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
         throw new NotSupportedException(ReadOnlyMessage);
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>

@@ -16,9 +16,13 @@ internal static class RedisUrl
     /// <summary>Returns the configuration string, or null if the URL is invalid.</summary>
     public static string? Parse(string text)
     {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("redis" or "rediss") || url.Host.Length == 0 || url.Query.Length > 0)
+        if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("redis" or "rediss") ||
+            url.Host.Length == 0 || url.Query.Length > 0)
             return null;
-        var options = new List<string> { $"{url.Host}:{(url.Port > 0 ? url.Port : 6379).ToString(CultureInfo.InvariantCulture)}" };
+        var options = new List<string>
+        {
+            $"{url.Host}:{(url.Port > 0 ? url.Port : 6379).ToString(CultureInfo.InvariantCulture)}",
+        };
         var user = url.UserInfo.Split(':', 2);
         if (user[0].Length > 0)
             options.Add($"user={Uri.UnescapeDataString(user[0])}");

@@ -30,7 +30,9 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
     /// <summary>The store and its location for display, without credentials: <c>redis at 127.0.0.1:6379</c>.</summary>
     public string Description => kind switch
     {
-        "redis" => $"redis at {string.Join(", ", ConfigurationOptions.Parse(addresses.Redis!).EndPoints.Select(FormatEndPoint))}",
+        "redis" =>
+            "redis at " +
+            $"{string.Join(", ", ConfigurationOptions.Parse(addresses.Redis!).EndPoints.Select(FormatEndPoint))}",
         "postgres" => DescribeDatabase(new NpgsqlConnectionStringBuilder(addresses.Postgres)),
         "etcd" => $"etcd at {addresses.Etcd}",
         "kubernetes" => $"kubernetes at {cluster}",
@@ -47,21 +49,29 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
     {
         var addresses = ConnectionStrings.Read(given, problems);
         var kind = ReadKind(given, addresses, supported, problems);
-        return new StoreChoice(kind, ReadFolder(given, problems), addresses, kind == "kubernetes" ? ReadCluster(given, problems) : null);
+        return new StoreChoice(
+            kind, ReadFolder(given, problems), addresses, kind == "kubernetes" ? ReadCluster(given, problems) : null);
     }
 
-    private static string ReadKind(SettingValues given, ConnectionStrings addresses, IReadOnlyList<string> supported, List<string> problems)
+    private static string ReadKind(
+        SettingValues given, ConnectionStrings addresses, IReadOnlyList<string> supported, List<string> problems)
     {
         if (given[SharedSettings.Store] is { } store)
         {
             if (!supported.Contains(store.Text))
                 problems.Add($"{store.Source} is '{store.Text}'; allowed: {string.Join(", ", supported)}");
             else if (store.Text is "redis" && addresses.RedisSetting is null)
-                problems.Add($"{store.Source} is 'redis' but there is no connection string; set ConnectionStrings__redis, for example to localhost:6379");
+                problems.Add(
+                    $"{store.Source} is 'redis' but there is no connection string; set ConnectionStrings__redis, " +
+                    "for example to localhost:6379");
             else if (store.Text is "postgres" && addresses.PostgresSetting is null)
-                problems.Add($"{store.Source} is 'postgres' but there is no connection string; set DATABASE_URL or ConnectionStrings__postgres");
+                problems.Add(
+                    $"{store.Source} is 'postgres' but there is no connection string; " +
+                    "set DATABASE_URL or ConnectionStrings__postgres");
             else if (store.Text is "etcd" && addresses.EtcdSetting is null)
-                problems.Add($"{store.Source} is 'etcd' but there is no connection string; set ConnectionStrings__etcd, for example to http://localhost:2379");
+                problems.Add(
+                    $"{store.Source} is 'etcd' but there is no connection string; set ConnectionStrings__etcd, " +
+                    "for example to http://localhost:2379");
             return store.Text;
         }
 
@@ -72,8 +82,10 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         var present = servers.Where(a => a.From is not null).ToList();
         if (present.Count > 1)
         {
-            problems.Add($"{SharedSettings.Store.Flag} is required because {string.Join(" and ", present.Select(a => a.From!.Source))} are set; " +
-                $"allowed: one of {string.Join(", ", supported)}");
+            problems.Add(
+                $"{SharedSettings.Store.Flag} is required because " +
+                $"{string.Join(" and ", present.Select(a => a.From!.Source))} are set; " +
+                    $"allowed: one of {string.Join(", ", supported)}");
         }
 
         return present.Count > 0 ? present[0].Store : "file";
@@ -88,7 +100,9 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         }
         catch (ArgumentException exception)
         {
-            problems.Add($"{(kubeconfig ?? given[SharedSettings.Store])!.Source} is '{(kubeconfig ?? given[SharedSettings.Store])!.Text}': {exception.Message}");
+            problems.Add(
+                $"{(kubeconfig ?? given[SharedSettings.Store])!.Source} is " +
+                $"'{(kubeconfig ?? given[SharedSettings.Store])!.Text}': {exception.Message}");
             return null;
         }
     }
@@ -106,5 +120,6 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         endPoint is DnsEndPoint dns ? $"{dns.Host}:{dns.Port}" : $"{endPoint}";
 
     private static string DescribeDatabase(NpgsqlConnectionStringBuilder settings) =>
-        $"postgres at {settings.Host}:{settings.Port}{(settings.Database is { Length: > 0 } name ? $", database {name}" : "")}";
+        "postgres at " +
+        $"{settings.Host}:{settings.Port}{(settings.Database is { Length: > 0 } name ? $", database {name}" : "")}";
 }

@@ -21,7 +21,10 @@ internal static class Demo
             _ => null,
         };
         if (demo is null)
-            return PrintHelp(arguments is ["--help" or "-h"] ? null : $"Unknown demo '{string.Join(' ', arguments)}'. Available demos:");
+            return PrintHelp(
+                arguments is ["--help" or "-h"]
+                    ? null
+                    : $"Unknown demo '{string.Join(' ', arguments)}'. Available demos:");
         await using var output = Console.OpenStandardOutput();
         using var lines = new LineWriter(output);
         using var stopping = new CancellationTokenSource();

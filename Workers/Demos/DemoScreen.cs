@@ -12,13 +12,15 @@ internal sealed class DemoScreen(LineWriter lines, bool useColors)
     private static readonly string[] Colors = ["36", "33", "35", "32", "34"];
 
     /// <summary>Whether to use colors: the output is a terminal and NO_COLOR is not set.</summary>
-    public static bool UseColors => Terminal.SupportsColor && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
+    public static bool UseColors =>
+        Terminal.SupportsColor && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
     /// <summary>Prints a line of the demo's narration.</summary>
     public void Narrate(string text) => lines.Write(Colorize($"▶ {text}", Bold));
 
     /// <summary>Prints a line from the node with the 1-based index <paramref name="number"/>.</summary>
-    public void WriteNodeLine(int number, string text) => lines.Write($"{Colorize($"n{number} │", Colors[(number - 1) % Colors.Length])} {text}");
+    public void WriteNodeLine(int number, string text) =>
+        lines.Write($"{Colorize($"n{number} │", Colors[(number - 1) % Colors.Length])} {text}");
 
     private string Colorize(string text, string color) => useColors ? $"\e[{color}m{text}\e[0m" : text;
 }

@@ -17,8 +17,10 @@ internal sealed class DemoWorker : IDisposable
     private readonly Task _outputRelay;
     private readonly DemoScreen _screen;
     private readonly int _number;
-    private readonly TaskCompletionSource<DateTimeOffset> _becameLeader = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<DateTimeOffset> _lostLeadership = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<DateTimeOffset> _becameLeader =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<DateTimeOffset> _lostLeadership =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _leaderKnown = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private DemoWorker(int number, ProcessStartInfo info, DemoScreen screen)
@@ -51,7 +53,12 @@ internal sealed class DemoWorker : IDisposable
     public static DemoWorker Start(int number, string folder, DemoScreen screen)
     {
         var self = Environment.ProcessPath!;
-        var info = new ProcessStartInfo(self) { RedirectStandardOutput = true, RedirectStandardError = true, StandardOutputEncoding = Encoding.UTF8 };
+        var info = new ProcessStartInfo(self)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.UTF8,
+        };
         if (OperatingSystem.IsWindows())
         {
             info.RedirectStandardInput = true;
@@ -109,7 +116,8 @@ internal sealed class DemoWorker : IDisposable
     /// pipes would starve the thread pool.
     /// </summary>
     private Task RelayAsync(StreamReader lines) =>
-        Task.Factory.StartNew(() => Relay(lines), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Task.Factory.StartNew(
+            () => Relay(lines), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Relay(StreamReader lines)
     {

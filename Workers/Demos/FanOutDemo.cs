@@ -25,13 +25,15 @@ internal static class FanOutDemo
         // All nodes share one fan-out and one store. Each listener buffers up to four announcements.
         var announcements = new Announcements(Election, capacity: 4);
         await using var store = new InProcessStore(clock);
-        var nodes = Enumerable.Range(1, NodeCount).Select(n => CreateNode(n, store, announcements, screen, clock)).ToList();
+        var nodes =
+            Enumerable.Range(1, NodeCount).Select(n => CreateNode(n, store, announcements, screen, clock)).ToList();
         using var listener = announcements.Listen();
         using var idleListener = announcements.Listen();
         var printing = PrintAnnouncementsAsync(listener, nodes, screen, clock);
         try
         {
-            screen.Narrate("Five nodes in one process compete for leadership. Lease duration: 2 s. Heartbeat interval: 0.5 s.");
+            screen.Narrate(
+                "Five nodes in one process compete for leadership. Lease duration: 2 s. Heartbeat interval: 0.5 s.");
             await Task.WhenAll(nodes.Select(n => n.Candidate.StartAsync()));
             var first = await WaitForLeaderAsync(nodes, null, clock, stopping);
             await Task.Delay(StepDelay, clock, stopping);
@@ -40,20 +42,29 @@ internal static class FanOutDemo
             var start = clock.GetTimestamp();
             await first.Candidate.StopAsync(CancellationToken.None);
             var second = await WaitForLeaderAsync(nodes, first, clock, stopping);
-            screen.Narrate($"{second.Candidate.Id.NodeId} took over after {Milliseconds(clock.GetElapsedTime(start))}.");
+            screen.Narrate(
+                $"{second.Candidate.Id.NodeId} took over after {Milliseconds(clock.GetElapsedTime(start))}.");
             await Task.Delay(StepDelay, clock, stopping);
 
-            screen.Narrate($"The leader {second.Candidate.Id.NodeId} becomes unresponsive: its renewals fail, and its heartbeats stop.");
+            screen.Narrate(
+                $"The leader {second.Candidate.Id.NodeId} becomes unresponsive: its renewals fail, " +
+                "and its heartbeats stop.");
             // A paused leader would release its lease when its trust window ends, before the followers had missed
             // heartbeats for long. A cut prevents the release.
             second.Drill.Cut(LeaseDuration * 3);
             start = clock.GetTimestamp();
-            await WaitUntilAsync(() => nodes.Exists(n => n != second && n.Candidate.Role == Role.Candidate), clock, stopping);
-            screen.Narrate($"The followers notice the missing heartbeats after {Milliseconds(clock.GetElapsedTime(start))} and are ready for a new election.");
+            await WaitUntilAsync(
+                () => nodes.Exists(n => n != second && n.Candidate.Role == Role.Candidate), clock, stopping);
+            screen.Narrate(
+                $"The followers notice the missing heartbeats after {Milliseconds(clock.GetElapsedTime(start))} and " +
+                "are ready for a new election.");
             var third = await WaitForLeaderAsync(nodes, second, clock, stopping);
-            screen.Narrate($"{third.Candidate.Id.NodeId} took over after {Milliseconds(clock.GetElapsedTime(start))}, when the lease expired.");
+            screen.Narrate(
+                $"{third.Candidate.Id.NodeId} took over after {Milliseconds(clock.GetElapsedTime(start))}, " +
+                "when the lease expired.");
             await Task.Delay(StepDelay / 2, clock, stopping);
-            screen.Narrate($"A listener that never read lost {idleListener.Lost} announcements and never blocked the leader.");
+            screen.Narrate(
+                $"A listener that never read lost {idleListener.Lost} announcements and never blocked the leader.");
             return 0;
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
@@ -80,7 +91,8 @@ internal static class FanOutDemo
         }
     }
 
-    private static DemoNode CreateNode(int number, InProcessStore store, Announcements announcements, DemoScreen screen, TimeProvider clock)
+    private static DemoNode CreateNode(
+        int number, InProcessStore store, Announcements announcements, DemoScreen screen, TimeProvider clock)
     {
         var options = new ElectionOptions
         {
@@ -98,7 +110,8 @@ internal static class FanOutDemo
     /// <summary>
     /// Prints the leaders' announcements and the number of followers that acknowledged each heartbeat.
     /// </summary>
-    private static async Task PrintAnnouncementsAsync(Listener listener, List<DemoNode> nodes, DemoScreen screen, TimeProvider clock)
+    private static async Task PrintAnnouncementsAsync(
+        Listener listener, List<DemoNode> nodes, DemoScreen screen, TimeProvider clock)
     {
         await foreach (var announcement in listener.ReadAsync())
         {
@@ -111,7 +124,9 @@ internal static class FanOutDemo
                 case Announcement.Heartbeat heartbeat:
                     var followers = Followers(nodes).Count();
                     await Task.Delay(AcknowledgementDelay, clock);
-                    screen.WriteNodeLine(number, $"💓 heartbeat {heartbeat.Number}, acknowledged by {heartbeat.Acknowledged} of {followers}");
+                    screen.WriteNodeLine(
+                        number,
+                        $"💓 heartbeat {heartbeat.Number}, acknowledged by {heartbeat.Acknowledged} of {followers}");
                     break;
             }
         }
@@ -120,23 +135,30 @@ internal static class FanOutDemo
     private static IEnumerable<DemoNode> Followers(List<DemoNode> nodes) =>
         nodes.Where(n => n.Candidate.Role is Role.Follower or Role.Candidate);
 
-    private static async Task<DemoNode> WaitForLeaderAsync(List<DemoNode> nodes, DemoNode? except, TimeProvider clock, CancellationToken stopping)
+    private static async Task<DemoNode> WaitForLeaderAsync(
+        List<DemoNode> nodes, DemoNode? except, TimeProvider clock, CancellationToken stopping)
     {
         DemoNode? leader = null;
-        await WaitUntilAsync(() => (leader = nodes.FirstOrDefault(n => n != except && n.Candidate.IsLeader)) is not null, clock, stopping);
+        await WaitUntilAsync(
+            () => (leader = nodes.FirstOrDefault(n => n != except && n.Candidate.IsLeader)) is not null,
+            clock,
+            stopping);
         return leader!;
     }
 
     private static async Task WaitUntilAsync(Func<bool> condition, TimeProvider clock, CancellationToken stopping)
     {
-        for (var start = clock.GetTimestamp(); !condition(); await Task.Delay(TimeSpan.FromMilliseconds(1), clock, stopping))
+        for (var start = clock.GetTimestamp();
+            !condition();
+            await Task.Delay(TimeSpan.FromMilliseconds(1), clock, stopping))
         {
             if (clock.GetElapsedTime(start) > WaitTimeout)
                 throw new TimeoutException();
         }
     }
 
-    private static string Milliseconds(TimeSpan duration) => string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0} ms");
+    private static string Milliseconds(TimeSpan duration) =>
+        string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0} ms");
 
     private sealed record DemoNode(int Number, Candidate Candidate, Drill Drill);
 }

@@ -33,9 +33,13 @@ internal static class FileDemo
             screen.Narrate($"Stopping the leader {leader.Id}: {DemoWorker.StopSignal} to process {leader.ProcessId}.");
             var stopped = DateTimeOffset.UtcNow;
             leader.Stop();
-            var next = await (await Task.WhenAny(workers.Where(w => w != leader).Select(WhenLeaderAsync)).WaitAsync(WaitTimeout, stopping));
-            var (electedAt, resignedAt) = (await next.BecameLeader, await leader.LostLeadership.WaitAsync(WaitTimeout, stopping));
-            screen.Narrate($"{next.Id} took over {Milliseconds(electedAt - stopped)} after the signal, {Milliseconds(electedAt - resignedAt)} after {leader.Id} resigned.");
+            var next = await (await Task.WhenAny(workers.Where(w => w != leader).Select(WhenLeaderAsync))
+                .WaitAsync(WaitTimeout, stopping));
+            var (electedAt, resignedAt) =
+                (await next.BecameLeader, await leader.LostLeadership.WaitAsync(WaitTimeout, stopping));
+            screen.Narrate(
+                $"{next.Id} took over {Milliseconds(electedAt - stopped)} after the signal, " +
+                $"{Milliseconds(electedAt - resignedAt)} after {leader.Id} resigned.");
             await Task.Delay(StepDelay, stopping);
             succeeded = true;
         }
@@ -56,7 +60,10 @@ internal static class FileDemo
             succeeded &= TryDelete(folder, screen);
         }
 
-        screen.Narrate(succeeded ? "All workers exited cleanly, and their folder was deleted." : "The demo failed; see the output above.");
+        screen.Narrate(
+            succeeded
+                ? "All workers exited cleanly, and their folder was deleted."
+                : "The demo failed; see the output above.");
         return succeeded ? 0 : WorkerRunner.StartupFailedExitCode;
     }
 
@@ -113,5 +120,6 @@ internal static class FileDemo
         return allSucceeded;
     }
 
-    private static string Milliseconds(TimeSpan duration) => string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0.0} ms");
+    private static string Milliseconds(TimeSpan duration) =>
+        string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds:0.0} ms");
 }

@@ -14,11 +14,14 @@ internal static class ElectionEndpoints
 
     public static void MapElection(this WebApplication app)
     {
-        app.MapGet("/", (WorkerSettings settings, Elections elections) => LeaderText.Format(elections.Find(settings.LockName)!.Snapshot()));
-        app.MapGet("/election", (Elections elections) => elections.Candidates.Select(c => ElectionResponse.From(c.Snapshot())).ToArray());
-        app.MapGet("/leader", (WorkerSettings settings, Elections elections) => elections.Find(settings.LockName)!.IsLeader
-            ? Results.Text("leader\n")
-            : Results.Text("not the leader\n", statusCode: StatusCodes.Status503ServiceUnavailable));
+        app.MapGet("/", (WorkerSettings settings, Elections elections) =>
+            LeaderText.Format(elections.Find(settings.LockName)!.Snapshot()));
+        app.MapGet("/election", (Elections elections) =>
+            elections.Candidates.Select(c => ElectionResponse.From(c.Snapshot())).ToArray());
+        app.MapGet("/leader", (WorkerSettings settings, Elections elections) =>
+            elections.Find(settings.LockName)!.IsLeader
+                ? Results.Text("leader\n")
+                : Results.Text("not the leader\n", statusCode: StatusCodes.Status503ServiceUnavailable));
         app.MapGet("/jobs", JobsAsync);
     }
 
@@ -34,10 +37,13 @@ internal static class ElectionEndpoints
         try
         {
             // WaitAsync enforces the timeout even if the store ignores its cancellation token.
-            var persisted = (await JobState.ReadAllAsync(candidate.Store, candidate.Election, timeout.Token).WaitAsync(timeout.Token))
+            var persisted = (await JobState.ReadAllAsync(candidate.Store, candidate.Election, timeout.Token)
+                .WaitAsync(timeout.Token))
                 .ToDictionary(s => s.Job);
             var jobs = services.GetKeyedServices<ILeaderJob>(settings.LockName)
-                .Select(job => persisted.GetValueOrDefault(job.Name) ?? new JobState { Job = job.Name, Schedule = job.Schedule.ToString() });
+                .Select(job =>
+                    persisted.GetValueOrDefault(job.Name)
+                    ?? new JobState { Job = job.Name, Schedule = job.Schedule.ToString() });
             return TypedResults.Ok(jobs.Select(JobResponse.From).ToArray());
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
@@ -49,7 +55,8 @@ internal static class ElectionEndpoints
                 _ => exception.GetType().Name,
             };
             return TypedResults.Text(
-                $"The {candidate.Store.Kind} store cannot be read: {reason}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
+                $"The {candidate.Store.Kind} store cannot be read: {reason}\n",
+                statusCode: StatusCodes.Status503ServiceUnavailable);
         }
     }
 }

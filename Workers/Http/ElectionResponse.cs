@@ -23,7 +23,8 @@ internal sealed record ElectionResponse(
 {
     /// <summary>The application's version, without the commit hash.</summary>
     private static readonly string? s_version =
-        typeof(ElectionResponse).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0];
+        typeof(ElectionResponse).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+            ?.InformationalVersion.Split('+')[0];
 
     public static ElectionResponse From(ElectionSnapshot snapshot) => new(
         snapshot.Election,
@@ -33,12 +34,15 @@ internal sealed record ElectionResponse(
         FormatRole(snapshot.Role),
         snapshot.Term,
         snapshot.IsLeader,
-        snapshot.Leader is { } leader ? new LeaderResponse(leader.NodeId, leader.Address, leader.Term, leader.Since) : null,
+        snapshot.Leader is { } leader
+            ? new LeaderResponse(leader.NodeId, leader.Address, leader.Term, leader.Since)
+            : null,
         Math.Max(0, (long)snapshot.LeaseRemaining.TotalMilliseconds),
         snapshot.Priority,
         snapshot.Transitions,
         [.. snapshot.Members.Select(m => new MemberResponse(
-            m.Id.NodeId, m.Id.InstanceId, m.Address, FormatRole(m.Role), m.Priority, m.Term, m.Joined, m.LastHeartbeat))],
+            m.Id.NodeId, m.Id.InstanceId, m.Address, FormatRole(m.Role), m.Priority, m.Term, m.Joined,
+            m.LastHeartbeat))],
         s_version,
         snapshot.StoreRoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 3) : null);
 
@@ -72,7 +76,8 @@ internal sealed record JobResponse(
     IReadOnlyList<PastRun> LastRuns)
 {
     public static JobResponse From(JobState state) => new(
-        state.Job, state.Schedule, state.State, state.LastRun, state.LastTerm, state.LastNode, state.LastError, state.Runs,
+        state.Job, state.Schedule, state.State, state.LastRun, state.LastTerm, state.LastNode, state.LastError,
+        state.Runs,
         state.NextRun, state.LastDurationMs, state.LastRuns);
 }
 

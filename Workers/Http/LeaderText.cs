@@ -7,7 +7,8 @@ internal static class LeaderText
     {
         { IsLeader: true } => "I am the leader",
         { Leader: null } => "I am a follower and there is no leader",
-        { Leader: { Address: { } address } } when Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Port > 0 =>
+        { Leader: { Address: { } address } }
+            when Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri.Port > 0 =>
             $"I am a follower and the leader is on port {uri.Port}",
         { Leader: var leader } => $"I am a follower and the leader is {leader.Address ?? leader.NodeId}",
     };

@@ -15,13 +15,15 @@ internal static class QuorumEndpoint
     {
         if (app.Services.GetService<QuorumStore>() is not { } peer)
             return;
-        app.UseWebSockets(new WebSocketOptions { KeepAliveInterval = KeepAliveInterval, KeepAliveTimeout = KeepAliveInterval });
+        app.UseWebSockets(
+            new WebSocketOptions { KeepAliveInterval = KeepAliveInterval, KeepAliveTimeout = KeepAliveInterval });
         app.Map("/quorum", async (HttpContext context) =>
         {
             if (!context.WebSockets.IsWebSocketRequest)
             {
                 context.Response.StatusCode = StatusCodes.Status426UpgradeRequired;
-                await context.Response.WriteAsync("this endpoint accepts only WebSocket connections from quorum peers\n");
+                await context.Response.WriteAsync(
+                    "this endpoint accepts only WebSocket connections from quorum peers\n");
                 return;
             }
 

@@ -14,7 +14,9 @@ internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> lo
     private static readonly Meter Meter = new(ElectionTelemetry.Name);
 
     private static readonly Counter<long> Leaderless = Meter.CreateCounter<long>(
-        "election.alerts", "{alert}", "The number of times an election had no leader for longer than its lease duration");
+        "election.alerts",
+        "{alert}",
+        "The number of times an election had no leader for longer than its lease duration");
 
     private long _lastCheckedTerm;
 
@@ -29,12 +31,16 @@ internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> lo
             leadership.LeaderlessBefore is { } gap && gap > settings.Election.LeaseDuration)
         {
             LogLeaderless(logger, leadership.Term.Election, gap.TotalSeconds, leadership.Token);
-            Leaderless.Add(1, new("election.name", leadership.Term.Election), new("election.node.id", leadership.Term.Candidate.NodeId));
+            Leaderless.Add(
+                1,
+                new("election.name", leadership.Term.Election),
+                new("election.node.id", leadership.Term.Candidate.NodeId));
         }
 
         return Task.FromResult(JobOutcome.Done);
     }
 
-    [LoggerMessage(101, LogLevel.Warning, "Election '{Election}': there was no leader for {Seconds:0.0} s before term {Term}")]
+    [LoggerMessage(
+        101, LogLevel.Warning, "Election '{Election}': there was no leader for {Seconds:0.0} s before term {Term}")]
     private static partial void LogLeaderless(ILogger logger, string election, double seconds, long term);
 }

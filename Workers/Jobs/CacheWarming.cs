@@ -12,7 +12,8 @@ namespace AspireElection.Workers.Jobs;
 /// </summary>
 internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
 {
-    private const string NewestProductsQuery = "SELECT id, name, price_cents, updated FROM products ORDER BY updated DESC, id LIMIT 1000";
+    private const string NewestProductsQuery =
+        "SELECT id, name, price_cents, updated FROM products ORDER BY updated DESC, id LIMIT 1000";
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
@@ -44,7 +45,8 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
     /// </summary>
     public static string KeyOf(string election, long product) => $"election:{{{election}}}:product:{product}";
 
-    private bool HasRedis() => services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IConnectionMultiplexer));
+    private bool HasRedis() =>
+        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IConnectionMultiplexer));
 
     private static async Task<List<KeyValuePair<RedisKey, RedisValue>>> ReadAsync(
         NpgsqlDataSource database, Term term, CancellationToken stopping)

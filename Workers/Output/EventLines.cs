@@ -3,7 +3,8 @@ using AspireElection.Workers.Settings;
 namespace AspireElection.Workers.Output;
 
 /// <summary>Prints an event line for each election callback.</summary>
-internal sealed class EventLines(WorkerSettings settings, EventText text, LineWriter lines, TimeProvider clock, IServiceProvider services)
+internal sealed class EventLines(
+    WorkerSettings settings, EventText text, LineWriter lines, TimeProvider clock, IServiceProvider services)
 {
     public void Attach(ElectionCallbacks callbacks)
     {

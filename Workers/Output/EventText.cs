@@ -14,9 +14,11 @@ internal sealed class EventText(string nodeId, bool useColors)
     private const string Red = "31";
     private const string Cyan = "36";
 
-    public string Started(DateTimeOffset at) => Line(at, $"✅ [{nodeId}] Leader election started. Press Ctrl+C to stop", null);
+    public string Started(DateTimeOffset at) =>
+        Line(at, $"✅ [{nodeId}] Leader election started. Press Ctrl+C to stop", null);
 
-    public string BecameLeader(DateTimeOffset at, long term) => Line(at, $"🎉 [{nodeId}] BECAME LEADER term={term}", Green);
+    public string BecameLeader(DateTimeOffset at, long term) =>
+        Line(at, $"🎉 [{nodeId}] BECAME LEADER term={term}", Green);
 
     public string LostLeadership(DateTimeOffset at, long term, LossReason reason) =>
         Line(at, $"⚠️ [{nodeId}] LOST LEADERSHIP term={term} reason={ElectionTelemetry.Text(reason)}", Red);
@@ -26,7 +28,8 @@ internal sealed class EventText(string nodeId, bool useColors)
 
     public string Status(DateTimeOffset at, bool isLeader) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{(isLeader ? "👑" : "👥")} [{nodeId}] Status: {(isLeader ? "LEADER" : "FOLLOWER")} - Heartbeat at {at.UtcDateTime:HH:mm:ss}");
+        $"{(isLeader ? "👑" : "👥")} [{nodeId}] Status: " +
+        $"{(isLeader ? "LEADER" : "FOLLOWER")} - Heartbeat at {at.UtcDateTime:HH:mm:ss}");
 
     private string Line(DateTimeOffset at, string text, string? color)
     {

@@ -50,7 +50,8 @@ internal sealed class LineWriter : IDisposable
                 _output.Write(Encoding.UTF8.GetBytes(line + '\n'));
                 _output.Flush();
             }
-            catch (Exception exception) when (exception is IOException or ObjectDisposedException or UnauthorizedAccessException)
+            catch (Exception exception)
+                when (exception is IOException or ObjectDisposedException or UnauthorizedAccessException)
             {
                 // The reader has closed the pipe, or the process is exiting. The election continues without output.
                 isOpen = false;

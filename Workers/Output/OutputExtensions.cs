@@ -17,10 +17,12 @@ internal static class OutputExtensions
         builder.WebHost.Listen(settings.Urls);
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         // A suspended terminal must not block threads that log.
-        builder.Services.Configure<ConsoleLoggerOptions>(console => console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
+        builder.Services.Configure<ConsoleLoggerOptions>(console =>
+            console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
         // The drain limit bounds the jobs. Other services get little extra time, so that the process exits before it is
         // killed.
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = settings.Election.DrainLimit + TimeSpan.FromSeconds(0.5));
+        builder.Services.Configure<HostOptions>(host =>
+            host.ShutdownTimeout = settings.Election.DrainLimit + TimeSpan.FromSeconds(0.5));
 
         builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton<TimeProvider>(BootClock.Instance);
@@ -28,13 +30,15 @@ internal static class OutputExtensions
         builder.Services.AddSingleton(new EventText(settings.Election.NodeId, settings.UseColors));
         builder.Services.AddSingleton<OwnAddress>();
         builder.Services.AddSingleton<HttpWarmUp>();
-        builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, AnswersJson.Default));
+        builder.Services.ConfigureHttpJsonOptions(json =>
+            json.SerializerOptions.TypeInfoResolverChain.Insert(0, AnswersJson.Default));
         builder.Services.AddSingleton<EventLines>();
-        builder.Services.AddOptions<ElectionOptions>(settings.LockName).Configure<EventLines, OwnAddress>((options, events, address) =>
-        {
-            events.Attach(options.Callbacks);
-            options.Address = () => address.Url;
-        });
+        builder.Services.AddOptions<ElectionOptions>(settings.LockName)
+            .Configure<EventLines, OwnAddress>((options, events, address) =>
+            {
+                events.Attach(options.Callbacks);
+                options.Address = () => address.Url;
+            });
         builder.Services.AddHostedService<StartupBanner>();
         builder.Services.AddHostedService<StatusLine>();
     }

@@ -40,7 +40,8 @@ internal static class StandardStreams
         {
             return true;
         }
-        catch (Exception exception) when (exception is UnauthorizedAccessException or FormatException or OverflowException)
+        catch (Exception exception)
+            when (exception is UnauthorizedAccessException or FormatException or OverflowException)
         {
             return false;
         }

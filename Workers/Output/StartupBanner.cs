@@ -5,7 +5,12 @@ namespace AspireElection.Workers.Output;
 
 /// <summary>Prints the worker's address, election and start line before any election event.</summary>
 internal sealed class StartupBanner(
-    WorkerSettings settings, OwnAddress address, HttpWarmUp warmUp, EventText text, LineWriter lines, TimeProvider clock) : IHostedLifecycleService
+    WorkerSettings settings,
+    OwnAddress address,
+    HttpWarmUp warmUp,
+    EventText text,
+    LineWriter lines,
+    TimeProvider clock) : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

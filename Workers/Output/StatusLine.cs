@@ -3,7 +3,8 @@ using AspireElection.Workers.Settings;
 namespace AspireElection.Workers.Output;
 
 /// <summary>Prints a line every second that shows whether this node is the leader.</summary>
-internal sealed class StatusLine(WorkerSettings settings, EventText text, LineWriter lines, TimeProvider clock, IServiceProvider services)
+internal sealed class StatusLine(
+    WorkerSettings settings, EventText text, LineWriter lines, TimeProvider clock, IServiceProvider services)
     : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);

@@ -9,7 +9,8 @@ internal static class Terminal
     private const int StandardOutput = -11;
     private const uint VirtualTerminalProcessing = 4;
 
-    private static readonly Lazy<bool> s_supportsColor = new(() => !Console.IsOutputRedirected && (!OperatingSystem.IsWindows() || TryEnableAnsiSequences()));
+    private static readonly Lazy<bool> s_supportsColor =
+        new(() => !Console.IsOutputRedirected && (!OperatingSystem.IsWindows() || TryEnableAnsiSequences()));
 
     /// <summary>Whether standard output is a terminal that interprets ANSI color sequences.</summary>
     public static bool SupportsColor => s_supportsColor.Value;
@@ -40,7 +41,8 @@ internal static class Terminal
     private static bool TryEnableAnsiSequences()
     {
         var console = GetStdHandle(StandardOutput);
-        return GetConsoleMode(console, out var mode) != 0 && SetConsoleMode(console, mode | VirtualTerminalProcessing) != 0;
+        return GetConsoleMode(console, out var mode) != 0 &&
+            SetConsoleMode(console, mode | VirtualTerminalProcessing) != 0;
     }
 
     [DllImport("kernel32.dll")]

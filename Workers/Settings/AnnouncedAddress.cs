@@ -14,9 +14,11 @@ internal readonly record struct AnnouncedAddress(string Host, int? Port)
     {
         var isUrl = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase);
         // Kubernetes passes a pod's IPv6 address without brackets.
-        var isBare = !text.StartsWith('[') && text.Contains(':', StringComparison.Ordinal) && IPAddress.TryParse(text, out _);
+        var isBare =
+            !text.StartsWith('[') && text.Contains(':', StringComparison.Ordinal) && IPAddress.TryParse(text, out _);
         var url = isUrl ? text : isBare ? $"{Scheme}[{text}]" : Scheme + text;
-        if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri.PathAndQuery != "/" || uri.UserInfo.Length > 0 || uri.Fragment.Length > 0
+        if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || uri.PathAndQuery != "/" || uri.UserInfo.Length > 0
+            || uri.Fragment.Length > 0
             || uri.Port == 0 || uri.Host is "0.0.0.0" or "[::]")
         {
             return null;

@@ -48,7 +48,9 @@ internal static class PeerSlot
         if (urls is null)
             settings.Urls = peerUrl;
         else if (!settings.Urls.Split(';').Any(u => u.EndsWith($":{port}", StringComparison.Ordinal)))
-            problems.Add($"{urls.Source} is '{urls.Text}'; omit it or use port {port}, which {SharedSettings.Peers.Flag} assigns to {id}");
+            problems.Add(
+                $"{urls.Source} is '{urls.Text}'; omit it or use port {port}, " +
+                $"which {SharedSettings.Peers.Flag} assigns to {id}");
     }
 
     /// <summary>
@@ -65,22 +67,30 @@ internal static class PeerSlot
         {
             Directory.CreateDirectory(quorum.DataDirectory);
             // Retry, because the process that this one replaces may still be exiting.
-            for (var waited = TimeSpan.Zero; waited < ClaimTimeout; waited += RetryInterval, Thread.Sleep(RetryInterval))
+            for (var waited = TimeSpan.Zero;
+                waited < ClaimTimeout;
+                waited += RetryInterval, Thread.Sleep(RetryInterval))
             {
                 if (localPeers.Find(peer => TryLock(Path.Combine(quorum.DataDirectory, $"slot-{peer}"))) is not { } id)
                     continue;
 
                 settings.Election.NodeId = id;
-                settings.Urls = settings.HasExplicitUrls ? $"{settings.Urls};{quorum.ListenUrl(id)}" : quorum.ListenUrl(id);
+                settings.Urls = settings.HasExplicitUrls
+                    ? $"{settings.Urls};{quorum.ListenUrl(id)}"
+                    : quorum.ListenUrl(id);
                 return;
             }
 
-            problems.Add($"{SharedSettings.Peers.Flag}: already in use on this machine: {string.Join(", ", localPeers)}; run only one process per peer");
+            problems.Add(
+                $"{SharedSettings.Peers.Flag}: already in use on this machine: {string.Join(", ", localPeers)}; " +
+                "run only one process per peer");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            problems.Add($"{SettingsTable.DataDirectory.Flag} is '{quorum.DataDirectory}': {failure.Message.ReplaceLineEndings(" ")}; "
-                + "allowed: a folder that this user can create and write to");
+            problems.Add(
+                $"{SettingsTable.DataDirectory.Flag} is '{quorum.DataDirectory}': "
+                + $"{failure.Message.ReplaceLineEndings(" ")}; "
+                    + "allowed: a folder that this user can create and write to");
         }
     }
 

@@ -19,7 +19,8 @@ internal sealed record QuorumSettings(QuorumPeers Cluster, string DataDirectory)
         if (folder is not null && File.Exists(folder.Text))
             problems.Add($"{folder.Source} is '{folder.Text}', which is a file; allowed: a folder");
         return QuorumPeers.Read(given, store.Kind, problems) is { } cluster
-            ? new QuorumSettings(cluster, Path.GetFullPath(folder?.Text ?? Path.Combine(store.Folder, "aspire-election-quorum")))
+            ? new QuorumSettings(
+                cluster, Path.GetFullPath(folder?.Text ?? Path.Combine(store.Folder, "aspire-election-quorum")))
             : null;
     }
 

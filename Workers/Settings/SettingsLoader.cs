@@ -15,21 +15,27 @@ internal static class SettingsLoader
         IConfiguration appSettings;
         try
         {
-            appSettings = new ConfigurationBuilder().SetBasePath(AppContext.BaseDirectory).AddJsonFile(File, optional: true).Build();
+            appSettings = new ConfigurationBuilder()
+                .SetBasePath(AppContext.BaseDirectory)
+                .AddJsonFile(File, optional: true)
+                .Build();
         }
         catch (InvalidDataException exception)
         {
-            Console.Error.WriteLine($"{File}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; the file must be valid JSON");
+            Console.Error.WriteLine(
+                $"{File}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; the file must be valid JSON");
             return null;
         }
 
-        var (settings, readProblems, help) = SettingsReader.Read(arguments, Environment.GetEnvironmentVariable, key => appSettings[key]);
+        var (settings, readProblems, help) =
+            SettingsReader.Read(arguments, Environment.GetEnvironmentVariable, key => appSettings[key]);
         var problems = readProblems.ToList();
         if (settings is { ClaimsPeer: true })
             PeerSlot.Claim(settings, problems);
         else if (settings is { Quorum: not null } && problems.Count == 0)
             PeerSlot.Reserve(settings);
-        if (settings is { Store.Kind: "file" } && problems.Count == 0 && FileStore.FindFolderProblem(settings.Store.Folder) is { } folderProblem)
+        if (settings is { Store.Kind: "file" } && problems.Count == 0 &&
+            FileStore.FindFolderProblem(settings.Store.Folder) is { } folderProblem)
             problems.Add($"{SharedSettings.LockDirectory.Flag} is '{settings.Store.Folder}': {folderProblem}");
         foreach (var problem in problems)
             Console.Error.WriteLine(problem.ReplaceLineEndings(" "));

@@ -14,7 +14,8 @@ internal sealed class SettingsReader
     private const int MinSecretLength = 16;
 
     /// <summary>The stores that the worker supports.</summary>
-    private static readonly string[] SupportedStores = ["redis", "postgres", "etcd", "kubernetes", "file", "quorum", "memory"];
+    private static readonly string[] SupportedStores =
+        ["redis", "postgres", "etcd", "kubernetes", "file", "quorum", "memory"];
 
     private readonly SettingValues _values;
     private readonly List<string> _problems;
@@ -46,7 +47,8 @@ internal sealed class SettingsReader
         var peer = quorum is null ? null : PeerSlot.ResolveId(quorum, _values[SettingsTable.NodeId], _problems);
         // Find the setting that determined the URLs; the other may be set but overridden. ASPNETCORE_HTTP_PORTS is
         // excluded, because a container image's default port must not override the peer list.
-        var given = new[] { _values[SharedSettings.Urls], _values[SharedSettings.Port] }.FirstOrDefault(value => value?.Source == urlsSource);
+        var given = new[] { _values[SharedSettings.Urls], _values[SharedSettings.Port] }
+            .FirstOrDefault(value => value?.Source == urlsSource);
         var settings = new WorkerSettings
         {
             Store = store,
@@ -59,7 +61,8 @@ internal sealed class SettingsReader
             UseColors = Terminal.SupportsColor && string.IsNullOrEmpty(environment("NO_COLOR")),
             Urls = urls,
             UrlsSource = quorum is not null && given is null ? SharedSettings.Peers.Flag! : urlsSource,
-            Address = Parse(SettingsTable.Address, AnnouncedAddress.Parse, "host, host:port or http://host:port, such as 10.0.0.7"),
+            Address = Parse(
+                SettingsTable.Address, AnnouncedAddress.Parse, "host, host:port or http://host:port, such as 10.0.0.7"),
             Hosts = ReadHosts(),
             AdminToken = ReadSecret(SettingsTable.AdminToken),
             Quorum = quorum,
@@ -87,7 +90,8 @@ internal sealed class SettingsReader
         options.Observer = ReadBool(SettingsTable.Observer) ?? false;
         options.FailoverOnProcessExit = ReadBool(SettingsTable.ReplaceDead) ?? true;
         options.FailoverOnDisconnect = ReadBool(SettingsTable.ReplaceDisconnected);
-        var problemsByIsExplicit = ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _values[SettingOf(p)] is not null);
+        var problemsByIsExplicit =
+            ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _values[SettingOf(p)] is not null);
         foreach (var problem in problemsByIsExplicit[true])
             AddProblem(problem);
         // Report invalid defaults only if there is no other error, because defaults may be derived from an invalid
@@ -129,7 +133,8 @@ internal sealed class SettingsReader
 
     private bool? ReadBool(Setting setting) => Parse(setting, ParseBool, "true or false");
 
-    private int? ReadInt(Setting setting, int min, int max) => Parse(setting, text => ParseInt(text, min, max), $"a whole number from {min} to {max}");
+    private int? ReadInt(Setting setting, int min, int max) =>
+        Parse(setting, text => ParseInt(text, min, max), $"a whole number from {min} to {max}");
 
     private HostList ReadHosts()
     {
@@ -165,7 +170,8 @@ internal sealed class SettingsReader
     }
 
     private static int? ParseInt(string text, int min, int max) =>
-        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= min && number <= max
+        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) &&
+            number >= min && number <= max
             ? number
             : null;
 

@@ -7,10 +7,14 @@ namespace AspireElection.Workers.Settings;
 /// </summary>
 internal static class SettingsTable
 {
-    public static readonly Setting NodeId = new("--node-id", "NODE_ID", "the host name; worker-1, worker-2 and so on under Aspire",
+    public static readonly Setting NodeId = new(
+        "--node-id",
+        "NODE_ID",
+        "the host name; worker-1, worker-2 and so on under Aspire",
         "the ID of this node, 1 to 128 characters of A-Z a-z 0-9 . _ -");
 
-    public static readonly Setting Priority = new("--priority", "NODE_PRIORITY", "0", "an integer; the node with the highest priority becomes the leader");
+    public static readonly Setting Priority =
+        new("--priority", "NODE_PRIORITY", "0", "an integer; the node with the highest priority becomes the leader");
 
     public static readonly Setting LeaseDuration = new("--lease-duration", "LEASE_DURATION", "10s",
         "how long an unresponsive leader keeps its lease, at least 100ms");
@@ -24,7 +28,10 @@ internal static class SettingsTable
     public static readonly Setting DrainLimit = new("--drain-limit", "DRAIN_LIMIT", "4s",
         "how long jobs may take to stop when the leader resigns");
 
-    public static readonly Setting RetryPeriod = new("--retry-period", "RETRY_PERIOD", "a fifth of the lease duration, at most 2s",
+    public static readonly Setting RetryPeriod = new(
+        "--retry-period",
+        "RETRY_PERIOD",
+        "a fifth of the lease duration, at most 2s",
         "how often a follower polls if the store cannot notify it, less than the lease duration");
 
     public static readonly Setting NodeTimeout = new("--node-timeout", "NODE_TIMEOUT", "three lease durations",
@@ -39,17 +46,25 @@ internal static class SettingsTable
     public static readonly Setting ReplaceDead = new("--replace-dead", "REPLACE_DEAD", "true",
         "true: replace a leader on this machine as soon as its process exits; false: wait for its lease to expire");
 
-    public static readonly Setting ReplaceDisconnected = new("--replace-disconnected", "REPLACE_DISCONNECTED", "true on PostgreSQL",
-        "on Redis and PostgreSQL, true: replace a leader when its connection closes; false: wait for its lease to expire");
+    public static readonly Setting ReplaceDisconnected = new(
+        "--replace-disconnected",
+        "REPLACE_DISCONNECTED",
+        "true on PostgreSQL",
+        "on Redis and PostgreSQL, true: replace a leader when its connection closes; false: " +
+        "wait for its lease to expire");
 
     public static readonly Setting StatusLine = new("--status-line", "STATUS_LINE", "true in a terminal",
         "true: print a status line every second");
 
-    public static readonly Setting Address = new("--address", "NODE_ADDRESS", "the listening address, or the host's IP address for a wildcard binding",
+    public static readonly Setting Address = new(
+        "--address",
+        "NODE_ADDRESS",
+        "the listening address, or the host's IP address for a wildcard binding",
         "the address that this node advertises: host, host:port or http://host:port");
 
     public static readonly Setting Hosts = new("--hosts", "NODE_HOSTS", "",
-        "additional comma-separated host names that may be used to query this node, such as *.example.org; IP addresses and names without a dot are always allowed");
+        "additional comma-separated host names that may be used to query this node, such as *.example.org; " +
+        "IP addresses and names without a dot are always allowed");
 
     public static readonly Setting AdminToken = new(null, "ELECTION_ADMIN_TOKEN", "",
         "enables the HTTP endpoints for failover tests, at least 16 characters")
@@ -58,8 +73,10 @@ internal static class SettingsTable
     public static readonly IReadOnlyList<Setting> All =
     [
         SharedSettings.Store, NodeId, SharedSettings.LockName, Priority, LeaseDuration, RenewPeriod, Margin, DrainLimit,
-        RetryPeriod, NodeTimeout, SharedSettings.LockDirectory, SharedSettings.Peers, DataDirectory, Observer, ReplaceDead, ReplaceDisconnected,
-        SharedSettings.InitialLeader, StatusLine, SharedSettings.Port, SharedSettings.Urls, SharedSettings.HttpPorts, Address, Hosts, SharedSettings.Database, SharedSettings.Redis, SharedSettings.Postgres,
+        RetryPeriod, NodeTimeout, SharedSettings.LockDirectory, SharedSettings.Peers, DataDirectory, Observer,
+        ReplaceDead, ReplaceDisconnected,
+        SharedSettings.InitialLeader, StatusLine, SharedSettings.Port, SharedSettings.Urls, SharedSettings.HttpPorts,
+        Address, Hosts, SharedSettings.Database, SharedSettings.Redis, SharedSettings.Postgres,
         SharedSettings.Etcd, SharedSettings.Kubeconfig, SharedSettings.Namespace, SharedSettings.ClusterKey, AdminToken,
     ];
 

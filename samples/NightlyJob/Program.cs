@@ -19,8 +19,10 @@ internal sealed class NightlyReport(NpgsqlDataSource shop) : ILeaderJob
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         // The transaction is rejected if another node has become the leader.
-        await using var fenced = await PostgresFencedTransaction.BeginAsync(shop, context.Term, TimeSpan.FromSeconds(10), stopping);
-        await using var write = new NpgsqlCommand("INSERT INTO reports VALUES (current_date, 42) ON CONFLICT DO NOTHING", fenced.Connection);
+        await using var fenced =
+            await PostgresFencedTransaction.BeginAsync(shop, context.Term, TimeSpan.FromSeconds(10), stopping);
+        await using var write = new NpgsqlCommand(
+            "INSERT INTO reports VALUES (current_date, 42) ON CONFLICT DO NOTHING", fenced.Connection);
         await write.ExecuteNonQueryAsync(stopping);
         await fenced.CommitAsync(stopping);
         return JobOutcome.Done;

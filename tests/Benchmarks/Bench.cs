@@ -45,8 +45,12 @@ internal sealed class Bench(Options options, CancellationToken stop)
         while (compared.Any(c => c.IsWorse) && measured.Count < maxAttempts && !stop.IsCancellationRequested)
         {
             var regressedParts = FindRegressedParts(compared, findings.Rows);
-            Progress.WriteLine($"Measuring again, because a ratio was worse than the committed one: {string.Join(", ", regressedParts.Select(p => p.Name))}");
-            measured.Add((await CollectFindingsAsync(await MeasureAsync(regressedParts, servers, isRetry: true), servers)).Ratios);
+            Progress.WriteLine(
+                "Measuring again, because a ratio was worse than the committed one: " +
+                $"{string.Join(", ", regressedParts.Select(p => p.Name))}");
+            measured.Add(
+                (await CollectFindingsAsync(
+                    await MeasureAsync(regressedParts, servers, isRetry: true), servers)).Ratios);
             compared = Comparison.Of(committed, measured);
         }
 
@@ -58,7 +62,9 @@ internal sealed class Bench(Options options, CancellationToken stop)
     private List<IPart> FindRegressedParts(IReadOnlyList<Comparison> compared, IReadOnlyList<Row> rows)
     {
         var regressions = rows.Where(r => compared.Any(c => c.IsWorse && c.Figure == r.Figure)).ToList();
-        var names = regressions.Select(r => r.Part).Concat(rows.Where(r => regressions.Any(w => w.Peer == r.Figure)).Select(r => r.Part)).ToHashSet();
+        var names = regressions.Select(r => r.Part)
+            .Concat(rows.Where(r => regressions.Any(w => w.Peer == r.Figure)).Select(r => r.Part))
+            .ToHashSet();
         return [.. _parts.Where(p => names.Contains(p.Name))];
     }
 
@@ -67,7 +73,10 @@ internal sealed class Bench(Options options, CancellationToken stop)
         var run = new Run(options.Quick, options.Rounds, servers, stop);
         for (var i = 0; i < parts.Count && !stop.IsCancellationRequested; i++)
         {
-            Progress.StartPart(parts[i].Name, parts[i].Estimate(run), parts.Skip(i + 1).Aggregate(TimeSpan.Zero, (sum, p) => sum + p.Estimate(run)));
+            Progress.StartPart(
+                parts[i].Name,
+                parts[i].Estimate(run),
+                parts.Skip(i + 1).Aggregate(TimeSpan.Zero, (sum, p) => sum + p.Estimate(run)));
             await MeasureAsync(parts[i], run);
             // Save the results after each part, in case a later part fails.
             if (!options.Quick && !isRetry)
@@ -91,7 +100,8 @@ internal sealed class Bench(Options options, CancellationToken stop)
         }
         catch (Exception exception) when (options.Quick && !isRetry)
         {
-            run.ReportWarning($"retrying, because the first attempt failed: {exception.GetType().Name}: {exception.Message}");
+            run.ReportWarning(
+                $"retrying, because the first attempt failed: {exception.GetType().Name}: {exception.Message}");
             await MeasureAsync(part, run, isRetry: true);
             return;
         }
@@ -100,7 +110,9 @@ internal sealed class Bench(Options options, CancellationToken stop)
             run.ReportFailure($"the measurement did not complete: {exception.GetType().Name}: {exception.Message}");
         }
 
-        Progress.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{part.Name}: {Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0} s"));
+        Progress.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture, $"{part.Name}: {Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0} s"));
     }
 
     private async Task<Findings> CollectFindingsAsync(Run run, Servers servers) => new(
@@ -119,7 +131,9 @@ internal sealed class Bench(Options options, CancellationToken stop)
         var path = options.Only.Count > 0 ? Folders.Partial : options.Quick ? Folders.Quick : Folders.Full;
         File.WriteAllText($"{path}.md", RunReport.Page(findings));
         if (options.Quick && options.Only.Count == 0)
-            Committed.WriteFile($"{path}.json", QuickHistory.Append(Committed.ReadFile<QuickHistory>($"{path}.json"), findings, findings.Ratios));
+            Committed.WriteFile(
+                $"{path}.json",
+                QuickHistory.Append(Committed.ReadFile<QuickHistory>($"{path}.json"), findings, findings.Ratios));
         else
             Committed.WriteFile($"{path}.json", findings);
     }

@@ -19,7 +19,8 @@ internal static class Folders
 
     public static string Partial => Artifact("bench-part");
 
-    private static string Artifact(string name) => Path.Combine(Directory.CreateDirectory(Path.Combine(Root, "artifacts")).FullName, name);
+    private static string Artifact(string name) =>
+        Path.Combine(Directory.CreateDirectory(Path.Combine(Root, "artifacts")).FullName, name);
 
     private static string FindRoot()
     {
@@ -29,6 +30,7 @@ internal static class Folders
                 return folder.FullName;
         }
 
-        throw new InvalidOperationException("AspireElection.sln was not found in any parent of the benchmark's folder.");
+        throw new InvalidOperationException(
+            "AspireElection.sln was not found in any parent of the benchmark's folder.");
     }
 }

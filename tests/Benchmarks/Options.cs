@@ -40,13 +40,18 @@ internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Onl
     }
 
     private static string ReadValue(string flag, Queue<string> remaining) =>
-        remaining.TryDequeue(out var value) && value.Length > 0 ? value : throw new FormatException($"{flag} needs a value; see ./run bench --help");
+        remaining.TryDequeue(out var value) && value.Length > 0
+            ? value
+            : throw new FormatException($"{flag} needs a value; see ./run bench --help");
 
     private static int ParseRounds(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is >= 1 and <= MaxRounds
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) &&
+            count is >= 1 and <= MaxRounds
             ? count
             : throw new FormatException($"--rounds must be a number from 1 to {MaxRounds}, not '{text}'");
 
     private static string ValidatePart(string part, IReadOnlyList<string> parts) =>
-        parts.Contains(part) ? part : throw new FormatException($"--only: unknown part '{part}'; allowed: {string.Join(", ", parts)}");
+        parts.Contains(part)
+            ? part
+            : throw new FormatException($"--only: unknown part '{part}'; allowed: {string.Join(", ", parts)}");
 }

@@ -59,7 +59,8 @@ internal sealed class Servers : IAsyncDisposable
         if (_etcd is { IsCompletedSuccessfully: true })
         {
             using var http = new HttpClient();
-            using var response = JsonDocument.Parse(await http.GetStringAsync($"{(await _etcd).ConnectionString}/version"));
+            using var response =
+                JsonDocument.Parse(await http.GetStringAsync($"{(await _etcd).ConnectionString}/version"));
             versions["etcd"] = response.RootElement.GetProperty("etcdserver").GetString()!;
         }
 

@@ -61,7 +61,9 @@ public sealed class AccessibilityTests(RedisRun run, ITestOutputHelper output)
             foreach (var focus in await page.EvaluateAsync<Focus[]>("reader.focused()")) reached[focus.Id] = focus;
         }
 
-        output.WriteLine($"{reached.Count} of {expected.Length} controls reached by keyboard: {string.Join("; ", reached.Values.Select(f => $"{f.Name} {f.Ring:0.0}"))}");
+        output.WriteLine(
+            $"{reached.Count} of {expected.Length} controls reached by keyboard: " +
+            $"{string.Join("; ", reached.Values.Select(f => $"{f.Name} {f.Ring:0.0}"))}");
         // The row of a node that an earlier test killed may have disappeared in the meantime.
         var remaining = (await page.EvaluateAsync<Target[]>("reader.focusables()")).Select(t => t.Id).ToHashSet();
         expected = [.. expected.Where(w => remaining.Contains(w.Id))];
@@ -83,7 +85,8 @@ public sealed class AccessibilityTests(RedisRun run, ITestOutputHelper output)
         Assert.Contains(leader.NodeId, board, StringComparison.Ordinal);
         Assert.Contains($"…{leader.Term % 10_000:0000}", board, StringComparison.Ordinal);
         Assert.Contains(leader.NodeId, await page.Page.Locator("h1").InnerTextAsync(), StringComparison.Ordinal);
-        Assert.Contains("Without JavaScript", await page.Page.Locator("noscript").InnerTextAsync(), StringComparison.Ordinal);
+        Assert.Contains(
+            "Without JavaScript", await page.Page.Locator("noscript").InnerTextAsync(), StringComparison.Ordinal);
         page.AssertNoBrowserErrors();
     }
 

@@ -22,7 +22,9 @@ public sealed class AspireDashboardTests(AspireRun run)
                 var shown = await RowOf(page, name).InnerTextAsync();
                 var leader = (await run.ElectionAsync()).Leader!;
                 var expected = name == leader.NodeId ? $"leader, term {leader.Term}" : "follower";
-                return (shown.Contains(expected, StringComparison.Ordinal) ? shown : null, $"the row shows '{shown}' while {leader.NodeId} is the leader");
+                return (
+                    shown.Contains(expected, StringComparison.Ordinal) ? shown : null,
+                    $"the row shows '{shown}' while {leader.NodeId} is the leader");
             });
         }
 
@@ -54,7 +56,8 @@ public sealed class AspireDashboardTests(AspireRun run)
         var leader = (await run.ElectionAsync()).Leader!;
         var page = await run.OpenAsync($"/consolelogs/resource/{leader.NodeId}");
 
-        await AspireRun.Expect(page.GetByText($"[{leader.NodeId}] BECAME LEADER term={leader.Term}").First).ToBeVisibleAsync();
+        await AspireRun.Expect(page.GetByText($"[{leader.NodeId}] BECAME LEADER term={leader.Term}").First)
+            .ToBeVisibleAsync();
     }
 
     [Fact]
@@ -69,7 +72,8 @@ public sealed class AspireDashboardTests(AspireRun run)
         Assert.NotEqual(leader.NodeId, next.Leader!.NodeId);
         await page.GotoAsync(run.AddressOf("/traces"));
         await page.GetByRole(AriaRole.Searchbox).First.FillAsync("hand-over");
-        var trace = page.GetByRole(AriaRole.Row).Filter(new() { HasText = $"{leader.NodeId} (" }).Filter(new() { HasText = $"{next.Leader!.NodeId} (" }).First;
+        var trace = page.GetByRole(AriaRole.Row).Filter(new() { HasText = $"{leader.NodeId} (" })
+            .Filter(new() { HasText = $"{next.Leader!.NodeId} (" }).First;
         await AspireRun.Expect(trace).ToContainTextAsync("hand-over");
         await trace.GetByText("worker: hand-over").ClickAsync();
         await AspireRun.Expect(page.GetByText("campaign").First).ToBeVisibleAsync();
@@ -92,10 +96,13 @@ public sealed class AspireDashboardTests(AspireRun run)
         {
             var leader = (await run.ElectionAsync()).Leader!;
             var term = leader.Term.ToString(CultureInfo.InvariantCulture);
-            await page.GotoAsync(run.AddressOf($"/metrics/resource/{leader.NodeId}?meter=AspireElection&instrument=election.term&view=Table"));
+            await page.GotoAsync(
+                run.AddressOf(
+                    $"/metrics/resource/{leader.NodeId}?meter=AspireElection&instrument=election.term&view=Table"));
             try
             {
-                await page.GetByRole(AriaRole.Heading, new() { Name = "election.term" }).WaitForAsync(new() { Timeout = 10_000 });
+                await page.GetByRole(AriaRole.Heading, new() { Name = "election.term" })
+                    .WaitForAsync(new() { Timeout = 10_000 });
                 await page.GetByText(term).First.WaitForAsync(new() { Timeout = 15_000 });
                 return (term, "");
             }
@@ -106,5 +113,6 @@ public sealed class AspireDashboardTests(AspireRun run)
         });
     }
 
-    private static ILocator RowOf(IPage page, string resource) => page.GetByRole(AriaRole.Row).Filter(new() { HasText = resource });
+    private static ILocator RowOf(IPage page, string resource) =>
+        page.GetByRole(AriaRole.Row).Filter(new() { HasText = resource });
 }

@@ -38,10 +38,12 @@ public sealed class AspireRun : IAsyncLifetime
                 {
                     ["LEASE_DURATION"] = "2s",
                     // A test run that is killed takes its AppHost with it.
-                    ["ASPIRE_CLI_PID"] = Environment.ProcessId.ToString(System.Globalization.CultureInfo.InvariantCulture),
+                    ["ASPIRE_CLI_PID"] =
+                        Environment.ProcessId.ToString(System.Globalization.CultureInfo.InvariantCulture),
                 },
                 args);
-            context = await chromium.NewContextAsync(new BrowserNewContextOptions { ViewportSize = new ViewportSize { Width = 1280, Height = 800 } });
+            context = await chromium.NewContextAsync(
+                new BrowserNewContextOptions { ViewportSize = new ViewportSize { Width = 1280, Height = 800 } });
             context.SetDefaultTimeout((float)WaitTimeout.TotalMilliseconds);
             Link = new Uri(await host.AddressAsync("aspire"));
             dashboard = new Uri(Link.GetLeftPart(UriPartial.Authority));
@@ -75,7 +77,9 @@ public sealed class AspireRun : IAsyncLifetime
         {
             if (skip is not null) throw skip;
             var view = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(worker, "/election")))![0];
-            return (view is { Leader: { } leader, Members.Length: 3 } && leader.Term > afterTerm ? view : null, view.ToString());
+            return (
+                view is { Leader: { } leader, Members.Length: 3 } && leader.Term > afterTerm ? view : null,
+                view.ToString());
         });
 
     /// <summary>Takes a screenshot for the docs, hiding Aspire's warnings about this machine.</summary>

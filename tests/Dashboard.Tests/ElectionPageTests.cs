@@ -32,7 +32,8 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenAsync();
 
-        var shown = await page.WaitForCurrentStateAsync("the leader and its term", s => s.Leader == leader.NodeId && s.Term == leader.Term);
+        var shown = await page.WaitForCurrentStateAsync("the leader and its term", s =>
+            s.Leader == leader.NodeId && s.Term == leader.Term);
         Assert.Contains(leader.NodeId, shown.Sentence, StringComparison.Ordinal);
         Assert.Contains(leader.NodeId, await page.Page.TitleAsync(), StringComparison.Ordinal);
         page.AssertNoBrowserErrors();
@@ -49,7 +50,10 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         await KillButton(admin).ClickAsync();
         var shown = await page.WaitForRecordedStateAsync("the next leader", s => s.Term > before.Term);
         var gap = await page.WaitForRecordedStateAsync(
-            $"the leaderless time before term {shown.Term}", s => s.Term == shown.Term && s.Transition.Contains($"term …{shown.Term % 10_000:0000}", StringComparison.Ordinal) && ShowsGap(s));
+            $"the leaderless time before term {shown.Term}",
+            s =>
+                s.Term == shown.Term &&
+                s.Transition.Contains($"term …{shown.Term % 10_000:0000}", StringComparison.Ordinal) && ShowsGap(s));
         var after = (await run.AgreeAsync(afterTerm: before.Term)).Single(v => v.IsLeader);
 
         Assert.Equal((after.NodeId, after.Term), (shown.Leader, shown.Term));
@@ -57,14 +61,23 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         Assert.Contains(before.NodeId, gap.Transition, StringComparison.Ordinal);
         var leaderDelay = shown.When - after.Leader!.Since;
         var gapDelay = gap.When - after.Leader.Since;
-        output.WriteLine($"{run.Store}: the new leader was shown {leaderDelay.TotalMilliseconds:0} ms after its term began, the gap after {gapDelay.TotalMilliseconds:0} ms: {gap.Transition}");
+        output.WriteLine(
+            $"{run.Store}: the new leader was shown {leaderDelay.TotalMilliseconds:0} ms after its term began, " +
+            $"the gap after {gapDelay.TotalMilliseconds:0} ms: {gap.Transition}");
         if (TimingBounds.Enforced)
         {
-            Assert.True(leaderDelay < MaxDelay, $"the new leader was shown {leaderDelay.TotalMilliseconds:0} ms after its term began, but the limit is {MaxDelay.TotalMilliseconds:0} ms");
-            Assert.True(gapDelay < MaxDelay, $"the gap was shown {gapDelay.TotalMilliseconds:0} ms after the term began, but the limit is {MaxDelay.TotalMilliseconds:0} ms");
+            Assert.True(
+                leaderDelay < MaxDelay,
+                $"the new leader was shown {leaderDelay.TotalMilliseconds:0} ms after its term began, " +
+                $"but the limit is {MaxDelay.TotalMilliseconds:0} ms");
+            Assert.True(
+                gapDelay < MaxDelay,
+                $"the gap was shown {gapDelay.TotalMilliseconds:0} ms after the term began, " +
+                $"but the limit is {MaxDelay.TotalMilliseconds:0} ms");
         }
 
-        var drill = await admin.WaitForCurrentStateAsync("the result of the drill", s => s.Drill.Contains($"became leader in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
+        var drill = await admin.WaitForCurrentStateAsync("the result of the drill", s =>
+            s.Drill.Contains($"became leader in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
         output.WriteLine($"{run.Store}: {drill.Drill}");
         Assert.Contains(before.NodeId, drill.Drill, StringComparison.Ordinal);
         page.AssertNoBrowserErrors();
@@ -94,9 +107,11 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
 
     /// <summary>The one-minute load average of this machine.</summary>
     private static double LoadAverage() =>
-        double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture);
+        double.Parse(
+            File.ReadAllText("/proc/loadavg").Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture);
 
-    private static ILocator KillButton(ElectionPage page) => page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
+    private static ILocator KillButton(ElectionPage page) =>
+        page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
 
     /// <summary>Whether the newest transition includes its gap, as in "node-2 took over after 1.9 s".</summary>
     private static bool ShowsGap(PageState shown) => GapPattern().IsMatch(shown.Transition);
@@ -110,11 +125,14 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         await using var page = await run.OpenSettledAsync();
 
         await run.CommandServerAsync(KnownResourceCommands.StopCommand);
-        var outage = await page.WaitForRecordedStateAsync("the store is unavailable", s => s.Condition == "unreachable");
+        var outage =
+            await page.WaitForRecordedStateAsync("the store is unavailable", s => s.Condition == "unreachable");
         Assert.Contains(run.Store, outage.Sentence, StringComparison.Ordinal);
         await run.CommandServerAsync(KnownResourceCommands.StartCommand);
         var recovery = await page.WaitForRecordedStateAsync(
-            "there is a leader again", s => s.Leader is not ("" or "none") && s.Condition is "fine" or "attention", since: outage.When);
+            "there is a leader again",
+            s => s.Leader is not ("" or "none") && s.Condition is "fine" or "attention",
+            since: outage.When);
 
         output.WriteLine($"{run.Store}: unavailable from {outage.When:HH:mm:ss.fff} to {recovery.When:HH:mm:ss.fff}");
         page.AssertNoBrowserErrors();

@@ -50,9 +50,11 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
             var args = MachineServers.Prefer(["--store", store]);
             chromium = await Chromium.StartAsync();
             topology = await RunningTopology.StartAsync(args);
-            await topology.Application.ResourceNotifications.WaitForResourceHealthyAsync("dashboard").WaitAsync(Wait.Startup);
+            await topology.Application.ResourceNotifications.WaitForResourceHealthyAsync("dashboard")
+                .WaitAsync(Wait.Startup);
             using var client = topology.Application.CreateHttpClient("dashboard");
-            Key = KeyInForm().Match(await client.GetStringAsync(new Uri(Page, $"/admin?token={PageToken}"))).Groups[1].Value;
+            Key = KeyInForm()
+                .Match(await client.GetStringAsync(new Uri(Page, $"/admin?token={PageToken}"))).Groups[1].Value;
         }
         catch (SkipException unavailable)
         {
@@ -68,28 +70,38 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     /// <summary>
     /// Waits until all three workers agree on the leader, so that a test is unaffected by the previous one.
     /// </summary>
-    internal Task<IReadOnlyList<ElectionView>> AgreeAsync(long afterTerm = 0) => Topology.WaitForAgreementAsync(replicas: 3, afterTerm);
+    internal Task<IReadOnlyList<ElectionView>> AgreeAsync(long afterTerm = 0) =>
+        Topology.WaitForAgreementAsync(replicas: 3, afterTerm);
 
-    internal Task<ElectionPage> OpenAsync(int width = 1280, ColorScheme scheme = ColorScheme.Light, bool script = true, string? initScript = null) =>
+    internal Task<ElectionPage> OpenAsync(
+        int width = 1280, ColorScheme scheme = ColorScheme.Light, bool script = true, string? initScript = null) =>
         ElectionPage.OpenAsync(Chromium, Page, width, scheme, script, initScript);
 
     /// <summary>
     /// Opens the live page and waits until it shows the leader, all members and, for an admin, the forms.
     /// </summary>
-    internal async Task<ElectionPage> OpenSettledAsync(int width = 1280, ColorScheme scheme = ColorScheme.Light, bool admin = true)
+    internal async Task<ElectionPage> OpenSettledAsync(
+        int width = 1280, ColorScheme scheme = ColorScheme.Light, bool admin = true)
     {
         var views = await AgreeAsync();
-        var page = await OpenAsync(width, scheme, initScript: admin ? $"if (location.protocol === 'http:') localStorage.setItem('election-admin /', '{Key}');" : null);
+        var page = await OpenAsync(
+            width,
+            scheme,
+            initScript: admin
+                ? $"if (location.protocol === 'http:') localStorage.setItem('election-admin /', '{Key}');"
+                : null);
         if (admin) await AspireRun.Expect(page.Page.Locator(".drills form").First).ToBeVisibleAsync();
         await page.WaitForCurrentStateAsync("the leader and all members are shown", s =>
-            s.Leader == views.Single(v => v.IsLeader).NodeId && views.All(v => s.Board.Contains(v.NodeId, StringComparison.Ordinal)));
+            s.Leader == views.Single(v => v.IsLeader).NodeId &&
+            views.All(v => s.Board.Contains(v.NodeId, StringComparison.Ordinal)));
         return page;
     }
 
     /// <summary>Stops or starts the store's server with the command that the Aspire dashboard uses.</summary>
     internal async Task CommandServerAsync(string command)
     {
-        var server = await Topology.Application.ResourceNotifications.WaitForResourceAsync(store, _ => true).WaitAsync(TimingBounds.Generous);
+        var server = await Topology.Application.ResourceNotifications.WaitForResourceAsync(store, _ => true)
+            .WaitAsync(TimingBounds.Generous);
         var result = await Topology.Application.ResourceCommands.ExecuteCommandAsync(server.ResourceId, command);
         Assert.True(result.Success, result.Message);
     }
@@ -104,7 +116,8 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     }
 
     /// <summary>Returns the store's server process and its children, without the wrapper script.</summary>
-    internal async Task<IReadOnlyList<int>> ServerProcessesAsync() => LinuxProcess.GetDescendants(await Topology.ProcessIdAsync(store));
+    internal async Task<IReadOnlyList<int>> ServerProcessesAsync() =>
+        LinuxProcess.GetDescendants(await Topology.ProcessIdAsync(store));
 
     [GeneratedRegex("name=\"key\" value=\"([0-9a-f]+)\"")]
     private static partial Regex KeyInForm();

@@ -13,7 +13,8 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     private static readonly TimeSpan s_outageDuration = TimeSpan.FromSeconds(7);
 
     [Fact]
-    public Task Gap_after_a_killed_leader_matches_the_measured_gap() => CompareAsync(leader => run.SignalAsync(Signal.Kill, leader.NodeId));
+    public Task Gap_after_a_killed_leader_matches_the_measured_gap() =>
+        CompareAsync(leader => run.SignalAsync(Signal.Kill, leader.NodeId));
 
     /// <summary>The page shows a warning and a countdown until the lease expires.</summary>
     [Fact]
@@ -32,8 +33,15 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
                 },
                 async (page, leader) =>
                 {
-                    var warning = await page.WaitForRecordedStateAsync("a warning about the leader", s => s.Condition == "attention" && s.Board.Contains("ailover occurs within", StringComparison.Ordinal), since);
-                    output.WriteLine($"{run.Store}: warning shown {(warning.When - since).TotalMilliseconds:0} ms after the leader froze: {warning.Sentence}");
+                    var warning = await page.WaitForRecordedStateAsync(
+                        "a warning about the leader",
+                        s =>
+                            s.Condition == "attention" &&
+                            s.Board.Contains("ailover occurs within", StringComparison.Ordinal),
+                        since);
+                    output.WriteLine(
+                        $"{run.Store}: warning shown {(warning.When - since).TotalMilliseconds:0} ms after the " +
+                        $"leader froze: {warning.Sentence}");
                     Assert.Contains(leader.NodeId, warning.Sentence, StringComparison.Ordinal);
                     Assert.InRange(warning.When - since, TimeSpan.Zero, TimeSpan.FromSeconds(1.9));
                 });
@@ -61,15 +69,19 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
         await run.CommandServerAsync(KnownResourceCommands.StartCommand);
     });
 
-    private async Task CompareAsync(Func<ElectionView, Task> injectFault, Func<ElectionPage, ElectionView, Task>? duringFault = null)
+    private async Task CompareAsync(
+        Func<ElectionView, Task> injectFault, Func<ElectionPage, ElectionView, Task>? duringFault = null)
     {
         // The election may still be recovering from the previous test's fault.
-        var views = await Wait.UntilAsync<IReadOnlyList<ElectionView>>("a stable leader", TimeSpan.FromMinutes(2), async () =>
-        {
-            var agreed = await run.AgreeAsync();
-            var since = agreed.Single(v => v.IsLeader).Leader!.Since;
-            return (DateTimeOffset.UtcNow - since > s_stablePeriod ? agreed : null, $"led since {since:HH:mm:ss}");
-        });
+        var views = await Wait.UntilAsync<IReadOnlyList<ElectionView>>(
+            "a stable leader",
+            TimeSpan.FromMinutes(2),
+            async () =>
+            {
+                var agreed = await run.AgreeAsync();
+                var since = agreed.Single(v => v.IsLeader).Leader!.Since;
+                return (DateTimeOffset.UtcNow - since > s_stablePeriod ? agreed : null, $"led since {since:HH:mm:ss}");
+            });
         var leader = views.Single(v => v.IsLeader);
         await using var page = await run.OpenSettledAsync(admin: false);
         await using var recorder = new ExternalLeaderRecorder(views);
@@ -78,17 +90,24 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
         if (duringFault is not null) await duringFault(page, leader);
         var measured = await recorder.WaitForGapAfterAsync(leader.Term);
         var shown = await page.WaitForCurrentStateAsync(
-            "the gap in the history", s => s.Term >= measured.Term && GapInTransition().IsMatch(s.Transition) && s.Transition.Contains(leader.NodeId, StringComparison.Ordinal));
+            "the gap in the history",
+            s =>
+                s.Term >= measured.Term && GapInTransition().IsMatch(s.Transition) &&
+                s.Transition.Contains(leader.NodeId, StringComparison.Ordinal));
         using var http = new HttpClient();
         var incident = await http.GetStringAsync(new Uri(run.Page, $"/incident.md?term={measured.Term}"));
-        output.WriteLine($"{run.Store}: no leader for {measured.Length.TotalSeconds:0.000} s; the page: {shown.Transition}; {incident.Split('\n')[1]}");
+        output.WriteLine(
+            $"{run.Store}: no leader for {measured.Length.TotalSeconds:0.000} s; the page: {shown.Transition}; " +
+            $"{incident.Split('\n')[1]}");
 
-        Assert.InRange(ParseDuration(GapInTransition().Match(shown.Transition)) - measured.Length, -s_tolerance, s_tolerance);
+        Assert.InRange(
+            ParseDuration(GapInTransition().Match(shown.Transition)) - measured.Length, -s_tolerance, s_tolerance);
         Assert.InRange(ParseDuration(GapInIncident().Match(incident)) - measured.Length, -s_tolerance, s_tolerance);
     }
 
     private static TimeSpan ParseDuration(Match gap) =>
-        TimeSpan.FromSeconds(double.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture) / (gap.Groups[2].Value == "ms" ? 1000 : 1));
+        TimeSpan.FromSeconds(
+            double.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture) / (gap.Groups[2].Value == "ms" ? 1000 : 1));
 
     /// <summary>Matches text such as "worker-2 took over after at least 7.3 s".</summary>
     [GeneratedRegex(@" (?:took over|became leader again) after (?:at least )?([0-9.]+) (m?s)")]
@@ -99,7 +118,8 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
 }
 
 [Collection("redis with a short lease"), FullTier]
-public sealed class RedisGapAccuracyTests(ShortLeaseRedisRun run, ITestOutputHelper output) : GapAccuracyTests(run, output);
+public sealed class RedisGapAccuracyTests(ShortLeaseRedisRun run, ITestOutputHelper output)
+    : GapAccuracyTests(run, output);
 
 [Collection("postgres"), FullTier]
 public sealed class PostgresGapAccuracyTests(PostgresRun run, ITestOutputHelper output) : GapAccuracyTests(run, output);

@@ -16,7 +16,8 @@ public sealed class InteractionTests(RedisRun run)
         var text = await details.InnerTextAsync();
         // Counting the bars would not detect a new run, because only the most recent runs have one.
         var newest = await bars.Locator("label").Last.GetAttributeAsync("for");
-        await Wait.UntilAsync<string>("another run", TimingBounds.Limit(TimeSpan.FromSeconds(30)), async () => (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
+        await Wait.UntilAsync<string>("another run", TimingBounds.Limit(TimeSpan.FromSeconds(30)), async () =>
+            (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
         Assert.Equal(text, await details.InnerTextAsync());
         page.AssertNoBrowserErrors();
     }
@@ -29,13 +30,19 @@ public sealed class InteractionTests(RedisRun run)
         var nonce = await FormNonceAsync();
         await button.FocusAsync();
         await page.Page.Keyboard.PressAsync("Enter");
-        await page.WaitForCurrentStateAsync("the job request is accepted", s => s.Drill.Contains("Run now: stale-members", StringComparison.Ordinal) && s.Drill.Contains("accepted the job", StringComparison.Ordinal));
+        await page.WaitForCurrentStateAsync(
+            "the job request is accepted",
+            s =>
+                s.Drill.Contains("Run now: stale-members", StringComparison.Ordinal) &&
+                s.Drill.Contains("accepted the job", StringComparison.Ordinal));
         // A form can be submitted only once. Its new nonce arrives in a separate request, possibly after the drill is
         // shown.
-        await Wait.UntilAsync<string>("a renewed form", AspireRun.WaitTimeout, async () => (await FormNonceAsync() != nonce ? "yes" : null, "the form is unchanged"));
+        await Wait.UntilAsync<string>("a renewed form", AspireRun.WaitTimeout, async () =>
+            (await FormNonceAsync() != nonce ? "yes" : null, "the form is unchanged"));
         await AspireRun.Expect(button).ToBeFocusedAsync();
         await page.Page.Keyboard.PressAsync("Enter");
-        await AspireRun.Expect(page.Page.Locator("[data-drill]", new() { HasText = "Run now: stale-members" })).ToHaveCountAsync(2);
+        await AspireRun.Expect(page.Page.Locator("[data-drill]", new() { HasText = "Run now: stale-members" }))
+            .ToHaveCountAsync(2);
         page.AssertNoBrowserErrors();
 
         Task<string> FormNonceAsync() => button.EvaluateAsync<string>("button => button.form.elements.number.value");

@@ -37,16 +37,22 @@ public sealed class OpenPagesTests(RedisRun run)
         await HideAsync(first.Page, true);
 
         // A hidden page keeps polling, because its title and icon show the status of the election.
-        await UntilAsync("a poll after an idle period", states => states.Zip(states.Skip(1)).Any(s => s.Second.At - s.First.At > 8_000));
+        await UntilAsync("a poll after an idle period", states =>
+            states.Zip(states.Skip(1)).Any(s => s.Second.At - s.First.At > 8_000));
         await HideAsync(first.Page, false);
         var shown = DateTimeOffset.UtcNow;
-        await UntilAsync("live updates resume", states => states.Where(s => s.When > shown).Take(4).ToList() is { Count: 4 } four && four[3].At - four[0].At < 8_000);
+        await UntilAsync("live updates resume", states =>
+            states.Where(s => s.When > shown).Take(4).ToList() is { Count: 4 } four && four[3].At - four[0].At < 8_000);
 
-        Task<string> UntilAsync(string what, Func<PageState[], bool> predicate) => Wait.UntilAsync<string>(what, s_timeout, async () =>
-        {
-            var states = await first.EvaluateAsync<PageState[]>("window.states");
-            return (predicate(states) ? "yes" : null, $"{states.Length} renderings, the last ones at {string.Join(", ", states.TakeLast(4).Select(s => s.When.ToString("HH:mm:ss.fff", null)))}");
-        });
+        Task<string> UntilAsync(string what, Func<PageState[], bool> predicate) =>
+            Wait.UntilAsync<string>(what, s_timeout, async () =>
+            {
+                var states = await first.EvaluateAsync<PageState[]>("window.states");
+                return (
+                    predicate(states) ? "yes" : null,
+                    $"{states.Length} renderings, the last ones at " +
+                    $"{string.Join(", ", states.TakeLast(4).Select(s => s.When.ToString("HH:mm:ss.fff", null)))}");
+            });
     }
 
     [Fact, FullTier]
@@ -62,7 +68,9 @@ public sealed class OpenPagesTests(RedisRun run)
 
             Assert.Equal(System.Net.HttpStatusCode.ServiceUnavailable, others[^1].StatusCode);
             await using var page = await run.OpenAsync();
-            await AspireRun.Expect(page.Page.Locator("#gone")).ToContainTextAsync("The limit of 200 open pages has been reached. Close another page. Showing data from ");
+            await AspireRun.Expect(page.Page.Locator("#gone"))
+                .ToContainTextAsync(
+                    "The limit of 200 open pages has been reached. Close another page. Showing data from ");
             Assert.Equal("? live updates rejected", await page.Page.TitleAsync());
 
             others.ForEach(o => o.Dispose());
@@ -95,11 +103,20 @@ public sealed class OpenPagesTests(RedisRun run)
               read.querySelector("summary").focus();
             }
             """);
-        foreach (var change in new[] { "recover(board, 0)", "fail(board, 0)", "recover(board, 1)", "board.querySelector('.election-state').insertAdjacentHTML('beforebegin', '<div class=store-error><p>outage</p></div>')", "board.querySelector('.store-error').remove()" })
+        foreach (var change in new[]
+        {
+            "recover(board, 0)",
+            "fail(board, 0)",
+            "recover(board, 1)",
+            "board.querySelector('.election-state').insertAdjacentHTML('beforebegin', '<div " +
+            "class=store-error><p>outage</p></div>')",
+            "board.querySelector('.store-error').remove()",
+        })
         {
             await page.Page.EvaluateAsync($"() => render(board => {{ {change}; }})");
             Assert.Equal("shown, open, in focus", await page.EvaluateAsync<string>(
-                "[read.isConnected && 'shown', read.open && 'open', document.activeElement === read.querySelector('summary') && 'in focus'].join(', ')"));
+                "[read.isConnected && 'shown', read.open && 'open', " +
+                "document.activeElement === read.querySelector('summary') && 'in focus'].join(', ')"));
         }
 
         Assert.Equal(2, await page.Page.Locator("tr.error").CountAsync());
@@ -126,7 +143,8 @@ public sealed class OpenPagesTests(RedisRun run)
         Assert.Empty(await page.Page.Context.CookiesAsync());
     }
 
-    private static Task WaitUntilLiveAsync(IPage page) => AspireRun.Expect(page.Locator("#link-text")).ToHaveTextAsync("live");
+    private static Task WaitUntilLiveAsync(IPage page) =>
+        AspireRun.Expect(page.Locator("#link-text")).ToHaveTextAsync("live");
 
     /// <summary>Simulates a tab switch. The headless browser has no tabs and treats every page as visible.</summary>
     private static async Task HideAsync(IPage page, bool hidden) => await page.EvaluateAsync($$"""

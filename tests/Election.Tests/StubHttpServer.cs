@@ -42,7 +42,8 @@ internal sealed class StubHttpServer : IDisposable
                 await stream.WriteAsync(Encoding.ASCII.GetBytes(respond(request)));
             }
         }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException or IOException or InvalidOperationException)
+        catch (Exception exception)
+            when (exception is SocketException or ObjectDisposedException or IOException or InvalidOperationException)
         {
             // The test has finished, or the client disconnected during the response.
         }

@@ -14,20 +14,23 @@ internal static class Wait
     /// <param name="description">Describes the condition in the failure message.</param>
     /// <param name="diagnostics">Provides additional diagnostics for the failure message.</param>
     /// <param name="within">The maximum time to wait. The default is 20 seconds.</param>
-    public static async Task UntilAsync(Func<Task<bool>> condition, string description, Func<string>? diagnostics = null, TimeSpan? within = null)
+    public static async Task UntilAsync(
+        Func<Task<bool>> condition, string description, Func<string>? diagnostics = null, TimeSpan? within = null)
     {
         var timeout = within ?? DefaultTimeout;
         var stopwatch = Stopwatch.StartNew();
         while (!await condition())
         {
             if (stopwatch.Elapsed > timeout)
-                throw new TimeoutException($"Condition not met within {timeout.TotalSeconds} s: {description}.\n{diagnostics?.Invoke()}");
+                throw new TimeoutException(
+                    $"Condition not met within {timeout.TotalSeconds} s: {description}.\n{diagnostics?.Invoke()}");
             // A poll can render a whole page, so long waits back off. Benchmarks need the full resolution.
             var delayMs = TimingBounds.Enforced ? 5 : Math.Clamp(stopwatch.ElapsedMilliseconds / 10, 5, 50);
             await Task.Delay(TimeSpan.FromMilliseconds(delayMs));
         }
     }
 
-    public static Task UntilAsync(Func<bool> condition, string description, Func<string>? diagnostics = null, TimeSpan? within = null) =>
+    public static Task UntilAsync(
+        Func<bool> condition, string description, Func<string>? diagnostics = null, TimeSpan? within = null) =>
         UntilAsync(() => Task.FromResult(condition()), description, diagnostics, within);
 }

@@ -25,7 +25,8 @@ internal sealed class CrowdCommand : IAsyncDisposable
 
     private readonly IElectionStore _store;
     private readonly List<Candidate> _candidates = [];
-    private readonly Dictionary<(string Election, string Node, long Term), (DateTime First, DateTime Last)> _periods = [];
+    private readonly Dictionary<(string Election, string Node, long Term), (DateTime First, DateTime Last)> _periods =
+        [];
     private readonly Dictionary<(string Election, string Node, long Term), LossReason> _lossReasons = [];
     private readonly Lock _gate = new();
     private volatile bool _isDisposed;
@@ -35,8 +36,10 @@ internal sealed class CrowdCommand : IAsyncDisposable
     public static async Task<int> RunAsync(string[] arguments)
     {
         var (store, name) = (arguments[0], arguments[1]);
-        var (elections, candidates, leaseDuration) = (ParseInt(arguments[2]), ParseInt(arguments[3]), TimeSpan.FromMilliseconds(ParseInt(arguments[4])));
-        await using var crowd = new CrowdCommand(await OpenAsync(store, Environment.GetEnvironmentVariable(ConnectionVariable)!));
+        var (elections, candidates, leaseDuration) =
+            (ParseInt(arguments[2]), ParseInt(arguments[3]), TimeSpan.FromMilliseconds(ParseInt(arguments[4])));
+        await using var crowd =
+            new CrowdCommand(await OpenAsync(store, Environment.GetEnvironmentVariable(ConnectionVariable)!));
         // The client resumes this method on the thread that reads its responses, and the code below blocks its thread.
         await Task.Yield();
         for (var election = 0; election < elections; election++)
@@ -69,7 +72,8 @@ internal sealed class CrowdCommand : IAsyncDisposable
     {
         "redis" => new RedisStore(await ConnectionMultiplexer.ConnectAsync(connection), BootClock.Instance),
         "postgres" => new PostgresStore(connection, BootClock.Instance),
-        _ => throw new ArgumentException($"The crowd command does not support the store '{store}'. Use redis or postgres.", nameof(store)),
+        _ => throw new ArgumentException(
+            $"The crowd command does not support the store '{store}'. Use redis or postgres.", nameof(store)),
     };
 
     private async Task ExecuteAsync(string command)
@@ -112,7 +116,10 @@ internal sealed class CrowdCommand : IAsyncDisposable
             foreach (var (period, (first, last)) in _periods)
             {
                 var end = _lossReasons.TryGetValue(period, out var reason) ? $"{reason}" : "leads";
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"reign {period.Election} {period.Node} {period.Term} {first:O} {last:O} {end}"));
+                Console.WriteLine(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"reign {period.Election} {period.Node} {period.Term} {first:O} {last:O} {end}"));
             }
         }
 
@@ -136,7 +143,9 @@ internal sealed class CrowdCommand : IAsyncDisposable
                 lock (_gate)
                 {
                     var key = (candidate.Election, candidate.Id.NodeId, leadership.Token);
-                    _periods[key] = _periods.TryGetValue(key, out var period) ? (period.First, now) : (DateTime.UtcNow, now);
+                    _periods[key] = _periods.TryGetValue(key, out var period)
+                        ? (period.First, now)
+                        : (DateTime.UtcNow, now);
                 }
             }
 

@@ -24,11 +24,18 @@ internal static class LeadersCommand
     public static async Task<int> RunAsync(string[] arguments)
     {
         var (count, leaseDuration) = (ParseInt(arguments[0]), TimeSpan.FromMilliseconds(ParseInt(arguments[1])));
-        var connection = await ConnectionMultiplexer.ConnectAsync(Environment.GetEnvironmentVariable(CrowdCommand.ConnectionVariable)!);
+        var connection = await ConnectionMultiplexer.ConnectAsync(
+            Environment.GetEnvironmentVariable(CrowdCommand.ConnectionVariable)!);
         await using var store = new RedisStore(connection, BootClock.Instance);
         // The client resumes this method on the thread that reads its responses, and the code below blocks its thread.
         await Task.Yield();
-        var options = new ElectionOptions { NodeId = "leader", LeaseDuration = leaseDuration, RenewPeriod = leaseDuration / 3, ElectionAttributes = false };
+        var options = new ElectionOptions
+        {
+            NodeId = "leader",
+            LeaseDuration = leaseDuration,
+            RenewPeriod = leaseDuration / 3,
+            ElectionAttributes = false,
+        };
         Candidate CreateCandidate(int number) => new($"leaders-{number}", store, options);
         var candidates = new List<Candidate>();
         using var timeout = new CancellationTokenSource(StartTimeout);
@@ -70,14 +77,16 @@ internal static class LeadersCommand
         var renewals = count * (leaseDuration / options.RenewPeriod.Value);
         var bytesPerElection = (after - before) / (count - count / 2);
         Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"{bytesPerElection} {minCpuTime.TotalMicroseconds / renewals:0} {candidates.Count(c => c.IsLeader)}"));
+            CultureInfo.InvariantCulture,
+            $"{bytesPerElection} {minCpuTime.TotalMicroseconds / renewals:0} {candidates.Count(c => c.IsLeader)}"));
         return 0;
     }
 
     /// <summary>
     /// Returns the minimum of several heap measurements, to exclude the temporary allocations of renewals in flight.
     /// </summary>
-    private static long MeasureRetainedBytes() => Enumerable.Range(0, 3).Min(_ => GC.GetTotalMemory(forceFullCollection: true));
+    private static long MeasureRetainedBytes() =>
+        Enumerable.Range(0, 3).Min(_ => GC.GetTotalMemory(forceFullCollection: true));
 
     private static int ParseInt(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 }

@@ -39,7 +39,8 @@ internal static class Program
         if (Environment.GetEnvironmentVariable(Variables.Migrations) is { } folder)
             election.Services.AddSingleton(SqlMigration.InFolder(folder));
         election.Services.AddSingleton(services => IRegister.Open(
-            Environment.GetEnvironmentVariable(Variables.Register), services.GetRequiredKeyedService<IElectionStore>(election.Election)));
+            Environment.GetEnvironmentVariable(Variables.Register),
+            services.GetRequiredKeyedService<IElectionStore>(election.Election)));
         election.AddLeaderJob<OnceJob>().AddLeaderJob<WritingJob>();
     }
 }

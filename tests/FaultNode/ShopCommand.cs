@@ -30,10 +30,16 @@ internal static class ShopCommand
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(new Journal(arguments[0], arguments[1]));
-        var election = builder.AddElection("shop", o => (o.NodeId, o.LeaseDuration, o.DrainLimit) = (arguments[0], TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(1)))
+        var election = builder.AddElection(
+            "shop",
+            o =>
+                (o.NodeId, o.LeaseDuration, o.DrainLimit) =
+                    (arguments[0], TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(1)))
             .AddLeaderJob<Report>()
             .AddLeaderService<Consumer>();
-        _ = builder.Configuration.GetConnectionString(Redis) is null ? election.UsePostgres(Postgres) : election.UseRedis(Redis);
+        _ = builder.Configuration.GetConnectionString(Redis) is null
+            ? election.UsePostgres(Postgres)
+            : election.UseRedis(Redis);
         await builder.Build().RunAsync();
         return 0;
     }

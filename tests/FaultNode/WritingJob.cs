@@ -12,9 +12,11 @@ namespace AspireElection.FaultNodes;
 /// Writes its fencing token every few milliseconds while it is the leader. It then keeps writing for one more lease
 /// duration, like a former leader that fails to stop. Only the fence can reject those writes.
 /// </summary>
-internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock) : ILeaderJob
+internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock)
+    : ILeaderJob
 {
-    private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1" ? 5 : 20);
+    private static readonly TimeSpan WriteInterval =
+        TimeSpan.FromMilliseconds(Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1" ? 5 : 20);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromMilliseconds(500);
 
@@ -34,7 +36,10 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
         {
             await WriteWhileAsync(leadership, () => !stopping.IsCancellationRequested, stopping);
             var drainEndsAt = clock.GetTimestamp() + Ticks(TimeSpan.FromMilliseconds(s_drainMilliseconds));
-            await WriteWhileAsync(leadership, () => !leadership.Lost.IsCancellationRequested && clock.GetTimestamp() < drainEndsAt, leadership.Lost);
+            await WriteWhileAsync(
+                leadership,
+                () => !leadership.Lost.IsCancellationRequested && clock.GetTimestamp() < drainEndsAt,
+                leadership.Lost);
         }
         finally
         {
@@ -80,5 +85,6 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
 
     private void PrintEvent(string eventName, Leadership leadership) => lines.Write(string.Create(
         CultureInfo.InvariantCulture,
-        $"{clock.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} 🔧 [{settings.Election.NodeId}] {eventName} term={leadership.Token}"));
+        $"{clock.GetUtcNow().UtcDateTime:yyyy-MM-ddTHH:mm:ss.ffffffZ} 🔧 [{settings.Election.NodeId}] {eventName} " +
+        $"term={leadership.Token}"));
 }

@@ -9,7 +9,8 @@ internal static class LinuxProcess
     /// Finds the processes that have the given <c>NAME=value</c> in their environment. Children inherit the variable,
     /// so they are all found.
     /// </summary>
-    public static IReadOnlyList<int> FindByVariable(string variable) => [.. All().Where(p => Read(p, "environ").Split('\0').Contains(variable))];
+    public static IReadOnlyList<int> FindByVariable(string variable) =>
+        [.. All().Where(p => Read(p, "environ").Split('\0').Contains(variable))];
 
     /// <summary>
     /// Returns the descendants of a process, parents first, so that stopping them in this order leaves no parent
@@ -25,13 +26,16 @@ internal static class LinuxProcess
 
     /// <summary>Returns the value of an environment variable from the first of the processes that has it.</summary>
     public static string GetVariable(IEnumerable<int> processes, string name) =>
-        processes.SelectMany(p => Read(p, "environ").Split('\0')).First(v => v.StartsWith(name + "=", StringComparison.Ordinal))[(name.Length + 1)..];
+        processes.SelectMany(p => Read(p, "environ").Split('\0'))
+            .First(v => v.StartsWith(name + "=", StringComparison.Ordinal))[(name.Length + 1)..];
 
-    public static string Describe(IEnumerable<int> processes) => string.Join("; ", processes.Select(p => $"{p} {Read(p, "cmdline").Replace('\0', ' ')}"));
+    public static string Describe(IEnumerable<int> processes) =>
+        string.Join("; ", processes.Select(p => $"{p} {Read(p, "cmdline").Replace('\0', ' ')}"));
 
     /// <summary>Returns whether all threads of the process are stopped. A signal stops them one at a time.</summary>
     public static bool IsStopped(int process) => Directory.EnumerateDirectories($"/proc/{process}/task")
-        .All(thread => Read(process, $"task/{Path.GetFileName(thread)}/status").Contains("State:\tT", StringComparison.Ordinal));
+        .All(thread =>
+            Read(process, $"task/{Path.GetFileName(thread)}/status").Contains("State:\tT", StringComparison.Ordinal));
 
     public static void Send(IEnumerable<int> processes, int signal)
     {
@@ -39,7 +43,10 @@ internal static class LinuxProcess
     }
 
     private static IEnumerable<int> All() => Directory.EnumerateDirectories("/proc")
-        .Select(folder => int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id) ? id : 0)
+        .Select(folder =>
+            int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+                ? id
+                : 0)
         .Where(id => id > 0);
 
     /// <summary>

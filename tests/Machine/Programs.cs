@@ -25,14 +25,18 @@ internal static class Programs
     {
         if (find() is { } found) return found;
         var error = s_downloads.GetOrAdd(name, n => new Lazy<string?>(() => Download(n))).Value;
-        return find() ?? throw SkipException.ForSkip($"{name} is missing: {error ?? "the download succeeded, but the executable was not found"}");
+        return find()
+            ?? throw SkipException.ForSkip(
+                $"{name} is missing: {error ?? "the download succeeded, but the executable was not found"}");
     }
 
     private static string? Download(string name)
     {
-        if (OperatingSystem.IsLinux()) TestContext.Current.SendDiagnosticMessage($"{name} is not installed; downloading it into the user's cache");
+        if (OperatingSystem.IsLinux()) TestContext.Current.SendDiagnosticMessage(
+            $"{name} is not installed; downloading it into the user's cache");
         var error = OperatingSystem.IsLinux() ? RunScript(name) : "the tests can download and start it only on Linux";
-        if (error is not null) TestContext.Current.SendDiagnosticMessage($"{name} is missing, and the tests that need it are skipped: {error}");
+        if (error is not null) TestContext.Current.SendDiagnosticMessage(
+            $"{name} is missing, and the tests that need it are skipped: {error}");
         return error;
     }
 

@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging;
 
 var builder = Host.CreateApplicationBuilder(args);
 builder.Logging.AddFilter("Microsoft.EntityFrameworkCore", LogLevel.None);
-var election = builder.AddElection("shop", options => options.NodeId = builder.Configuration["Node"]!).UsePostgres("shop").AddHostedService<Outbox>();
+var election = builder.AddElection("shop", options => options.NodeId = builder.Configuration["Node"]!)
+    .UsePostgres("shop")
+    .AddHostedService<Outbox>();
 _ = builder.Configuration["Build"] switch
 {
     "v1" => Migrate<ShopV1>(),
@@ -29,6 +31,7 @@ await host.RunAsync();
 ElectionBuilder Migrate<TContext>()
     where TContext : DbContext
 {
-    builder.Services.AddDbContext<TContext>(options => options.UseNpgsql(builder.Configuration.GetConnectionString("shop")));
+    builder.Services.AddDbContext<TContext>(options =>
+        options.UseNpgsql(builder.Configuration.GetConnectionString("shop")));
     return election.AddMigrations<TContext>((db, stopping) => db.Database.MigrateAsync(stopping));
 }

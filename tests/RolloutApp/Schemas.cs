@@ -14,7 +14,8 @@ internal sealed class SlowShop(DbContextOptions options) : DbContext(options);
 
 internal abstract class SqlStep(string sql) : Migration
 {
-    protected const string CreateWork = "CREATE TABLE work (id serial PRIMARY KEY, node text NOT NULL, instance uuid NOT NULL)";
+    protected const string CreateWork =
+        "CREATE TABLE work (id serial PRIMARY KEY, node text NOT NULL, instance uuid NOT NULL)";
 
     protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql(sql);
 }

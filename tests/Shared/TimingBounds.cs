@@ -23,5 +23,7 @@ internal static class TimingBounds
     /// Fails if <paramref name="elapsed"/> exceeds the <see cref="Limit"/> of <paramref name="bound"/>.
     /// </summary>
     public static void AssertAtMost(TimeSpan bound, TimeSpan elapsed, string operation) =>
-        Assert.True(elapsed <= Limit(bound), $"{operation} took {elapsed.TotalMilliseconds:0} ms; the limit is {Limit(bound).TotalMilliseconds:0} ms.");
+        Assert.True(
+            elapsed <= Limit(bound),
+            $"{operation} took {elapsed.TotalMilliseconds:0} ms; the limit is {Limit(bound).TotalMilliseconds:0} ms.");
 }

@@ -8,5 +8,6 @@ namespace AspireElection.Stores.Tests;
 internal sealed class LinuxOnlyAttribute : BeforeAfterTestAttribute
 {
     public override void Before(MethodInfo methodUnderTest, IXunitTest test) =>
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "The server tests control their processes with Linux signals and /proc.");
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux(), "The server tests control their processes with Linux signals and /proc.");
 }

@@ -15,7 +15,8 @@ internal sealed class AppHostProcess : IDisposable
 
     public AppHostProcess(IReadOnlyDictionary<string, string> environment, params string[] args)
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(Projects.AppHost).Assembly.Location, .. MachineServers.Prefer(args)])
+        var start = new ProcessStartInfo(
+            "dotnet", [typeof(Projects.AppHost).Assembly.Location, .. MachineServers.Prefer(args)])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -50,13 +51,17 @@ internal sealed class AppHostProcess : IDisposable
     /// processes.
     /// </summary>
     public static void SkipUnlessLinux() =>
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test sends Linux signals and finds the AppHost's child processes through /proc.");
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux(),
+            "The test sends Linux signals and finds the AppHost's child processes through /proc.");
 
     /// <summary>Waits for the AppHost to print an unindented <c>name: URL</c> line, and returns the URL.</summary>
     public Task<string> AddressAsync(string name) =>
         Wait.UntilAsync<string>($"the line '{name}: …'", Wait.Startup, () => Task.FromResult((
             Lines.FirstOrDefault(l => l.StartsWith(name + ": http", StringComparison.Ordinal))?[(name.Length + 2)..],
-            process.HasExited ? $"exited with {process.ExitCode}: {string.Join(' ', Errors)}" : string.Join('\n', Lines.TakeLast(3)))));
+            process.HasExited
+                ? $"exited with {process.ExitCode}: {string.Join(' ', Errors)}"
+                : string.Join('\n', Lines.TakeLast(3)))));
 
     public void Send(int signal) => Signal.Send(process.Id, signal);
 
@@ -67,7 +72,9 @@ internal sealed class AppHostProcess : IDisposable
         if (OperatingSystem.IsLinux())
         {
             // The control plane may start another process between the scan and the signal.
-            for (var round = 0; round < 10 && Processes is { Count: > 0 } remaining; round++) LinuxProcess.Send(remaining, Signal.Kill);
+            for (var round = 0;
+                round < 10 && Processes is { Count: > 0 } remaining;
+                round++) LinuxProcess.Send(remaining, Signal.Kill);
         }
         else
         {

@@ -10,7 +10,8 @@ public sealed class AppHostProcessTests
     [InlineData("--store", "--store")]
     [InlineData("-x=1", "-x=1: a flag with a value needs two dashes; use --x=1")]
     [InlineData("--AppHost:Theirs -x=1 --store floppy", "--store floppy")]
-    public async Task An_invalid_flag_exits_with_code_2_and_one_line_that_names_the_flag(string flags, string expectedPrefix)
+    public async Task An_invalid_flag_exits_with_code_2_and_one_line_that_names_the_flag(
+        string flags, string expectedPrefix)
     {
         using var host = new AppHostProcess(s_emptyEnvironment, flags.Split(' '));
         await host.WaitForExitAsync(Wait.Startup);
@@ -23,17 +24,26 @@ public sealed class AppHostProcessTests
     [Fact]
     public async Task All_invalid_flags_are_reported_together()
     {
-        using var host = new AppHostProcess(s_emptyEnvironment, "--store", "floppy", "--replicas", "0", "--servers=cloud");
+        using var host =
+            new AppHostProcess(s_emptyEnvironment, "--store", "floppy", "--replicas", "0", "--servers=cloud");
         await host.WaitForExitAsync(Wait.Startup);
 
         Assert.Equal(2, host.ExitCode);
-        Assert.Equal(["--store floppy", "--replicas 0", "--servers cloud"], host.Errors.Where(l => l.Length > 0).Select(l => l.Split(':')[0]));
+        Assert.Equal(
+            ["--store floppy", "--replicas 0", "--servers cloud"],
+            host.Errors.Where(l => l.Length > 0).Select(l => l.Split(':')[0]));
     }
 
     [Fact]
     public async Task Invalid_inherited_worker_settings_exit_with_code_2_and_one_line_each()
     {
-        var environment = new Dictionary<string, string> { ["LEASE_DURATION"] = "soon", ["NODE_TIMEOUT"] = "", ["ELECTION_ADMIN_TOKEN"] = "short", ["DASHBOARD_ADMIN_TOKEN"] = "0123456789abcdeä" };
+        var environment = new Dictionary<string, string>
+        {
+            ["LEASE_DURATION"] = "soon",
+            ["NODE_TIMEOUT"] = "",
+            ["ELECTION_ADMIN_TOKEN"] = "short",
+            ["DASHBOARD_ADMIN_TOKEN"] = "0123456789abcdeä",
+        };
         using var host = new AppHostProcess(environment, "--store", "file");
         await host.WaitForExitAsync(Wait.Startup);
 
@@ -42,7 +52,8 @@ public sealed class AppHostProcessTests
             [
                 "LEASE_DURATION is 'soon'; allowed: a duration up to 24 hours such as 500ms, 15s, 1m or 00:01:30",
                 "ELECTION_ADMIN_TOKEN has 5 characters; allowed: at least 16",
-                "DASHBOARD_ADMIN_TOKEN contains a character that is not printable ASCII; allowed: letters, digits, punctuation and spaces",
+                "DASHBOARD_ADMIN_TOKEN contains a character that is not printable ASCII; allowed: letters, digits, " +
+                "punctuation and spaces",
             ],
             host.Errors.Where(l => l.Length > 0));
     }
@@ -73,14 +84,23 @@ public sealed class AppHostProcessTests
         var admin = await host.AddressAsync("dashboard-admin");
         string[] pages = [$"{page}/", await host.AddressAsync("aspire")];
         await Wait.UntilTrueAsync("both pages are opened, once each", Wait.Startup, () =>
-            opener.CallsOf("xdg-open") is var opened && opened.Order().SequenceEqual(pages.Order()) ? null : string.Join(' ', opened));
+            opener.CallsOf("xdg-open") is var opened && opened.Order().SequenceEqual(pages.Order())
+                ? null
+                : string.Join(' ', opened));
 
         Assert.Matches($"^{page}/admin\\?token=[0-9a-f]{{32}}$", admin);
-        using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false }) { Timeout = TimingBounds.Limit(TimeSpan.FromSeconds(5)) };
+        using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false })
+        {
+            Timeout = TimingBounds.Limit(TimeSpan.FromSeconds(5)),
+        };
         Assert.Contains("read-only for you", await http.GetStringAsync(new Uri(page)), StringComparison.Ordinal);
         Assert.Contains("action=\"drills\"", await http.GetStringAsync(new Uri(admin)), StringComparison.Ordinal);
 
-        Assert.DoesNotContain(host.Lines.Concat(host.Errors), l => l.Contains(admin[^32..], StringComparison.Ordinal) && !l.StartsWith("dashboard-admin: ", StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            host.Lines.Concat(host.Errors),
+            l =>
+                l.Contains(admin[^32..], StringComparison.Ordinal) &&
+                !l.StartsWith("dashboard-admin: ", StringComparison.Ordinal));
     }
 
     /// <summary>Aspire's startup does not complete until the workers are created, and they wait for Redis.</summary>
@@ -93,9 +113,12 @@ public sealed class AppHostProcessTests
         {
             var unresponsiveServer = Path.Combine(folder, "redis-server");
             await File.WriteAllTextAsync(unresponsiveServer, "#!/bin/sh\nexec sleep 600\n");
-            using (var chmod = System.Diagnostics.Process.Start("/bin/sh", ["-c", $"chmod a+rx {folder} {unresponsiveServer}"])) await chmod.WaitForExitAsync();
+            using (var chmod = System.Diagnostics.Process.Start(
+                "/bin/sh", ["-c", $"chmod a+rx {folder} {unresponsiveServer}"])) await chmod.WaitForExitAsync();
             using var host = new AppHostProcess(
-                new Dictionary<string, string> { ["PATH"] = $"{folder}:{Environment.GetEnvironmentVariable("PATH")}" }, "--store", "redis");
+                new Dictionary<string, string> { ["PATH"] = $"{folder}:{Environment.GetEnvironmentVariable("PATH")}" },
+                "--store",
+                "redis");
             await host.AddressAsync("aspire");
             host.Send(Signal.Terminate);
             await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(15)));

@@ -33,7 +33,8 @@ public sealed class AppHostServersTests
 
         Assert.Equal(2, host.ExitCode);
         Assert.Equal(
-            $"--servers containers: {DockerError}; podman run failed: Error: crun: operation not permitted. Start or fix the container engine, or omit --servers",
+            $"--servers containers: {DockerError}; podman run failed: Error: crun: operation not permitted. " +
+            "Start or fix the container engine, or omit --servers",
             Assert.Single(host.Errors, l => l.Length > 0));
     }
 
@@ -46,10 +47,16 @@ public sealed class AppHostServersTests
         engines.Add("podman", "");
         using var host = Start(engines, "--servers", "auto");
 
-        Assert.Equal("redis: runs in a container, because podman is available", await WaitForLineAsync(host, "redis: "));
-        Assert.Equal("postgres: runs in a container, because podman is available", await WaitForLineAsync(host, "postgres: "));
-        Assert.Contains("--container-runtime \"podman\"", await WaitForLineAsync(host, "      Starting DCP"), StringComparison.Ordinal);
-        Assert.Contains(engines.CallsOf("podman"), c => c.StartsWith("image inspect docker.io/library/redis:", StringComparison.Ordinal));
+        Assert.Equal(
+            "redis: runs in a container, because podman is available", await WaitForLineAsync(host, "redis: "));
+        Assert.Equal(
+            "postgres: runs in a container, because podman is available", await WaitForLineAsync(host, "postgres: "));
+        Assert.Contains(
+            "--container-runtime \"podman\"",
+            await WaitForLineAsync(host, "      Starting DCP"),
+            StringComparison.Ordinal);
+        Assert.Contains(engines.CallsOf("podman"), c =>
+            c.StartsWith("image inspect docker.io/library/redis:", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -59,10 +66,13 @@ public sealed class AppHostServersTests
         engines.Add("docker", FailingRun);
         engines.Add("setpriv", "*) exit 1 ;;");
         using var host = new AppHostProcess(
-            new Dictionary<string, string> { ["PATH"] = engines.Path, ["ASPIRE_CONTAINER_RUNTIME"] = "docker" }, "--servers", "auto");
+            new Dictionary<string, string> { ["PATH"] = engines.Path, ["ASPIRE_CONTAINER_RUNTIME"] = "docker" },
+            "--servers",
+            "auto");
 
         var line = await WaitForLineAsync(host, "redis: ");
-        Assert.StartsWith($"redis: not started, because {DockerError}, and this machine has no ", line, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"redis: not started, because {DockerError}, and this machine has no ", line, StringComparison.Ordinal);
         Assert.EndsWith("; using the file store instead", line, StringComparison.Ordinal);
         await host.AddressAsync("worker");
 
@@ -81,7 +91,10 @@ public sealed class AppHostServersTests
         using var host = Start(programs, "--servers", "local");
 
         var line = await WaitForLineAsync(host, "redis: not healthy");
-        Assert.EndsWith("its console log is in the Aspire dashboard. To run without it, use --store file", line, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "its console log is in the Aspire dashboard. To run without it, use --store file",
+            line,
+            StringComparison.Ordinal);
     }
 
     private static AppHostProcess Start(FakeExecutables engines, params string[] args) =>
@@ -89,5 +102,6 @@ public sealed class AppHostServersTests
 
     private static Task<string> WaitForLineAsync(AppHostProcess host, string prefix) =>
         Wait.UntilAsync<string>($"the line '{prefix}…'", Wait.Startup, () => Task.FromResult((
-            host.Lines.FirstOrDefault(l => l.StartsWith(prefix, StringComparison.Ordinal)), string.Join('\n', host.Lines.Concat(host.Errors)))));
+            host.Lines.FirstOrDefault(l => l.StartsWith(prefix, StringComparison.Ordinal)),
+            string.Join('\n', host.Lines.Concat(host.Errors)))));
 }

@@ -10,7 +10,9 @@ public sealed class BuiltProgramTests : IDisposable
 
     public BuiltProgramTests()
     {
-        Write("App/App.csproj", """<Project><ItemGroup><ProjectReference Include="..\Library\Library.csproj" /></ItemGroup></Project>""");
+        Write(
+            "App/App.csproj",
+            """<Project><ItemGroup><ProjectReference Include="..\Library\Library.csproj" /></ItemGroup></Project>""");
         Write("App/Program.cs", "");
         Write("Library/Library.csproj", "<Project />");
         Write("Library/Parts/Part.cs", "");
@@ -34,7 +36,9 @@ public sealed class BuiltProgramTests : IDisposable
     [Fact]
     public void A_project_with_an_unresolved_reference_counts_as_changed()
     {
-        Write("App/App.csproj", """<Project><ItemGroup><ProjectReference Include="$(Elsewhere)/Library.csproj" /></ItemGroup></Project>""");
+        Write(
+            "App/App.csproj",
+            """<Project><ItemGroup><ProjectReference Include="$(Elsewhere)/Library.csproj" /></ItemGroup></Project>""");
         Assert.False(IsUnchanged());
     }
 
@@ -53,7 +57,8 @@ public sealed class BuiltProgramTests : IDisposable
     /// <summary>Counts the annotations that <see cref="BuiltProgram.WithPrebuiltAssembly"/> adds.</summary>
     private int CountAddedAnnotations(string flag)
     {
-        var project = DistributedApplication.CreateBuilder([flag]).AddProject("app", Path.Combine(folder, "App", "App.csproj"));
+        var project =
+            DistributedApplication.CreateBuilder([flag]).AddProject("app", Path.Combine(folder, "App", "App.csproj"));
         var before = project.Resource.Annotations.Count;
         return project.WithPrebuiltAssembly().Resource.Annotations.Count - before;
     }

@@ -6,17 +6,26 @@ namespace AspireElection.Topology.Tests;
 /// <summary>Tests the container engine probe against a fake engine that fails in various ways.</summary>
 public sealed class ContainerEngineTests : IDisposable
 {
-    private static readonly string[][] s_probes = [["example/redis:1", "--version"], ["example/postgres:1", "--version"]];
+    private static readonly string[][] s_probes =
+        [["example/redis:1", "--version"], ["example/postgres:1", "--version"]];
     private readonly FakeExecutables engines = new();
     private readonly StringWriter output = new();
 
     [Theory]
-    [InlineData("info) echo 'ERROR: Cannot connect to the Docker daemon' >&2; exit 1 ;;", "info failed: ERROR: Cannot connect to the Docker daemon")]
-    [InlineData("image) exit 1 ;; pull) echo 'Trying to pull…' >&2; echo 'Error: no such host' >&2; echo 'See docker pull --help' >&2; exit 125 ;;", "pull failed: Error: no such host")]
+    [InlineData(
+        "info) echo 'ERROR: Cannot connect to the Docker daemon' >&2; exit 1 ;;",
+        "info failed: ERROR: Cannot connect to the Docker daemon")]
+    [InlineData(
+        "image) exit 1 ;; pull) echo 'Trying to pull…' >&2; echo 'Error: no such host' >&2; echo 'See docker pull " +
+        "--help' >&2; exit 125 ;;",
+        "pull failed: Error: no such host")]
     [InlineData("run) echo 'operation not permitted' >&2; exit 126 ;;", "run failed: operation not permitted")]
     [InlineData("run) exit 3 ;;", "run failed: exit code 3")]
-    [InlineData("run) case $* in *postgres*) echo 'no space left on device' >&2; exit 1 ;; esac ;;", "run failed: no space left on device")]
-    public async Task A_failing_engine_command_is_reported_with_the_error_of_the_engine(string caseBranches, string expected)
+    [InlineData(
+        "run) case $* in *postgres*) echo 'no space left on device' >&2; exit 1 ;; esac ;;",
+        "run failed: no space left on device")]
+    public async Task A_failing_engine_command_is_reported_with_the_error_of_the_engine(
+        string caseBranches, string expected)
     {
         var engine = engines.Add("docker", caseBranches);
         Assert.Equal($"{engine} {expected}", await new ContainerEngine(engine).ProbeAsync(s_probes, output));
@@ -32,11 +41,19 @@ public sealed class ContainerEngineTests : IDisposable
         // Only the command that hangs gets the short timeout: the others must succeed on a busy machine.
         TimeSpan TimeoutFor(string step) => step == command ? TimeSpan.FromSeconds(2) : TimingBounds.Generous;
         var watch = Stopwatch.StartNew();
-        var problem = await new ContainerEngine(engine) { CommandTimeout = TimeoutFor("info"), PullTimeout = TimeoutFor("pull"), RunTimeout = TimeoutFor("run") }
+        var problem = await new ContainerEngine(engine)
+        {
+            CommandTimeout = TimeoutFor("info"),
+            PullTimeout = TimeoutFor("pull"),
+            RunTimeout = TimeoutFor("run"),
+        }
             .ProbeAsync(s_probes, output);
 
         Assert.Equal($"{engine} {command} timed out after 2 s", problem);
-        Assert.Equal(command == "run", engines.CallsOf("docker").Any(c => c.StartsWith("rm --force aspire-election-trial-", StringComparison.Ordinal)));
+        Assert.Equal(
+            command == "run",
+            engines.CallsOf("docker")
+                .Any(c => c.StartsWith("rm --force aspire-election-trial-", StringComparison.Ordinal)));
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"{watch.Elapsed}");
     }
 
@@ -46,8 +63,12 @@ public sealed class ContainerEngineTests : IDisposable
         var engine = engines.Add("docker", "image) [ \"$3\" = example/redis:1 ] || exit 1 ;;");
 
         Assert.Null(await new ContainerEngine(engine).ProbeAsync(s_probes, output));
-        Assert.Equal($"{engine} is pulling example/postgres:1, which can take minutes on a slow connection{Environment.NewLine}", output.ToString());
-        Assert.Equal("pull example/postgres:1", Assert.Single(engines.CallsOf("docker"), c => c.StartsWith("pull", StringComparison.Ordinal)));
+        Assert.Equal(
+            $"{engine} is pulling example/postgres:1, which can take minutes on a slow connection{Environment.NewLine}",
+            output.ToString());
+        Assert.Equal(
+            "pull example/postgres:1",
+            Assert.Single(engines.CallsOf("docker"), c => c.StartsWith("pull", StringComparison.Ordinal)));
     }
 
     [Fact]

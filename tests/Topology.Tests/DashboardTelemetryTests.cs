@@ -12,17 +12,30 @@ public sealed class DashboardTelemetryTests
     [Fact, FullTier]
     public async Task The_Aspire_dashboard_has_logs_traces_and_metrics_of_every_worker()
     {
-        var environment = new Dictionary<string, string> { ["ASPIRE_DASHBOARD_UNSECURED_ALLOW_ANONYMOUS"] = "true", ["ASPIRE_DASHBOARD_API_ENABLED"] = "true" };
+        var environment = new Dictionary<string, string>
+        {
+            ["ASPIRE_DASHBOARD_UNSECURED_ALLOW_ANONYMOUS"] = "true",
+            ["ASPIRE_DASHBOARD_API_ENABLED"] = "true",
+        };
         using var host = new AppHostProcess(environment, "--store", "redis");
-        using var http = new HttpClient { BaseAddress = new Uri(await host.AddressAsync("aspire")), Timeout = TimeSpan.FromSeconds(5) };
+        using var http = new HttpClient
+        {
+            BaseAddress = new Uri(await host.AddressAsync("aspire")),
+            Timeout = TimeSpan.FromSeconds(5),
+        };
 
         await VisitEachReplicaAsync(http, new Uri(await host.AddressAsync("worker")));
 
-        await WaitForTelemetryAsync(http, "api/telemetry/resources", "three workers with logs, traces and metrics", resources =>
-            resources.EnumerateArray().Count(r => r.GetProperty("displayName").GetString() is "worker-1" or "worker-2" or "worker-3"
-                && r.GetProperty("hasLogs").GetBoolean()
-                && r.GetProperty("hasTraces").GetBoolean()
-                && r.GetProperty("hasMetrics").GetBoolean()) == 3);
+        await WaitForTelemetryAsync(
+            http,
+            "api/telemetry/resources",
+            "three workers with logs, traces and metrics",
+            resources =>
+                resources.EnumerateArray()
+                    .Count(r => r.GetProperty("displayName").GetString() is "worker-1" or "worker-2" or "worker-3"
+                        && r.GetProperty("hasLogs").GetBoolean()
+                        && r.GetProperty("hasTraces").GetBoolean()
+                        && r.GetProperty("hasMetrics").GetBoolean()) == 3);
         await WaitForTelemetryAsync(http, "api/telemetry/traces", "a trace of the election", traces =>
             traces.GetRawText().Contains("\"AspireElection\"", StringComparison.Ordinal));
         await WaitForTelemetryAsync(http, "api/telemetry/logs", "a log record of the election", logs =>
@@ -40,7 +53,8 @@ public sealed class DashboardTelemetryTests
             return (view.Members.Length == 3 ? "visited" : null, view.ToString());
         });
 
-    private static Task<string> WaitForTelemetryAsync(HttpClient http, string path, string description, Func<JsonElement, bool> predicate) =>
+    private static Task<string> WaitForTelemetryAsync(
+        HttpClient http, string path, string description, Func<JsonElement, bool> predicate) =>
         Wait.UntilAsync<string>(description, TimeSpan.FromSeconds(60), async () =>
         {
             var text = await http.GetStringAsync(new Uri(path, UriKind.Relative));

@@ -23,7 +23,8 @@ internal sealed class FakeExecutables : IDisposable
         var file = System.IO.Path.Combine(folder, program);
         File.WriteAllText(file, $"#!/bin/sh\necho \"$*\" >> '{file}.calls'\ncase $1 in\n{caseBranches}\nesac\n");
         File.WriteAllText($"{file}.calls", "");
-        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(
+            file, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         return file;
     }
 

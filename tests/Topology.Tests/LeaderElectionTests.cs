@@ -29,12 +29,14 @@ public sealed class LeaderElectionTests
     }
 
     [Fact, FullTier]
-    public Task On_etcd_three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop() => ElectMigrateAndStopAsync("etcd");
+    public Task On_etcd_three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop() =>
+        ElectMigrateAndStopAsync("etcd");
 
     [Theory, IntegrationTier]
     [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
-    public Task Three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop(string store) => ElectMigrateAndStopAsync(store);
+    public Task Three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop(string store) =>
+        ElectMigrateAndStopAsync(store);
 
     private static async Task ElectMigrateAndStopAsync(string store)
     {
@@ -68,8 +70,11 @@ public sealed class LeaderElectionTests
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
         // Each peer runs in the replica with the same name.
         Assert.All(before, v => Assert.Equal(
-            $"service.instance.id={v.NodeId["worker-".Length..]}", LinuxProcess.GetVariable(ProcessesOf(v), "OTEL_RESOURCE_ATTRIBUTES")));
-        Assert.All(await topology.WaitForJobsAsync(before[0], "the migrations job is reported as skipped", all => all.Any(j => j.Job == "migrations" && j.State.StartsWith("skipped", StringComparison.Ordinal))),
+            $"service.instance.id={v.NodeId["worker-".Length..]}",
+            LinuxProcess.GetVariable(ProcessesOf(v), "OTEL_RESOURCE_ATTRIBUTES")));
+        Assert.All(
+            await topology.WaitForJobsAsync(before[0], "the migrations job is reported as skipped", all =>
+                all.Any(j => j.Job == "migrations" && j.State.StartsWith("skipped", StringComparison.Ordinal))),
             j => Assert.Null(j.LastError));
 
         LinuxProcess.Send(ProcessesOf(leader), Signal.Kill);
@@ -106,10 +111,12 @@ public sealed class LeaderElectionTests
         return LinuxProcess.FindByVariable($"ASPNETCORE_URLS={address.GetLeftPart(UriPartial.Authority)}");
     }
 
-    private static Task<ResourceEvent> WaitForStateAsync(RunningTopology topology, string id, Func<string, bool> predicate) =>
+    private static Task<ResourceEvent> WaitForStateAsync(
+        RunningTopology topology, string id, Func<string, bool> predicate) =>
         topology.Application.ResourceNotifications
             // Wait on the resource name, because this method does not accept a replica's ID.
-            .WaitForResourceAsync("worker", e => e.ResourceId == id && e.Snapshot.State?.Text is { } state && predicate(state))
+            .WaitForResourceAsync("worker", e =>
+                e.ResourceId == id && e.Snapshot.State?.Text is { } state && predicate(state))
             .WaitAsync(TimeSpan.FromSeconds(60));
 
     /// <summary>
@@ -120,14 +127,17 @@ public sealed class LeaderElectionTests
     {
         foreach (var replica in replicas)
         {
-            var jobs = await topology.WaitForJobsAsync(replica, "migrations have run", all => all.Any(j => j is { Job: "migrations", Runs: > 0 }));
+            var jobs = await topology.WaitForJobsAsync(replica, "migrations have run", all =>
+                all.Any(j => j is { Job: "migrations", Runs: > 0 }));
             var migrations = jobs.Single(j => j.Job == "migrations");
             Assert.Equal(1, migrations.Runs);
             Assert.Null(migrations.LastError);
         }
 
-        await using var database = NpgsqlDataSource.Create((await topology.Application.GetConnectionStringAsync("postgres"))!);
-        await using var command = database.CreateCommand("SELECT file || ' by term ' || term FROM applied_migrations ORDER BY file");
+        await using var database =
+            NpgsqlDataSource.Create((await topology.Application.GetConnectionStringAsync("postgres"))!);
+        await using var command =
+            database.CreateCommand("SELECT file || ' by term ' || term FROM applied_migrations ORDER BY file");
         await using var reader = await command.ExecuteReaderAsync();
         var applied = new List<string>();
         while (await reader.ReadAsync()) applied.Add(reader.GetString(0));

@@ -15,7 +15,8 @@ internal static class MachineServers
     public static string[] Prefer(string[] args)
     {
         var store = args.SkipWhile(a => a != "--store").ElementAtOrDefault(1);
-        if (store is not ("redis" or "postgres" or "etcd") || args.Any(a => a.StartsWith("--servers", StringComparison.Ordinal))) return args;
+        if (store is not ("redis" or "postgres" or "etcd") ||
+            args.Any(a => a.StartsWith("--servers", StringComparison.Ordinal))) return args;
         SkipUnlessSupported();
         Programs.Require("redis", () => ServerExecutable.Find("redis-server"));
         Programs.Require("postgres", () => ServerExecutable.Find("postgres"));

@@ -30,22 +30,30 @@ internal static class ResignCheck
         Assert.Single(shown.Snapshot.Properties, p => p.Name == "election.role");
     }
 
-    private static Task<ExecuteCommandResult> RunAsync(RunningTopology topology, ElectionView replica, string command) =>
+    private static Task<ExecuteCommandResult> RunAsync(
+        RunningTopology topology, ElectionView replica, string command) =>
         topology.Application.ResourceCommands.ExecuteCommandAsync(replica.NodeId, command);
 
-    private static Task<ResourceEvent> WaitUntilShownAsync(RunningTopology topology, ElectionView replica, string role, long term) =>
+    private static Task<ResourceEvent> WaitUntilShownAsync(
+        RunningTopology topology, ElectionView replica, string role, long term) =>
         topology.Application.ResourceNotifications.WaitForResourceAsync(
             // Wait on the resource name, because this method does not accept a replica's ID.
             "worker",
-            e => e.ResourceId == replica.NodeId && ValueOf(e, "election.role") == role && ValueOf(e, "election.term") == $"{term}"
-                // The resign command is enabled only for a leader, and only after Aspire has found it healthy.
-                && StateOf(e, "resign") == (role == "leader" ? ResourceCommandState.Enabled : ResourceCommandState.Disabled)).WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(30)));
+            e =>
+                e.ResourceId == replica.NodeId && ValueOf(e, "election.role") == role
+                && ValueOf(e, "election.term") == $"{term}"
+                    // The resign command is enabled only for a leader, and only after Aspire has found it healthy.
+                    && StateOf(e, "resign") == (role == "leader"
+                        ? ResourceCommandState.Enabled
+                        : ResourceCommandState.Disabled))
+                        .WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(30)));
 
     private static ResourceCommandState StateOf(ResourceEvent change, string command) =>
         change.Snapshot.Commands.Single(c => c.Name == command).State;
 
     /// <summary>Returns the display text of the replica's own URL.</summary>
-    private static string LinkOf(ResourceEvent change) => change.Snapshot.Urls.Single(u => u.Name is null).DisplayProperties.DisplayName;
+    private static string LinkOf(ResourceEvent change) =>
+        change.Snapshot.Urls.Single(u => u.Name is null).DisplayProperties.DisplayName;
 
     private static string? ValueOf(ResourceEvent change, string property) =>
         change.Snapshot.Properties.FirstOrDefault(p => p.Name == property)?.Value as string;

@@ -14,7 +14,8 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     /// The timeout is short, because Aspire's proxy accepts a request for a replica that is not listening yet and never
     /// responds.
     /// </summary>
-    private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
+    private readonly HttpClient http =
+        new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
     private readonly Uri workerAddress;
 
     /// <summary>
@@ -57,21 +58,26 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     /// with a term above <paramref name="afterTerm"/>. Returns each replica's view.
     /// </summary>
     public Task<IReadOnlyList<ElectionView>> WaitForAgreementAsync(int replicas, long afterTerm = 0) =>
-        Wait.UntilAsync<IReadOnlyList<ElectionView>>($"{replicas} replicas agree on one leader after term {afterTerm}", Wait.Startup, async () =>
-        {
-            var views = await ViewsAsync();
-            var leaders = views.Where(v => v.IsLeader).ToList();
-            // The views are read one after another, so two leaders prove a split brain only if they have the same term.
-            Assert.Distinct(leaders.Select(v => v.Term));
-            var agreed = views.Count == replicas
-                && leaders is [var leader]
-                && leader.Term > afterTerm
-                && views.All(v => v.Leader is { } seen && seen.NodeId == leader.NodeId && seen.Term == leader.Term)
-                && views.All(v => v.Members.Any(m => m.InstanceId == v.InstanceId));
-            return (agreed ? views : null, string.Join(" | ", views));
-        });
+        Wait.UntilAsync<IReadOnlyList<ElectionView>>(
+            $"{replicas} replicas agree on one leader after term {afterTerm}",
+            Wait.Startup,
+            async () =>
+            {
+                var views = await ViewsAsync();
+                var leaders = views.Where(v => v.IsLeader).ToList();
+                // The views are read one after another, so two leaders prove a split brain only if they have the same
+                // term.
+                Assert.Distinct(leaders.Select(v => v.Term));
+                var agreed = views.Count == replicas
+                    && leaders is [var leader]
+                    && leader.Term > afterTerm
+                    && views.All(v => v.Leader is { } seen && seen.NodeId == leader.NodeId && seen.Term == leader.Term)
+                    && views.All(v => v.Members.Any(m => m.InstanceId == v.InstanceId));
+                return (agreed ? views : null, string.Join(" | ", views));
+            });
 
-    public Task<IReadOnlyList<JobView>> WaitForJobsAsync(ElectionView replica, string description, Func<IReadOnlyList<JobView>, bool> predicate) =>
+    public Task<IReadOnlyList<JobView>> WaitForJobsAsync(
+        ElectionView replica, string description, Func<IReadOnlyList<JobView>, bool> predicate) =>
         Wait.UntilAsync<IReadOnlyList<JobView>>(description, Wait.Startup, async () =>
         {
             var jobs = await http.GetFromJsonAsync<JobView[]>(new Uri(AddressOf(replica), "/jobs")) ?? [];
@@ -103,10 +109,13 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     public async Task<int> ProcessIdAsync(string resource, string? replica = null)
     {
         return IdOf(await Application.ResourceNotifications
-            .WaitForResourceAsync(resource, e => (replica is null || e.ResourceId == replica) && IdOf(e) > 0).WaitAsync(Wait.Startup));
+            .WaitForResourceAsync(resource, e => (replica is null || e.ResourceId == replica) && IdOf(e) > 0)
+                .WaitAsync(Wait.Startup));
 
         static int IdOf(ResourceEvent change) =>
-            Convert.ToInt32(change.Snapshot.Properties.FirstOrDefault(p => p.Name == "executable.pid")?.Value, CultureInfo.InvariantCulture);
+            Convert.ToInt32(
+                change.Snapshot.Properties.FirstOrDefault(p => p.Name == "executable.pid")?.Value,
+                CultureInfo.InvariantCulture);
     }
 
     public async ValueTask DisposeAsync()
@@ -123,7 +132,8 @@ internal sealed partial class RunningTopology : IAsyncDisposable
         {
             try
             {
-                views.Add((await http.GetFromJsonAsync<ElectionView[]>(new Uri(new Uri(member.Address!), "/election")))![0]);
+                views.Add(
+                    (await http.GetFromJsonAsync<ElectionView[]>(new Uri(new Uri(member.Address!), "/election")))![0]);
             }
             catch (HttpRequestException)
             {

@@ -2,7 +2,15 @@ namespace AspireElection.Topology.Tests;
 
 /// <summary>The fields of a worker's <c>/election</c> response that these tests use.</summary>
 internal sealed record ElectionView(
-    string Election, string Store, string NodeId, string InstanceId, string Role, long Term, bool IsLeader, LeaderView? Leader, MemberView[] Members);
+    string Election,
+    string Store,
+    string NodeId,
+    string InstanceId,
+    string Role,
+    long Term,
+    bool IsLeader,
+    LeaderView? Leader,
+    MemberView[] Members);
 
 internal sealed record LeaderView(string NodeId, string? Address, long Term, DateTimeOffset Since);
 

@@ -11,7 +11,8 @@ internal static class Wait
     public static readonly TimeSpan Startup = TimeSpan.FromMinutes(3);
 
     /// <summary>Polls until there is a result. The timeout exception includes the reason from the last poll.</summary>
-    public static async Task<T> UntilAsync<T>(string description, TimeSpan timeout, Func<Task<(T? Result, string Reason)>> poll)
+    public static async Task<T> UntilAsync<T>(
+        string description, TimeSpan timeout, Func<Task<(T? Result, string Reason)>> poll)
         where T : class
     {
         var reason = "never polled";
@@ -22,15 +23,18 @@ internal static class Wait
                 (var result, reason) = await poll();
                 if (result is not null) return result;
             }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException or System.Text.Json.JsonException)
+            catch (Exception e)
+                when (e is HttpRequestException or TaskCanceledException or System.Text.Json.JsonException)
             {
                 reason = e.Message;
             }
         }
 
-        throw new TimeoutException($"Timed out after {timeout.TotalSeconds:0} s waiting for: {description}. Last status: {reason}");
+        throw new TimeoutException(
+            $"Timed out after {timeout.TotalSeconds:0} s waiting for: {description}. Last status: {reason}");
     }
 
     public static Task<string> UntilTrueAsync(string description, TimeSpan timeout, Func<string?> problem) =>
-        UntilAsync(description, timeout, () => Task.FromResult(problem() is { } reason ? ((string?)null, reason) : ("yes", "")));
+        UntilAsync(description, timeout, () =>
+            Task.FromResult(problem() is { } reason ? ((string?)null, reason) : ("yes", "")));
 }

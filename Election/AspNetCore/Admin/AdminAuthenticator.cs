@@ -20,7 +20,8 @@ internal sealed class AdminAuthenticator(string token)
     public string IssueNonce() => _nonces.Issue();
 
     /// <summary>Returns whether the request has the header that authorizes read-only requests.</summary>
-    public bool HasReadCode(HttpRequest request) => DrillProof.IsValidReadCode(request.Headers[DrillProof.ReadHeader], token);
+    public bool HasReadCode(HttpRequest request) =>
+        DrillProof.IsValidReadCode(request.Headers[DrillProof.ReadHeader], token);
 
     /// <summary>Returns whether the request is signed for this node. Consumes the nonce.</summary>
     public bool HasSignature(HttpRequest request, CandidateId node)

@@ -13,7 +13,9 @@ internal static class AdminTokenRule
     /// </param>
     public static string? Validate(string setting, string token, bool isSentInHeader) =>
         token.Length < MinLength ? $"{setting} has {token.Length} characters; allowed: at least {MinLength}"
-        : token.Any(c => c is < ' ' or > '~') ? $"{setting} contains a character that is not printable ASCII; allowed: letters, digits, punctuation and spaces"
+        : token.Any(c => c is < ' ' or > '~')
+            ? $"{setting} contains a character that is not printable ASCII; allowed: letters, digits, " +
+              "punctuation and spaces"
         : isSentInHeader && token != token.Trim() ? $"{setting} has leading or trailing whitespace; remove it"
         : null;
 }

@@ -63,7 +63,8 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
 
     public void Dispose() => _nextCut.Dispose();
 
-    private long TimestampAfter(TimeSpan duration) => clock.GetTimestamp() + (long)(duration.TotalSeconds * clock.TimestampFrequency);
+    private long TimestampAfter(TimeSpan duration) =>
+        clock.GetTimestamp() + (long)(duration.TotalSeconds * clock.TimestampFrequency);
 
     private void ThrowIfBefore(long timestamp, string effect)
     {
@@ -71,7 +72,10 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
         {
             var now = clock.GetTimestamp();
             if (now < timestamp)
-                throw new StoreUnavailableException(FormattableString.Invariant($"a failover test has {effect} for another {clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
+                throw new StoreUnavailableException(
+                    FormattableString.Invariant(
+                        $"a failover test has {effect} for another " +
+                        $"{clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
         }
     }
 }

@@ -34,14 +34,19 @@ internal static class DrillProof
     /// <param name="nonce">The nonce that the node issued.</param>
     /// <param name="node">The target node, as <c>node#instance</c>.</param>
     /// <param name="pathAndQuery">The path and query of the request.</param>
-    public static string ComputeSignature(string token, string nonce, string node, string pathAndQuery) => Convert.ToHexStringLower(
-        HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{nonce}\n{node}\n{pathAndQuery}")));
+    public static string ComputeSignature(string token, string nonce, string node, string pathAndQuery) =>
+        Convert.ToHexStringLower(
+            HMACSHA256.HashData(
+                Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{nonce}\n{node}\n{pathAndQuery}")));
 
     /// <summary>Computes the value of <see cref="ReadHeader"/>, which depends only on the token.</summary>
-    public static string ComputeReadCode(string token) => Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), "read the election"u8));
+    public static string ComputeReadCode(string token) =>
+        Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), "read the election"u8));
 
     public static bool IsValidReadCode(string? code, string token) =>
-        code is not null && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ComputeReadCode(token)));
+        code is not null &&
+        CryptographicOperations.FixedTimeEquals(
+            Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ComputeReadCode(token)));
 
     /// <summary>Fetches a nonce from a node and sends it a signed command.</summary>
     /// <returns>
@@ -49,21 +54,33 @@ internal static class DrillProof
     /// token.
     /// </returns>
     /// <exception cref="HttpRequestException">The node did not respond.</exception>
-    public static async Task<HttpStatusCode> SendAsync(HttpClient http, Uri baseAddress, string election, string pathAndQuery, string node, string token, CancellationToken cancellationToken, string root = "/election")
+    public static async Task<HttpStatusCode> SendAsync(
+        HttpClient http,
+        Uri baseAddress,
+        string election,
+        string pathAndQuery,
+        string node,
+        string token,
+        CancellationToken cancellationToken,
+        string root = "/election")
     {
         string nonce;
-        using (var nonceRequest = new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress, $"{root}/{election}/number")))
+        using (var nonceRequest =
+            new HttpRequestMessage(HttpMethod.Get, new Uri(baseAddress, $"{root}/{election}/number")))
         {
             nonceRequest.Headers.Add(ReadHeader, ComputeReadCode(token));
             using var nonceResponse = await http.SendAsync(nonceRequest, cancellationToken);
-            nonce = nonceResponse.StatusCode == HttpStatusCode.OK ? await nonceResponse.Content.ReadAsStringAsync(cancellationToken) : "";
+            nonce = nonceResponse.StatusCode == HttpStatusCode.OK
+                ? await nonceResponse.Content.ReadAsStringAsync(cancellationToken)
+                : "";
             if (!IsNonce(nonce))
                 return HttpStatusCode.NotFound;
         }
 
         var uri = new Uri(baseAddress, pathAndQuery);
         using var request = new HttpRequestMessage(HttpMethod.Post, uri);
-        request.Headers.Authorization = new(Scheme, $"{nonce}:{ComputeSignature(token, nonce, node, uri.PathAndQuery)}");
+        request.Headers.Authorization =
+            new(Scheme, $"{nonce}:{ComputeSignature(token, nonce, node, uri.PathAndQuery)}");
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
         return response.StatusCode;
     }

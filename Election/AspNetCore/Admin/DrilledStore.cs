@@ -29,7 +29,8 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
         }
     }
 
-    public override async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    public override async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         drill.ThrowIfPaused();
         var result = await store.RenewAsync(term, leaseDuration, cancellationToken);
@@ -69,5 +70,6 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
         return Task.FromResult(store);
     }
 
-    private static StoreUnavailableException CreateCutException() => new("a failover test has disconnected this node from its store");
+    private static StoreUnavailableException CreateCutException() =>
+        new("a failover test has disconnected this node from its store");
 }

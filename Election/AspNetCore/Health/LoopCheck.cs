@@ -10,13 +10,17 @@ internal sealed class LoopCheck(Candidate candidate) : IHealthCheck
 {
     private static readonly TimeSpan MinStallTimeout = TimeSpan.FromSeconds(10);
 
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var stallTimeout = candidate.LeaseDuration * 3 > MinStallTimeout ? candidate.LeaseDuration * 3 : MinStallTimeout;
+        var stallTimeout = candidate.LeaseDuration * 3 > MinStallTimeout
+            ? candidate.LeaseDuration * 3
+            : MinStallTimeout;
         var sinceLastLoop = candidate.TimeSinceLastLoop;
         return Task.FromResult(sinceLastLoop < stallTimeout
             ? HealthCheckResult.Healthy()
             : HealthCheckResult.Unhealthy(string.Create(
-                CultureInfo.InvariantCulture, $"the election loop has been stalled for {sinceLastLoop.TotalSeconds:0.0} s")));
+                CultureInfo.InvariantCulture,
+                $"the election loop has been stalled for {sinceLastLoop.TotalSeconds:0.0} s")));
     }
 }

@@ -40,9 +40,11 @@ internal sealed class ElectionPage : IAsyncDisposable
             .AddSingleton<DrillRunner>()
             .AddSingleton<Scorecards>()
             .BuildServiceProvider();
-        lifetime.ApplicationStarted.Register(() => Task.WhenAll(BackgroundServices().Select(l => l.StartAsync(CancellationToken.None))));
+        lifetime.ApplicationStarted.Register(() =>
+            Task.WhenAll(BackgroundServices().Select(l => l.StartAsync(CancellationToken.None))));
         lifetime.ApplicationStopped.Register(() => _services.DisposeAsync().AsTask());
-        lifetime.ApplicationStopping.Register(() => Task.WhenAll(BackgroundServices().Select(l => l.StopAsync(CancellationToken.None))));
+        lifetime.ApplicationStopping.Register(() =>
+            Task.WhenAll(BackgroundServices().Select(l => l.StopAsync(CancellationToken.None))));
     }
 
     public T Get<T>()
@@ -54,11 +56,15 @@ internal sealed class ElectionPage : IAsyncDisposable
     {
         await using var renderer = new HtmlRenderer(_services, Get<ILoggerFactory>());
         var html = await renderer.Dispatcher.InvokeAsync(
-            async () => (await renderer.RenderComponentAsync<T>(ParameterView.FromDictionary(parameters.ToDictionary(p => p.Name, p => p.Value)))).ToHtmlString());
+            async () =>
+                (await renderer.RenderComponentAsync<T>(
+                    ParameterView.FromDictionary(parameters.ToDictionary(p => p.Name, p => p.Value))))
+                    .ToHtmlString());
         return Results.Text(html, "text/html; charset=utf-8", statusCode: status);
     }
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
-    private IEnumerable<BackgroundService> BackgroundServices() => [Get<ElectionMonitors>(), Get<WorkerDetailsPoller>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];
+    private IEnumerable<BackgroundService> BackgroundServices() =>
+        [Get<ElectionMonitors>(), Get<WorkerDetailsPoller>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];
 }

@@ -12,15 +12,18 @@ internal static class PageEndpoints
 {
     private static readonly Assembly OwnAssembly = typeof(PageEndpoints).Assembly;
 
-    private static readonly Dictionary<string, string> ContentTypes = new() { [".css"] = "text/css", [".js"] = "text/javascript", [".svg"] = "image/svg+xml" };
+    private static readonly Dictionary<string, string> ContentTypes =
+        new() { [".css"] = "text/css", [".js"] = "text/javascript", [".svg"] = "image/svg+xml" };
 
     public static RouteGroupBuilder MapPage(this IEndpointRouteBuilder app, string pattern, ElectionPage page)
     {
         var group = app.MapGroup(pattern);
         group.SecurePage();
         group.MapGet("/", ToDelegate(http => RenderAsync(http, page)));
-        foreach (var asset in OwnAssembly.GetManifestResourceNames().Where(n => ContentTypes.ContainsKey(Path.GetExtension(n))))
-            group.MapGet($"/{asset}", () => Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, ContentTypes[Path.GetExtension(asset)]));
+        foreach (var asset in OwnAssembly.GetManifestResourceNames()
+            .Where(n => ContentTypes.ContainsKey(Path.GetExtension(n))))
+            group.MapGet($"/{asset}", () =>
+                Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, ContentTypes[Path.GetExtension(asset)]));
         group.MapLiveUpdates(page);
         group.MapIncidentExport(page);
         if (page.Get<PageSettings>().HasDrills)
@@ -28,16 +31,19 @@ internal static class PageEndpoints
         return group;
     }
 
-    public static RequestDelegate ToDelegate(Func<HttpContext, Task<IResult>> handler) => async http => await (await handler(http)).ExecuteAsync(http);
+    public static RequestDelegate ToDelegate(Func<HttpContext, Task<IResult>> handler) =>
+        async http => await (await handler(http)).ExecuteAsync(http);
 
     private static async Task<IResult> RenderAsync(HttpContext http, ElectionPage page)
     {
         // The page's links are relative and need the trailing slash. The redirect is relative too, because a reverse
         // proxy may have stripped a path prefix.
         if (!http.Request.Path.Value!.EndsWith('/'))
-            return Results.Redirect($"{http.Request.Path.Value![(http.Request.Path.Value.LastIndexOf('/') + 1)..]}/{http.Request.QueryString}");
+            return Results.Redirect(
+                $"{http.Request.Path.Value![(http.Request.Path.Value.LastIndexOf('/') + 1)..]}/{http.Request.QueryString}");
         page.Get<ElectionMonitors>().Viewers.RecordView();
-        var view = PageView.Read(http.Request.Query, page.Get<PageSettings>().Elections, page.Get<TimeProvider>().GetUtcNow());
+        var view =
+            PageView.Read(http.Request.Query, page.Get<PageSettings>().Elections, page.Get<TimeProvider>().GetUtcNow());
         return await page.RenderAsync<Page>(
             view.Error is null ? StatusCodes.Status200OK : StatusCodes.Status400BadRequest,
             (nameof(Page.View), view),

@@ -11,7 +11,8 @@ public static class PageLinks
     public const string IncidentPath = "incident.md";
 
     /// <summary>Returns the link to the live view.</summary>
-    public static string LiveView(TimelineRange range) => range == TimelineRange.Default ? "./" : $"./?range={range.Name}";
+    public static string LiveView(TimelineRange range) =>
+        range == TimelineRange.Default ? "./" : $"./?range={range.Name}";
 
     /// <summary>Returns the link to the current view with another range, anchored at one election's timeline.</summary>
     public static string WithRange(PageView view, TimelineRange range, string election) =>
@@ -31,6 +32,7 @@ public static class PageLinks
     /// Formats a time, rounded up to the millisecond. Rounding down would link to a time before the transition.
     /// </summary>
     private static string FormatTime(DateTimeOffset at) => at.UtcDateTime
-        .AddTicks((TimeSpan.TicksPerMillisecond - at.UtcTicks % TimeSpan.TicksPerMillisecond) % TimeSpan.TicksPerMillisecond)
+        .AddTicks(
+            (TimeSpan.TicksPerMillisecond - at.UtcTicks % TimeSpan.TicksPerMillisecond) % TimeSpan.TicksPerMillisecond)
         .ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
 }

@@ -8,7 +8,8 @@ namespace AspireElection.Dashboard;
 internal sealed class PageSettings
 {
     /// <summary>The names of the environment variables that the page mentions in its messages.</summary>
-    public const string PageToken = "DASHBOARD_ADMIN_TOKEN", WorkersToken = "ELECTION_ADMIN_TOKEN", WorkerHosts = "DASHBOARD_WORKER_HOSTS", PageHosts = "DASHBOARD_HOSTS";
+    public const string PageToken = "DASHBOARD_ADMIN_TOKEN", WorkersToken = "ELECTION_ADMIN_TOKEN", WorkerHosts =
+        "DASHBOARD_WORKER_HOSTS", PageHosts = "DASHBOARD_HOSTS";
 
     /// <summary>The election names, in display order. There is at least one.</summary>
     public required IReadOnlyList<string> Elections { get; init; }

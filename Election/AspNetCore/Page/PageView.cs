@@ -25,27 +25,43 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
     {
         var view = new PageView(TimelineRange.Default);
         if (TimelineRange.Find(query["range"]) is not { } range)
-            return view.WithError($"range is '{Truncate(query["range"])}'; allowed: {string.Join(", ", TimelineRange.All.Select(r => r.Name))}");
+            return view.WithError(
+                $"range is '{Truncate(query["range"])}'; allowed: " +
+                $"{string.Join(", ", TimelineRange.All.Select(r => r.Name))}");
         view = view with { Range = range };
         var election = (string?)query["election"];
         if (!string.IsNullOrEmpty(election) && !elections.Contains(election))
-            return view.WithError($"election is '{Truncate(election)}'; this page shows: {string.Join(", ", elections)}");
+            return view.WithError(
+                $"election is '{Truncate(election)}'; this page shows: {string.Join(", ", elections)}");
         var atText = (string?)query["at"];
         if (string.IsNullOrEmpty(atText))
             return view;
         if (ParseTime(atText) is not { } at || at.Year < 2000)
-            return view.WithError(FormattableString.Invariant($"at is '{Truncate(atText)}'; allowed: a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset)"));
+            return view.WithError(
+                FormattableString.Invariant(
+                    $"at is '{Truncate(atText)}'; allowed: " +
+                    $"a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset)"));
         if (at > now)
-            return view.WithError(FormattableString.Invariant($"at is '{Truncate(atText)}', which is in the future; the current time is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
+            return view.WithError(
+                FormattableString.Invariant(
+                    $"at is '{Truncate(atText)}', which is in the future; " +
+                    $"the current time is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
         return view with { At = at, Election = string.IsNullOrEmpty(election) ? null : election };
     }
 
-    private PageView WithError(string error) => this with { Error = $"Invalid query parameter: {error}. Showing the live view instead." };
+    private PageView WithError(string error) =>
+        this with { Error = $"Invalid query parameter: {error}. Showing the live view instead." };
 
     private static DateTimeOffset? ParseTime(string text) => DateTimeOffset.TryParseExact(
         // Query string decoding turns the plus sign of a UTC offset into a space.
         text.Length > 16 && text[^6] == ' ' ? $"{text[..^6]}+{text[^5..]}" : text,
-        TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out var at) ? at : null;
+        TimeFormats,
+        CultureInfo.InvariantCulture,
+        DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal,
+        out var at)
+        ? at
+        : null;
 
-    private static string Truncate(string? text) => text is { Length: > MaxEchoLength } ? text[..MaxEchoLength] + "…" : text ?? "";
+    private static string Truncate(string? text) =>
+        text is { Length: > MaxEchoLength } ? text[..MaxEchoLength] + "…" : text ?? "";
 }

@@ -7,7 +7,8 @@ namespace AspireElection;
 /// <param name="changes">The changes to report.</param>
 /// <param name="callbacks">The application's callbacks.</param>
 /// <param name="isContending">Whether the node still campaigns. If it does not, it never becomes a follower.</param>
-internal sealed class CallbackLoop(ElectionContext context, Subscription<ElectionChange> changes, ElectionCallbacks callbacks, Func<bool> isContending)
+internal sealed class CallbackLoop(
+    ElectionContext context, Subscription<ElectionChange> changes, ElectionCallbacks callbacks, Func<bool> isContending)
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 

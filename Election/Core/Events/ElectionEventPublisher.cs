@@ -83,7 +83,8 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     public void BecameLeader(Leadership leadership) =>
         Publish(new ElectionChange.BecameLeader(context.Clock.GetUtcNow(), leadership));
 
-    public void Announce(Leadership leadership) => Volatile.Read(ref _announcements)?.PublishLeader(Node.AsLeader(leadership));
+    public void Announce(Leadership leadership) =>
+        Volatile.Read(ref _announcements)?.PublishLeader(Node.AsLeader(leadership));
 
     public void RecordTermStart(Leadership leadership, Succession succession)
     {
@@ -97,7 +98,8 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
         Volatile.Read(ref _announcements)?.PublishHeartbeat(Node.AsLeader(leadership));
     }
 
-    public void WithdrawAnnouncement(Leadership leadership) => Volatile.Read(ref _announcements)?.EndTerm(leadership.Token);
+    public void WithdrawAnnouncement(Leadership leadership) =>
+        Volatile.Read(ref _announcements)?.EndTerm(leadership.Token);
 
     public void LostLeadership(Leadership leadership, LossReason reason, DateTimeOffset at)
     {

@@ -32,7 +32,8 @@ public sealed class Listener : IDisposable
     public IAsyncEnumerable<Announcement> ReadAsync(CancellationToken cancellationToken = default) =>
         CallerContext.Leave(ReadAnnouncementsAsync(cancellationToken));
 
-    private async IAsyncEnumerable<Announcement> ReadAnnouncementsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<Announcement> ReadAnnouncementsAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var announcement in _announcements.ReadAsync(cancellationToken))
         {

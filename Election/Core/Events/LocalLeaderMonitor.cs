@@ -7,13 +7,15 @@ namespace AspireElection;
 /// <param name="self">The follower.</param>
 /// <param name="heartbeatTimeout">The time without a heartbeat after which the leader must have stepped down.</param>
 /// <param name="clock">The clock that measures the trust window.</param>
-internal sealed class LocalLeaderMonitor(Announcements announcements, CandidateId self, TimeSpan heartbeatTimeout, TimeProvider clock)
+internal sealed class LocalLeaderMonitor(
+    Announcements announcements, CandidateId self, TimeSpan heartbeatTimeout, TimeProvider clock)
 {
     private Receipt? _lastReceipt;
 
     /// <summary>Returns whether announcements from this leader's term were received and have since stopped.</summary>
     public bool IsUnresponsive(Leader leader) =>
-        Volatile.Read(ref _lastReceipt) is { } receipt && receipt.Term == leader.Term && clock.GetElapsedTime(receipt.At) > heartbeatTimeout;
+        Volatile.Read(ref _lastReceipt) is { } receipt && receipt.Term == leader.Term &&
+        clock.GetElapsedTime(receipt.At) > heartbeatTimeout;
 
     public async Task RunAsync(CancellationToken stopping)
     {

@@ -83,12 +83,15 @@ internal sealed class NotificationQueue<T>(int capacity) : IValueTaskSource<bool
             if (_isCompleted)
                 return _error is null ? new ValueTask<bool>(false) : ValueTask.FromException<bool>(_error);
             if (_isReaderWaiting)
-                throw new InvalidOperationException("A subscription supports only one reader at a time. Create a separate subscription for each reader.");
+                throw new InvalidOperationException(
+                    "A subscription supports only one reader at a time. " +
+                    "Create a separate subscription for each reader.");
             _waitSource.Reset();
             _isReaderWaiting = true;
             var version = _waitSource.Version;
             if (cancellationToken.CanBeCanceled)
-                _cancellation = cancellationToken.UnsafeRegister(static (queue, token) => ((NotificationQueue<T>)queue!).Cancel(token), this);
+                _cancellation = cancellationToken.UnsafeRegister(
+                    static (queue, token) => ((NotificationQueue<T>)queue!).Cancel(token), this);
             return new ValueTask<bool>(this, version);
         }
     }
@@ -102,7 +105,8 @@ internal sealed class NotificationQueue<T>(int capacity) : IValueTaskSource<bool
 
     ValueTaskSourceStatus IValueTaskSource<bool>.GetStatus(short token) => _waitSource.GetStatus(token);
 
-    void IValueTaskSource<bool>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+    void IValueTaskSource<bool>.OnCompleted(
+        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _waitSource.OnCompleted(continuation, state, token, flags);
 
     private bool RemoveOldest()

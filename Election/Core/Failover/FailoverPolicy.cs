@@ -52,7 +52,8 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     /// <summary>Called when the process that owns this liveness socket has exited.</summary>
     public void OnProcessExited(string socketName)
     {
-        if (_isDisabled || observer.Last?.Leader is not { } leader || LivenessSocket.NameIn(leader.Incarnation) != socketName)
+        if (_isDisabled || observer.Last?.Leader is not { } leader ||
+            LivenessSocket.NameIn(leader.Incarnation) != socketName)
             return;
         // The cause is recorded even if another follower releases the lease, because this node may be the successor.
         observer.RecordFailure(leader.Term, "died");
@@ -93,7 +94,8 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         return true;
     }
 
-    public void CannotReplace(string error) => ElectionLog.FailoverOnDisconnectUnavailable(context.Logger, context.Election, error);
+    public void CannotReplace(string error) =>
+        ElectionLog.FailoverOnDisconnectUnavailable(context.Logger, context.Election, error);
 
     /// <summary>
     /// Refuses an early failover within one lease duration of the previous crash. Whatever crashed one leader may crash

@@ -33,7 +33,10 @@ internal static class LivenessSocket
 
     /// <summary>Extracts the socket name from an incarnation. Null if it has none, as in earlier releases.</summary>
     public static string? NameIn(string incarnation) =>
-        incarnation[(incarnation.LastIndexOf('.') + 1)..] is { Length: 2 * Length } nonce && nonce.All(char.IsAsciiHexDigitLower) ? nonce[..Length] : null;
+        incarnation[(incarnation.LastIndexOf('.') + 1)..] is { Length: 2 * Length } nonce &&
+            nonce.All(char.IsAsciiHexDigitLower)
+            ? nonce[..Length]
+            : null;
 
     public static UnixDomainSocketEndPoint EndPointOf(string name) => new(Path.Combine(Folder, name));
 
@@ -43,7 +46,9 @@ internal static class LivenessSocket
         try
         {
             // The leader usually runs on another machine, and an exception would slow down every handover.
-            return File.Exists(OwnerFilePath(name)) ? ProcessIdentity.Parse(File.ReadAllText(OwnerFilePath(name))) : null;
+            return File.Exists(OwnerFilePath(name))
+                ? ProcessIdentity.Parse(File.ReadAllText(OwnerFilePath(name)))
+                : null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -70,7 +75,9 @@ internal static class LivenessSocket
             File.WriteAllText(OwnerFilePath(name), ProcessIdentity.Of(Environment.ProcessId).ToString());
             return (name, socket);
         }
-        catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException or StoreUnavailableException or ArgumentException)
+        catch (Exception exception)
+            when (exception is SocketException or IOException or UnauthorizedAccessException
+                or StoreUnavailableException or ArgumentException)
         {
             // The folder is unusable, or its path is too long for a socket. Failover then waits for the lease.
             socket.Dispose();
@@ -83,7 +90,11 @@ internal static class LivenessSocket
     /// </summary>
     private static void DeleteOldFiles()
     {
-        foreach (var file in new DirectoryInfo(Folder).EnumerateFiles().OrderByDescending(f => f.LastWriteTimeUtc).Skip(2 * MaxRetainedProcesses).ToList())
+        foreach (var file in new DirectoryInfo(Folder)
+            .EnumerateFiles()
+            .OrderByDescending(f => f.LastWriteTimeUtc)
+            .Skip(2 * MaxRetainedProcesses)
+            .ToList())
             file.Delete();
     }
 }

@@ -50,7 +50,8 @@ internal sealed class ProcessExitWatch
     /// Whether the socket's owner has exited; false if unknown. Only for the history, because a child of it may still
     /// be working.
     /// </summary>
-    public static bool HasExited(string socketName) => socketName != LivenessSocket.Name && LivenessSocket.OwnerOf(socketName)?.HasExited() == true;
+    public static bool HasExited(string socketName) =>
+        socketName != LivenessSocket.Name && LivenessSocket.OwnerOf(socketName)?.HasExited() == true;
 
     private bool TryJoin(string socketName, FailoverPolicy follower)
     {
@@ -118,7 +119,8 @@ internal sealed class ProcessExitWatch
             // No data is ever sent, so this completes when the socket closes.
             await socket.ReceiveAsync(new byte[1]);
         }
-        catch (SocketException exception) when (exception.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
+        catch (SocketException exception)
+            when (exception.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
         {
             // The socket closed before or during the connection.
         }

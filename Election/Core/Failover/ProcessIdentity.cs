@@ -14,14 +14,16 @@ internal sealed record ProcessIdentity(int Id, string StartedAt, string Scope)
     private static readonly Lazy<string> OwnScope = new(ReadScope);
 
     /// <exception cref="IOException"><c>/proc</c> does not show the process.</exception>
-    public static ProcessIdentity Of(int id) => new(id, Stat(id)?[Start] ?? throw new IOException($"/proc does not show the process {id}"), OwnScope.Value);
+    public static ProcessIdentity Of(int id) =>
+        new(id, Stat(id)?[Start] ?? throw new IOException($"/proc does not show the process {id}"), OwnScope.Value);
 
     /// <summary>
     /// Returns null if the text is malformed or belongs to another machine, boot or container, whose process ids are
     /// meaningless here.
     /// </summary>
     public static ProcessIdentity? Parse(string? text) =>
-        text?.Split(' ', 3) is [var id, var startedAt, var scope] && int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && scope == OwnScope.Value
+        text?.Split(' ', 3) is [var id, var startedAt, var scope] &&
+            int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && scope == OwnScope.Value
             ? new(number, startedAt, scope)
             : null;
 
@@ -49,7 +51,9 @@ internal sealed record ProcessIdentity(int Id, string StartedAt, string Scope)
     {
         try
         {
-            return Directory.EnumerateDirectories(string.Create(CultureInfo.InvariantCulture, $"/proc/{Id}/task")).Skip(1).Any();
+            return Directory.EnumerateDirectories(string.Create(CultureInfo.InvariantCulture, $"/proc/{Id}/task"))
+                .Skip(1)
+                .Any();
         }
         catch (DirectoryNotFoundException)
         {

@@ -167,7 +167,8 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     private TimeProvider Clock => context.Clock;
 
     private (Leader? Leader, long EndsAt) OtherLease =>
-        Last is { Leader: { } leader } last && !IsSelf(leader) && Clock.GetTimestamp() < last.EndsAt + Times.LeaseDuration.ToTicksOf(Clock)
+        Last is { Leader: { } leader } last && !IsSelf(leader) &&
+            Clock.GetTimestamp() < last.EndsAt + Times.LeaseDuration.ToTicksOf(Clock)
             ? (leader, last.EndsAt)
             : (null, 0);
 
@@ -188,7 +189,8 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
                 if (leader.IsSameTerm(_ownEnded) || IsStale(leader.Term))
                     return;
                 // After a partition or a pause, this node may observe a term again. That is not a new leader.
-                change = before?.Term == leader.Term ? LeaseChange.Same : leader.IsSameTerm(_previousLeader) ? LeaseChange.LeaderAgain : LeaseChange.NewLeader;
+                change = before?.Term == leader.Term ? LeaseChange.Same
+                    : leader.IsSameTerm(_previousLeader) ? LeaseChange.LeaderAgain : LeaseChange.NewLeader;
                 Volatile.Write(ref _lastHeld, sighting);
                 if (!IsSelf(leader))
                     ObservedTerms.Add(ref _known, sighting);
@@ -236,7 +238,8 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     {
         bool contradicts;
         lock (this)
-            contradicts = _own is not null && sighting.Leader is { } leader && !leader.IsSameTerm(_own) && !leader.IsSameTerm(_ownEnded);
+            contradicts = _own is not null && sighting.Leader is { } leader && !leader.IsSameTerm(_own) &&
+                !leader.IsSameTerm(_ownEnded);
         if (contradicts)
             context.Node.Doubt();
     }
@@ -245,7 +248,9 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     {
         if (_freeSince is { } since)
             return Clock.GetElapsedTime(since);
-        return _last is { Leader: not null } last && last.EndsAt < Clock.GetTimestamp() ? Clock.GetElapsedTime(last.EndsAt) : null;
+        return _last is { Leader: not null } last && last.EndsAt < Clock.GetTimestamp()
+            ? Clock.GetElapsedTime(last.EndsAt)
+            : null;
     }
 
     /// <summary>
@@ -253,5 +258,6 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     /// token is accepted: the store has then lost its data, along with every candidate that remembered it.
     /// </summary>
     private bool IsStale(long term) =>
-        _last is { } last && term < _highestTerm && Clock.GetTimestamp() < Math.Max(last.EndsAt, term <= _ownEnded?.Term ? _ownEndedExpiresAt : 0);
+        _last is { } last && term < _highestTerm &&
+        Clock.GetTimestamp() < Math.Max(last.EndsAt, term <= _ownEnded?.Term ? _ownEndedExpiresAt : 0);
 }

@@ -12,7 +12,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
 
     private readonly MemberLiveness _members = new(context.Clock);
     private readonly MemberRemoval _removal = new(context);
-    private readonly WakeSignal _wake = new(context.Clock, context.Times.ClockCheckInterval) { Slack = context.Times.Slack.ToTicksOf(context.Clock) };
+    private readonly WakeSignal _wake =
+        new(context.Clock, context.Times.ClockCheckInterval) { Slack = context.Times.Slack.ToTicksOf(context.Clock) };
     private (Role Role, int Priority, string? Address)? _lastSent;
     private CancellationTokenSource? _request;
     private volatile bool _isRefreshRequested;
@@ -30,7 +31,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
     public IReadOnlyList<Member> Recent => _members.Recent;
 
     /// <summary>The duration of the last heartbeat that reached the server, or null before the first.</summary>
-    public TimeSpan? RoundTrip => Volatile.Read(ref _roundTripTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
+    public TimeSpan? RoundTrip =>
+        Volatile.Read(ref _roundTripTicks) is >= 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
 
     /// <summary>The timestamp of the last attempt to send a heartbeat.</summary>
     public long LastIterationAt => Volatile.Read(ref _lastIterationAt);
@@ -68,7 +70,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
         {
             // Read before the query, because a concurrent heartbeat may add the newcomer to the list.
             var before = Members;
-            var now = await context.Store.ListAsync(context.Election, CancellationToken.None).WithTimeout(Times.RetryPeriod, Clock);
+            var now = await context.Store.ListAsync(context.Election, CancellationToken.None)
+                .WithTimeout(Times.RetryPeriod, Clock);
             return now.Any(m => m.Id != self && m.Role != Role.Observer && before.All(known => known.Id != m.Id));
         }
         catch (Exception exception)
@@ -89,7 +92,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
                 next = await SendAsync();
             var removalAt = RemovesStaleMembers ? _removal.DueAt : long.MaxValue;
             // Stop sets the signal, so this wait cannot miss it.
-            woken = await _wake.WaitUntilAsync(Math.Min(Math.Min(next, removalAt), Interlocked.Read(ref _checkForChangeAt)));
+            woken = await _wake.WaitUntilAsync(
+                Math.Min(Math.Min(next, removalAt), Interlocked.Read(ref _checkForChangeAt)));
         }
     }
 
@@ -109,7 +113,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
             var self = source.Describe();
             // Leaving is best effort: an unavailable store must not delay shutdown.
             using var timeout = new CancellationTokenSource(RequestTimeout.Cleanup, Clock);
-            await context.Store.LeaveAsync(self.Election, self.Id, timeout.Token).WithTimeout(RequestTimeout.Cleanup, Clock);
+            await context.Store.LeaveAsync(self.Election, self.Id, timeout.Token)
+                .WithTimeout(RequestTimeout.Cleanup, Clock);
         }
         catch (Exception exception)
         {
@@ -138,7 +143,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
             var isDue = _removal.TakeDue();
             var self = source.Describe();
             var sent = Clock.GetTimestamp();
-            var members = await context.Store.HeartbeatAsync(self, request.Token).WithTimeout(Times.MembershipTimeout, Clock, request.Token);
+            var members = await context.Store.HeartbeatAsync(self, request.Token)
+                .WithTimeout(Times.MembershipTimeout, Clock, request.Token);
             context.Health.RecordHeartbeat(wasRefused: false);
             if (members is not CachedMembers)
             {
@@ -172,7 +178,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
     /// <summary>Whether a heartbeat is due, either by schedule or because this node's state has changed.</summary>
     private bool IsDue(long next)
     {
-        if (_isRefreshRequested || Clock.GetTimestamp() >= (RemovesStaleMembers ? Math.Min(next, _removal.DueAt) : next))
+        if (_isRefreshRequested ||
+            Clock.GetTimestamp() >= (RemovesStaleMembers ? Math.Min(next, _removal.DueAt) : next))
             return true;
         var checkAt = Interlocked.Read(ref _checkForChangeAt);
         if (Clock.GetTimestamp() < checkAt)

@@ -57,7 +57,8 @@ internal sealed class MemberLiveness(TimeProvider clock)
         var before = _all;
         if (before.Count <= MaxLinearSearch)
             return id => before.TakeWhile(m => m.Id != id).Count() is var index && index < before.Count ? index : -1;
-        var indexes = before.Select((member, index) => (member.Id, index)).DistinctBy(m => m.Id).ToDictionary(m => m.Id, m => m.index);
+        var indexes = before.Select((member, index) => (member.Id, index)).DistinctBy(m => m.Id)
+            .ToDictionary(m => m.Id, m => m.index);
         return id => indexes.GetValueOrDefault(id, -1);
     }
 

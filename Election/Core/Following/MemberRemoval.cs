@@ -38,7 +38,8 @@ internal sealed class MemberRemoval(ElectionContext context)
         if (!isDue && Clock.GetElapsedTime(_ranAt) < context.Times.NodeTimeout)
             return 0;
         (_ranAt, _foundNothing) = (heartbeatStartedAt, isDue);
-        var removed = await context.Store.RemoveStaleAsync(context.Election, context.Times.NodeTimeout, stopping).WithTimeout(context.Times.MembershipTimeout, Clock, stopping);
+        var removed = await context.Store.RemoveStaleAsync(context.Election, context.Times.NodeTimeout, stopping)
+            .WithTimeout(context.Times.MembershipTimeout, Clock, stopping);
         _foundNothing &= removed == 0;
         return removed;
     }
@@ -57,10 +58,14 @@ internal sealed class MemberRemoval(ElectionContext context)
             if (member.Id == self)
                 continue;
             var measured = now - advancedAt;
-            var age = ownHeartbeat is { } own ? Math.Max((own - member.LastHeartbeat).ToTicksOf(Clock), measured) : measured;
+            var age = ownHeartbeat is { } own
+                ? Math.Max((own - member.LastHeartbeat).ToTicksOf(Clock), measured)
+                : measured;
             at = Math.Min(at, now + (context.Times.NodeTimeout + RoundingMargin).ToTicksOf(Clock) - age);
         }
 
-        DueAt = _foundNothing ? Math.Max(at, _ranAt + (context.Times.HeartbeatPeriod - RoundingMargin).ToTicksOf(Clock)) : at;
+        DueAt = _foundNothing
+            ? Math.Max(at, _ranAt + (context.Times.HeartbeatPeriod - RoundingMargin).ToTicksOf(Clock))
+            : at;
     }
 }

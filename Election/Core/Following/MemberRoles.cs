@@ -11,7 +11,8 @@ internal static class MemberRoles
     /// <param name="role">This node's current role.</param>
     /// <param name="term">The term that this node observes.</param>
     /// <param name="leader">The current leader, which may be this node.</param>
-    public static IReadOnlyList<Member> Reconcile(IReadOnlyList<Member> members, CandidateId self, Role role, long term, Leader? leader)
+    public static IReadOnlyList<Member> Reconcile(
+        IReadOnlyList<Member> members, CandidateId self, Role role, long term, Leader? leader)
     {
         // Metrics call this for every election of the process, so avoid a copy if nothing needs correcting.
         return members.All(m => ReferenceEquals(Corrected(m), m)) ? members : [.. members.Select(Corrected)];

@@ -15,7 +15,9 @@ internal static class ObservedTerms
     /// <summary>Adds a term, or updates its expiry. Thread-safe.</summary>
     /// <param name="seen">The array, which is replaced and never modified.</param>
     /// <param name="held">A state in which the lease is held.</param>
-    /// <param name="mayBeStale">Whether a later renewal may already be recorded. If so, the later expiry is kept.</param>
+    /// <param name="mayBeStale">
+    /// Whether a later renewal may already be recorded. If so, the later expiry is kept.
+    /// </param>
     public static void Add(ref Sighting[] seen, Sighting held, bool mayBeStale = false)
     {
         while (true)

@@ -25,7 +25,8 @@ internal sealed class LastLeaderTracker(ElectionContext context)
         // A recovered store returns the lease unchanged, so only a new or extended lease proves that the leader is
         // alive.
         var isFresh = !leader.IsSameTerm(_leader) || endsAt - Margin > _trustEndsAt + ExpiryTolerance;
-        (_leader, _lastAliveAt, _trustEndsAt, _endedAt, _released, _sawEnd) = (leader, isFresh ? Clock.GetTimestamp() : _lastAliveAt, endsAt - Margin, null, false, false);
+        (_leader, _lastAliveAt, _trustEndsAt, _endedAt, _released, _sawEnd) =
+            (leader, isFresh ? Clock.GetTimestamp() : _lastAliveAt, endsAt - Margin, null, false, false);
     }
 
     /// <summary>
@@ -72,7 +73,8 @@ internal sealed class LastLeaderTracker(ElectionContext context)
             return new Succession { Released = wasReleased ?? _released };
         // A delayed renewal notification makes a lease appear longer than it was. A leader that is still renewing never
         // gets this close to the end of its trust window, so treat the lease as expired.
-        if (wasReleased is null && !_released && context.Health.FailedAt < _lastAliveAt && grantedAt < _trustEndsAt && _trustEndsAt - grantedAt < NearExpiryThreshold)
+        if (wasReleased is null && !_released && context.Health.FailedAt < _lastAliveAt && grantedAt < _trustEndsAt &&
+            _trustEndsAt - grantedAt < NearExpiryThreshold)
             _trustEndsAt = Math.Max(_lastAliveAt, grantedAt - Margin);
         // A store grants a lease early only if it knows that the holder released it or was unresponsive for too long.
         var endedAt = _endedAt ?? (grantedAt < _trustEndsAt ? grantedAt : null);
@@ -83,7 +85,8 @@ internal sealed class LastLeaderTracker(ElectionContext context)
             Released = endedAt is not null && (wasReleased ?? _released),
             Leaderless = Clock.GetElapsedTime(endedAt ?? _trustEndsAt),
             IsLowerBound = endedAt is null || wasCutOff,
-            Uncertainty = endedAt is null ? Clock.GetElapsedTime(_lastAliveAt, _trustEndsAt) : wasCutOff ? context.Times.LeaseDuration : null,
+            Uncertainty = endedAt is null ? Clock.GetElapsedTime(_lastAliveAt, _trustEndsAt)
+                : wasCutOff ? context.Times.LeaseDuration : null,
         };
     }
 
@@ -92,7 +95,8 @@ internal sealed class LastLeaderTracker(ElectionContext context)
     /// <summary>An upper bound on how much the reported expiry of one lease varies between observations.</summary>
     private long ExpiryTolerance => TimeSpan.FromMilliseconds(50).ToTicksOf(Clock);
 
-    private long NearExpiryThreshold => ((context.Times.TrustDuration - context.Times.RenewPeriod) / 2).ToTicksOf(Clock);
+    private long NearExpiryThreshold =>
+        ((context.Times.TrustDuration - context.Times.RenewPeriod) / 2).ToTicksOf(Clock);
 
     private long Margin => context.Times.Margin.ToTicksOf(Clock);
 }

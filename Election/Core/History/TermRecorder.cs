@@ -8,18 +8,25 @@ namespace AspireElection.History;
 /// Records the history of one term: the transition that started it and the handover note for its successor.
 /// </summary>
 internal sealed class TermRecorder(
-    Leadership leadership, ILedger ledger, ElectionDurations times, TimeProvider clock, SemaphoreSlim throttle, ILogger logger)
+    Leadership leadership,
+    ILedger ledger,
+    ElectionDurations times,
+    TimeProvider clock,
+    SemaphoreSlim throttle,
+    ILogger logger)
 {
     private const int MaxAttempts = 5;
 
-    private readonly TaskCompletionSource<TimeSpan> _firstJobStarted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<TimeSpan> _firstJobStarted =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private (DateTimeOffset At, long Timestamp)? _drainStart;
     private bool _ended;
 
     public Leadership Leadership => leadership;
 
-    public void OnJobsStarted() => _firstJobStarted.TrySetResult(clock.GetElapsedTime(leadership.Succession.LeadingSince));
+    public void OnJobsStarted() =>
+        _firstJobStarted.TrySetResult(clock.GetElapsedTime(leadership.Succession.LeadingSince));
 
     /// <summary>
     /// Starts recording. If <paramref name="awaitsJobs"/> is true, the transition includes the time until the first job
@@ -47,7 +54,8 @@ internal sealed class TermRecorder(
                 return;
             var firstJob = await _firstJobStarted.Task;
             // The previous leader's note may have arrived while the jobs were starting.
-            if (facts.Succession.Previous is { } previous && (facts.HandoverNote?.Term != previous.Term || facts.HandoverNote.DrainMs is null))
+            if (facts.Succession.Previous is { } previous &&
+                (facts.HandoverNote?.Term != previous.Term || facts.HandoverNote.DrainMs is null))
                 facts = facts with { HandoverNote = await ReadNoteAsync() };
             await AppendAsync(facts with { FirstJob = firstJob });
         }
@@ -72,7 +80,14 @@ internal sealed class TermRecorder(
         var (ending, gap) = leadership.Succession.SinceSessionEnded is { Ticks: > 0 } since
             ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
             : (transition.EndingDescription, transition.GapDescription);
-        ElectionLog.TookOver(logger, transition.PreviousNode!, ending, leadership.Term.Candidate.NodeId, leadership.Term.Election, leadership.Token, gap);
+        ElectionLog.TookOver(
+            logger,
+            transition.PreviousNode!,
+            ending,
+            leadership.Term.Candidate.NodeId,
+            leadership.Term.Election,
+            leadership.Token,
+            gap);
     }
 
     private async Task<TransitionFacts> ReadFactsAsync()
@@ -81,13 +96,18 @@ internal sealed class TermRecorder(
         // Reading the whole history on every takeover is expensive, and unnecessary if this node observed the previous
         // leader.
         var logged = leadership.Succession.Previous is null
-            ? (await CallWithRetryAsync(t => ledger.ReadLogAsync(leadership.Term.Election, Transition.Log, t))).Select(Transition.FromJson).OfType<Transition>().LastOrDefault()
+            ? (await CallWithRetryAsync(t => ledger.ReadLogAsync(leadership.Term.Election, Transition.Log, t)))
+                .Select(Transition.FromJson)
+                .OfType<Transition>()
+                .LastOrDefault()
             : null;
-        return new TransitionFacts(leadership.Term, leadership.Since, times.LeaseDuration, leadership.Succession, note, logged, null);
+        return new TransitionFacts(
+            leadership.Term, leadership.Since, times.LeaseDuration, leadership.Succession, note, logged, null);
     }
 
     private async Task<HandoverNote?> ReadNoteAsync() =>
-        HandoverNote.Newest(await CallWithRetryAsync(t => ledger.ReadAsync(leadership.Term.Election, HandoverNote.Key, t)));
+        HandoverNote.Newest(
+            await CallWithRetryAsync(t => ledger.ReadAsync(leadership.Term.Election, HandoverNote.Key, t)));
 
     private Task<bool> AppendAsync(TransitionFacts facts) => CallWithRetryAsync(async t =>
     {
@@ -107,14 +127,17 @@ internal sealed class TermRecorder(
             {
                 return await CallOnceAsync(operation, leadership.Lost);
             }
-            catch (Exception exception) when (exception is not StaleTermException && attempt < MaxAttempts && !leadership.Lost.IsCancellationRequested)
+            catch (Exception exception)
+                when (exception is not StaleTermException && attempt < MaxAttempts &&
+                    !leadership.Lost.IsCancellationRequested)
             {
                 await Task.Delay(times.RetryPeriod, clock, leadership.Lost);
             }
         }
     }
 
-    private async Task<T> CallOnceAsync<T>(Func<CancellationToken, ValueTask<T>> operation, CancellationToken cancellationToken)
+    private async Task<T> CallOnceAsync<T>(
+        Func<CancellationToken, ValueTask<T>> operation, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(times.LeaseDuration, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -152,13 +175,19 @@ internal sealed class TermRecorder(
         lock (_gate)
         {
             _ended = true;
-            double? drained = _drainStart is { } drainStart ? clock.GetElapsedTime(drainStart.Timestamp).TotalMilliseconds : null;
+            double? drained = _drainStart is { } drainStart
+                ? clock.GetElapsedTime(drainStart.Timestamp).TotalMilliseconds
+                : null;
             _ = threads.Start(() => WriteNoteAsync(HandoverNote.EndKey, leadership.EndedBecause, drained));
         }
     }
 
     private HandoverNote CreateNote(LossReason? reason, double? drained) => new(
-        leadership.Token, leadership.Term.Candidate.NodeId, (reason ?? LossReason.Lost).ToString().ToLowerInvariant(), _drainStart?.At ?? leadership.EndedAt ?? clock.GetUtcNow(), drained);
+        leadership.Token,
+        leadership.Term.Candidate.NodeId,
+        (reason ?? LossReason.Lost).ToString().ToLowerInvariant(),
+        _drainStart?.At ?? leadership.EndedAt ?? clock.GetUtcNow(),
+        drained);
 
     private async Task WriteNoteAsync(string key, LossReason? reason, double? drained)
     {

@@ -85,15 +85,18 @@ public sealed record Transition
     /// <summary>Describes the time without a leader, for the log.</summary>
     [JsonIgnore]
     internal string GapDescription => LeaderlessMs is { } gap
-        ? FormattableString.Invariant($"{gap / 1000:0.00}{(IsAtLeast ? FormattableString.Invariant($" to {(gap + SilenceMs) / 1000:0.00}") : "")} s")
+        ? FormattableString.Invariant(
+            $"{gap / 1000:0.00}{(IsAtLeast ? FormattableString.Invariant($" to {(gap + SilenceMs) / 1000:0.00}") : "")} s")
         : "an unknown time";
 
     /// <summary>Reads the transitions of an election from the store, oldest first and one per term.</summary>
-    public static async Task<IReadOnlyList<Transition>> ReadAllAsync(ILedger ledger, string election, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<Transition>> ReadAllAsync(
+        ILedger ledger, string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(ledger);
-        var entries = (await ledger.ReadLogAsync(election, Log, cancellationToken)).Select(FromJson).OfType<Transition>();
+        var entries =
+            (await ledger.ReadLogAsync(election, Log, cancellationToken)).Select(FromJson).OfType<Transition>();
         return [.. entries.GroupBy(e => e.Term).Select(g => g.Last()).OrderBy(e => e.Term)];
     }
 
@@ -105,7 +108,8 @@ public sealed record Transition
     internal static Transition? FromJson(string json)
     {
         // The serializer does not enforce nullable annotations on list elements.
-        if (UntrustedJson.Parse(json, TransitionJson.Default.Transition) is not { } parsed || parsed.Steps.Any(s => s is null))
+        if (UntrustedJson.Parse(json, TransitionJson.Default.Transition) is not { } parsed ||
+            parsed.Steps.Any(s => s is null))
             return null;
         return parsed with
         {

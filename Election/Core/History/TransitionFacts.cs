@@ -9,32 +9,58 @@ namespace AspireElection.History;
 /// <param name="LastRecorded">The last recorded transition, read only if this node has observed no leader.</param>
 /// <param name="FirstJob">The time from the start of the term to its first job, or null if no job has started.</param>
 internal sealed record TransitionFacts(
-    Term Term, DateTimeOffset Since, TimeSpan LeaseDuration, Succession Succession, HandoverNote? HandoverNote, Transition? LastRecorded, TimeSpan? FirstJob)
+    Term Term,
+    DateTimeOffset Since,
+    TimeSpan LeaseDuration,
+    Succession Succession,
+    HandoverNote? HandoverNote,
+    Transition? LastRecorded,
+    TimeSpan? FirstJob)
 {
     public Transition ToTransition()
     {
         var (previous, node) = Previous();
         // A note from an older term says nothing about a later leader that was killed.
         var note = HandoverNote is { } latest && latest.Term == previous && previous > 0 ? latest : null;
-        var transition = new Transition { Term = Term.Token, Node = Term.Candidate.NodeId, At = Since, PreviousTerm = previous, PreviousNode = node };
+        var transition = new Transition
+        {
+            Term = Term.Token,
+            Node = Term.Candidate.NodeId,
+            At = Since,
+            PreviousTerm = previous,
+            PreviousNode = node,
+        };
         var grant = Succession.Leaderless ?? Succession.GrantDuration;
         if (previous == 0)
-            return transition with { Reason = "first", Steps = [Step("grant", Succession.GrantDuration), .. AfterGrant()] };
+            return transition with
+            {
+                Reason = "first",
+                Steps = [Step("grant", Succession.GrantDuration), .. AfterGrant()],
+            };
         if (note is { Reason: "resigned" or "preempted" or "stopped" })
         {
             var release = ReleaseAfter(note, grant);
             return transition with
             {
                 Reason = note.Reason,
-                LeaderlessMs = Succession.Previous is null ? LeaderlessSince(note) : Rounded(grant + (note.DrainMs is null ? default : release ?? default)),
+                LeaderlessMs = Succession.Previous is null
+                    ? LeaderlessSince(note)
+                    : Rounded(grant + (note.DrainMs is null ? default : release ?? default)),
                 Steps = [.. Drain(note), .. Release(release), Step("grant", grant), .. AfterGrant()],
             };
         }
 
-        var reason = note?.Reason ?? Succession.EndReason ?? (Succession.Released ? "released" : Succession.CutOff || Succession.Leaderless is not null ? "expired" : "unknown");
+        var reason = note?.Reason ?? Succession.EndReason
+            ?? (Succession.Released ? "released"
+                : Succession.CutOff || Succession.Leaderless is not null ? "expired" : "unknown");
         // A node that never observed a leader found the lease free and cannot know for how long it had been.
         if (Succession.Previous is null)
-            return transition with { Reason = reason, LeaderlessMs = note is null ? null : LeaderlessSince(note), Steps = [Step("grant", grant), .. AfterGrant()] };
+            return transition with
+            {
+                Reason = reason,
+                LeaderlessMs = note is null ? null : LeaderlessSince(note),
+                Steps = [Step("grant", grant), .. AfterGrant()],
+            };
         var reportedGap = GetReportedGap(note);
         return transition with
         {
@@ -50,12 +76,20 @@ internal sealed record TransitionFacts(
     /// compares two wall clocks, so it returns null if the result is implausible.
     /// </summary>
     private TimeSpan? GetReportedGap(HandoverNote? note) =>
-        note is not null && Succession.IsLowerBound && Since - note.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0) is var gap && gap > TimeSpan.Zero && gap <= Succession.Leaderless + Succession.Uncertainty ? gap : null;
+        note is not null && Succession.IsLowerBound &&
+            Since - note.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0) is var gap && gap > TimeSpan.Zero &&
+            gap <= Succession.Leaderless + Succession.Uncertainty
+            ? gap
+            : null;
 
     private (long Term, string? Node) Previous()
     {
         (long Term, string? Node)[] known =
-            [(HandoverNote?.Term ?? 0, HandoverNote?.Node), (Succession.Previous?.Term ?? 0, Succession.Previous?.NodeId), (LastRecorded?.Term ?? 0, LastRecorded?.Node)];
+            [
+                (HandoverNote?.Term ?? 0, HandoverNote?.Node),
+                (Succession.Previous?.Term ?? 0, Succession.Previous?.NodeId),
+                (LastRecorded?.Term ?? 0, LastRecorded?.Node),
+            ];
         return known.Where(k => k.Term > 0 && k.Term < Term.Token).DefaultIfEmpty().MaxBy(k => k.Term);
     }
 
@@ -64,16 +98,24 @@ internal sealed record TransitionFacts(
     /// to be free. This compares two wall clocks, so it returns null if the result is implausible.
     /// </summary>
     private TimeSpan? ReleaseAfter(HandoverNote note, TimeSpan grant) =>
-        Since - grant - note.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0) is var release && release >= TimeSpan.Zero && release <= LeaseDuration ? release : null;
+        Since - grant - note.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0) is var release &&
+            release >= TimeSpan.Zero && release <= LeaseDuration
+            ? release
+            : null;
 
     private double? LeaderlessSince(HandoverNote note) =>
-        Since - note.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0) is var gap && gap >= TimeSpan.Zero ? Rounded(gap) : null;
+        Since - note.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0) is var gap && gap >= TimeSpan.Zero
+            ? Rounded(gap)
+            : null;
 
-    private static IEnumerable<TransitionStep> Drain(HandoverNote note) => note.DrainMs is { } drain ? [new("drain", Math.Round(drain, 3))] : [];
+    private static IEnumerable<TransitionStep> Drain(HandoverNote note) =>
+        note.DrainMs is { } drain ? [new("drain", Math.Round(drain, 3))] : [];
 
-    private static IEnumerable<TransitionStep> Release(TimeSpan? release) => release is { } duration ? [Step("release", duration)] : [];
+    private static IEnumerable<TransitionStep> Release(TimeSpan? release) =>
+        release is { } duration ? [Step("release", duration)] : [];
 
-    private IEnumerable<TransitionStep> Silence() => Succession.Uncertainty is { } silence ? [Step("silence", silence)] : [];
+    private IEnumerable<TransitionStep> Silence() =>
+        Succession.Uncertainty is { } silence ? [Step("silence", silence)] : [];
 
     private IEnumerable<TransitionStep> AfterGrant() => FirstJob is { } first ? [Step("first job", first)] : [];
 

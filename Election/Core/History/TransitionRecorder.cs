@@ -8,7 +8,12 @@ namespace AspireElection.History;
 /// background: no drain, release or renewal waits for it, and a failure loses only history.
 /// </summary>
 internal sealed class TransitionRecorder(
-    ILedger ledger, ElectionDurations times, TimeProvider clock, ElectionThreads threads, SemaphoreSlim throttle, ILogger logger)
+    ILedger ledger,
+    ElectionDurations times,
+    TimeProvider clock,
+    ElectionThreads threads,
+    SemaphoreSlim throttle,
+    ILogger logger)
 {
     private readonly Lock _gate = new();
     private TermRecorder? _newest;

@@ -13,5 +13,6 @@ internal static class BuildTool
     /// <summary>
     /// The entry assemblies of <c>dotnet ef</c> and of the OpenAPI generators of ASP.NET Core, Swashbuckle and NSwag.
     /// </summary>
-    public static bool Is(string? entryAssembly) => entryAssembly is "ef" or "GetDocument.Insider" or "dotnet-swagger" or "NSwag.AspNetCore.Launcher";
+    public static bool Is(string? entryAssembly) =>
+        entryAssembly is "ef" or "GetDocument.Insider" or "dotnet-swagger" or "NSwag.AspNetCore.Launcher";
 }

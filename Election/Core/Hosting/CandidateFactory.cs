@@ -15,9 +15,11 @@ namespace AspireElection.Hosting;
 /// <summary>Creates the candidate of an election from a host's services.</summary>
 internal static class CandidateFactory
 {
-    public static ILogger CreateLogger(IServiceProvider services) => services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election") ?? NullLogger.Instance;
+    public static ILogger CreateLogger(IServiceProvider services) =>
+        services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election") ?? NullLogger.Instance;
 
-    public static ElectionOptions GetOptions(IServiceProvider services, string election) => services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);
+    public static ElectionOptions GetOptions(IServiceProvider services, string election) =>
+        services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);
 
     public static Candidate Create(IServiceProvider services, string election)
     {
@@ -26,18 +28,23 @@ internal static class CandidateFactory
         if (BuildTool.IsRunning)
             return new Candidate(election, new InProcessStore(), options, logger);
         var store = services.GetKeyedService<IElectionStore>(election)
-            ?? throw new InvalidOperationException($"Election '{election}' has no store: add one, such as .UseRedis() or .UseFile(folder).");
-        var candidate = new Candidate(election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger);
+            ?? throw new InvalidOperationException(
+                $"Election '{election}' has no store: add one, such as .UseRedis() or .UseFile(folder).");
+        var candidate = new Candidate(
+            election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger);
         var capabilities = StoreCapabilities.Of(store);
-        candidate.JobClient.Startup = new HostStartup(services.GetService<IHostApplicationLifetime>(), capabilities.NeedsListener, BootClock.Instance);
+        candidate.JobClient.Startup = new HostStartup(
+            services.GetService<IHostApplicationLifetime>(), capabilities.NeedsListener, BootClock.Instance);
         var jobs = services.GetKeyedServices<ILeaderJob>(election).ToList();
         JobValidation.ThrowIfInvalid(election, jobs);
         // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
         if (jobs.OfType<MigrationJob>().SingleOrDefault() is { SkipReason: null } migrations)
         {
             jobs.Remove(migrations);
-            var name = MigrationElection.NameOf(election, isTaken: name => services.GetServices<ElectionName>().Any(other => other.Value == name));
-            candidate.JobClient.Migrator = new Migrator(candidate, migrations, new MigrationElection(name, candidate, options), store as IDatabaseStore);
+            var name = MigrationElection.NameOf(
+                election, isTaken: name => services.GetServices<ElectionName>().Any(other => other.Value == name));
+            candidate.JobClient.Migrator = new Migrator(
+                candidate, migrations, new MigrationElection(name, candidate, options), store as IDatabaseStore);
         }
 
         var throttle = services.GetRequiredKeyedService<SemaphoreSlim>(nameof(TransitionRecorder));

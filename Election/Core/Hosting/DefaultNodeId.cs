@@ -15,13 +15,17 @@ internal static class DefaultNodeId
     /// </summary>
     public static string FromEnvironment(Func<string, string?> environment)
     {
-        var host = environment("POD_NAME") is { } pod && ElectionOptionsValidator.IsName(pod) ? pod : FromMachineName(Environment.MachineName);
+        var host = environment("POD_NAME") is { } pod && ElectionOptionsValidator.IsName(pod)
+            ? pod
+            : FromMachineName(Environment.MachineName);
         var attributes = environment("OTEL_RESOURCE_ATTRIBUTES")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
         if (Array.Find(attributes, a => a.StartsWith(InstanceIdPrefix, StringComparison.Ordinal)) is not { } attribute)
             return host;
         var instance = Uri.UnescapeDataString(attribute[InstanceIdPrefix.Length..]);
         var service = environment("OTEL_SERVICE_NAME") is { Length: > 0 } name ? name : host;
-        return instance.Length > 0 && ElectionOptionsValidator.IsName($"{service}-{instance}") ? $"{service}-{instance}" : host;
+        return instance.Length > 0 && ElectionOptionsValidator.IsName($"{service}-{instance}")
+            ? $"{service}-{instance}"
+            : host;
     }
 
     /// <summary>
@@ -32,7 +36,9 @@ internal static class DefaultNodeId
     {
         var allowed = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
         // The hash distinguishes names that differ only in replaced characters.
-        return allowed == name ? name : $"{allowed}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)), 0, 3)}";
+        return allowed == name
+            ? name
+            : $"{allowed}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)), 0, 3)}";
     }
 
     /// <summary>
@@ -43,7 +49,8 @@ internal static class DefaultNodeId
     {
         if (string.IsNullOrEmpty(environment("KUBERNETES_SERVICE_HOST")))
             return null;
-        var location = string.Join('.', new[] { environment("POD_NAMESPACE"), environment("NODE_NAME") }.Where(p => !string.IsNullOrEmpty(p)));
+        var location = string.Join(
+            '.', new[] { environment("POD_NAMESPACE"), environment("NODE_NAME") }.Where(p => !string.IsNullOrEmpty(p)));
         return ElectionOptionsValidator.IsName(location) ? location : null;
     }
 }

@@ -61,9 +61,10 @@ public sealed class ElectionBuilder
     public ElectionBuilder AddLeaderJob<TJob>()
         where TJob : class, ILeaderJob
     {
-        Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) => new ServiceGraph(Services, services).NeedsScope(typeof(TJob))
-            ? new ScopedJob<TJob>(services.GetRequiredService<IServiceScopeFactory>())
-            : ActivatorUtilities.CreateInstance<TJob>(services));
+        Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) =>
+            new ServiceGraph(Services, services).NeedsScope(typeof(TJob))
+                ? new ScopedJob<TJob>(services.GetRequiredService<IServiceScopeFactory>())
+                : ActivatorUtilities.CreateInstance<TJob>(services));
         return this;
     }
 
@@ -88,7 +89,8 @@ public sealed class ElectionBuilder
     public ElectionBuilder AddHostedService<TService>(string? name = null)
         where TService : class, IHostedService
     {
-        var registration = new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), null, RestartsAfterReturn: false);
+        var registration =
+            new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), null, RestartsAfterReturn: false);
         return Registered<ServiceRegistration>().Contains(registration) ? this : AddService(registration);
     }
 
@@ -114,7 +116,8 @@ public sealed class ElectionBuilder
         where TService : class, IHostedService
     {
         ArgumentNullException.ThrowIfNull(factory);
-        return AddService(new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), factory, RestartsAfterReturn: false));
+        return AddService(
+            new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), factory, RestartsAfterReturn: false));
     }
 
     /// <summary>
@@ -128,7 +131,8 @@ public sealed class ElectionBuilder
     /// <typeparam name="TService">The type of the service.</typeparam>
     public ElectionBuilder AddLeaderService<TService>(string? name = null)
         where TService : class, IHostedService =>
-        AddService(new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), null, RestartsAfterReturn: true));
+        AddService(
+            new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), null, RestartsAfterReturn: true));
 
     /// <summary>
     /// Adds a step to the <c>migrations</c> job, for example <c>AddMigrations&lt;ShopContext&gt;((db, stop) =>
@@ -150,18 +154,21 @@ public sealed class ElectionBuilder
     /// The service that is passed to <paramref name="migrate"/>, resolved from a separate scope.
     /// </typeparam>
     /// <exception cref="ArgumentNullException"><paramref name="migrate"/> is null.</exception>
-    public ElectionBuilder AddMigrations<TService>(Func<TService, CancellationToken, Task> migrate, string? version = null)
+    public ElectionBuilder AddMigrations<TService>(
+        Func<TService, CancellationToken, Task> migrate, string? version = null)
         where TService : notnull
     {
         ArgumentNullException.ThrowIfNull(migrate);
-        return AddMigrationStep(services => new ServiceMigrationStep<TService>(services.GetRequiredService<IServiceScopeFactory>(), migrate, version));
+        return AddMigrationStep(services =>
+            new ServiceMigrationStep<TService>(services.GetRequiredService<IServiceScopeFactory>(), migrate, version));
     }
 
     internal ElectionBuilder AddMigrationStep(Func<IServiceProvider, IMigrationStep> step)
     {
         var election = Election;
         if (!Registrations<IMigrationStep>().Any())
-            Services.AddKeyedSingleton<ILeaderJob>(election, (services, _) => new MigrationJob([.. services.GetKeyedServices<IMigrationStep>(election)]));
+            Services.AddKeyedSingleton<ILeaderJob>(election, (services, _) =>
+                new MigrationJob([.. services.GetKeyedServices<IMigrationStep>(election)]));
         Services.AddKeyedSingleton(election, (services, _) => step(services));
         return this;
     }
@@ -183,11 +190,13 @@ public sealed class ElectionBuilder
             CandidateFactory.GetOptions(services, Election).DrainLimit,
             BootClock.Instance,
             CandidateFactory.CreateLogger(services)));
-        Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) => new ServiceJob(services.GetRequiredKeyedService<HostedServices>(Election), position));
+        Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) =>
+            new ServiceJob(services.GetRequiredKeyedService<HostedServices>(Election), position));
         return this;
     }
 
-    private IEnumerable<ServiceDescriptor> Registrations<T>() => Services.Where(r => r.ServiceType == typeof(T) && Equals(r.ServiceKey, Election));
+    private IEnumerable<ServiceDescriptor> Registrations<T>() =>
+        Services.Where(r => r.ServiceType == typeof(T) && Equals(r.ServiceKey, Election));
 
     private IEnumerable<T> Registered<T>() => Registrations<T>().Select(r => (T)r.KeyedImplementationInstance!);
 }

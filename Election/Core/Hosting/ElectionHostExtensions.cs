@@ -59,11 +59,14 @@ public static class ElectionHostExtensions
         this IServiceCollection services, string election, Action<ElectionOptions>? configure = null)
     {
         services.AddOptions<ElectionOptions>(election).Configure(configure ?? (static _ => { })).ValidateOnStart();
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ElectionOptions>, ElectionOptionsValidator>());
-        services.AddOptions<HostOptions>().PostConfigure<IOptionsMonitor<ElectionOptions>>((host, elections) => ExtendShutdownTimeout(host, elections, election));
+        services.TryAddEnumerable(
+            ServiceDescriptor.Singleton<IValidateOptions<ElectionOptions>, ElectionOptionsValidator>());
+        services.AddOptions<HostOptions>().PostConfigure<IOptionsMonitor<ElectionOptions>>((host, elections) =>
+            ExtendShutdownTimeout(host, elections, election));
         services.TryAddSingleton<Elections>();
         // Registered as an instance so that the host does not dispose it while a handover note is still being written.
-        services.TryAddKeyedSingleton<SemaphoreSlim>(nameof(TransitionRecorder), new SemaphoreSlim(MaxConcurrentHistoryRequests));
+        services.TryAddKeyedSingleton<SemaphoreSlim>(
+            nameof(TransitionRecorder), new SemaphoreSlim(MaxConcurrentHistoryRequests));
         services.TryAddSingleton(static _ => new WarmUp(BootClock.Instance, ElectionThreads.Default));
         services.AddSingleton(new ElectionName(election));
         services.AddKeyedSingleton(election, (provider, _) => CandidateFactory.Create(provider, election));
@@ -85,10 +88,12 @@ public static class ElectionHostExtensions
     /// <summary>Gets the candidate of an election from a host's services.</summary>
     internal static Candidate GetElection(this IServiceProvider services, string election) =>
         services.GetService<Elections>()?.Find(election) ?? throw new InvalidOperationException(
-            $"This host has no election '{election}'; it has: {string.Join(", ", services.GetServices<ElectionName>().Select(n => n.Value).DefaultIfEmpty("none"))}");
+            $"This host has no election '{election}'; it has: " +
+            $"{string.Join(", ", services.GetServices<ElectionName>().Select(n => n.Value).DefaultIfEmpty("none"))}");
 
     /// <summary>Extends the host's shutdown timeout if it would interrupt the drain.</summary>
-    private static void ExtendShutdownTimeout(HostOptions host, IOptionsMonitor<ElectionOptions> elections, string election)
+    private static void ExtendShutdownTimeout(
+        HostOptions host, IOptionsMonitor<ElectionOptions> elections, string election)
     {
         try
         {

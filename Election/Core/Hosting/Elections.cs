@@ -7,7 +7,8 @@ public sealed class Elections
 {
     /// <summary>Initializes a new instance from the host's services. Called by dependency injection.</summary>
     public Elections(IServiceProvider services) =>
-        Candidates = [.. services.GetServices<ElectionName>().Select(n => services.GetRequiredKeyedService<Candidate>(n.Value))];
+        Candidates =
+            [.. services.GetServices<ElectionName>().Select(n => services.GetRequiredKeyedService<Candidate>(n.Value))];
 
     /// <summary>Gets this node's candidate in each election, in the order in which the elections were added.</summary>
     public IReadOnlyList<Candidate> Candidates { get; }

@@ -23,7 +23,8 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
     public void OnStarted() => _started.TrySetResult();
 
     /// <summary>Runs a wait, and stops the candidate if the application is asked to exit meanwhile.</summary>
-    public async Task SuperviseAsync(Candidate candidate, Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
+    public async Task SuperviseAsync(
+        Candidate candidate, Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
         if (_started.Task.IsCompleted || lifetime is null)
         {
@@ -42,8 +43,10 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
             {
                 await abandon.CancelAsync();
                 throw new InvalidOperationException(
-                    $"Election '{candidate.Election}' uses the {candidate.Store.Kind} store, which cannot elect until the host listens. "
-                    + $"Call {nameof(Candidate.WaitForJobAsync)} after 'await app.StartAsync()', and then 'await app.WaitForShutdownAsync()'.");
+                    $"Election '{candidate.Election}' uses the {candidate.Store.Kind} store, "
+                    + "which cannot elect until the host listens. "
+                    + $"Call {nameof(Candidate.WaitForJobAsync)} after 'await app.StartAsync()', "
+                    + "and then 'await app.WaitForShutdownAsync()'.");
             }
 
             await waiting;
@@ -64,7 +67,8 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
     private async Task<bool> ListensInTimeAsync(Task waiting)
     {
         var either = Task.WhenAny(waiting, _started.Task);
-        return await either.CompletesWithinAsync(StartingTimeout, clock) || (_isStarting && await either.CompletesWithinAsync(StartedTimeout, clock));
+        return await either.CompletesWithinAsync(StartingTimeout, clock) ||
+            (_isStarting && await either.CompletesWithinAsync(StartedTimeout, clock));
     }
 
     private void OnSignal(Candidate candidate)

@@ -12,10 +12,15 @@ internal static class JobValidation
     {
         // State is stored by name, so a second job with the same name would inherit the success of the first.
         var problems = jobs.Where(job => !ElectionOptionsValidator.IsName(job.Name))
-            .Select(job => $"{ClassOf(job)}.{nameof(job.Name)} is '{job.Name}'; allowed: {ElectionOptionsValidator.NameRule}")
+            .Select(job =>
+                $"{ClassOf(job)}.{nameof(job.Name)} is '{job.Name}'; allowed: {ElectionOptionsValidator.NameRule}")
             .Concat(jobs.GroupBy(job => job.Name, StringComparer.Ordinal).Where(same => same.Count() > 1)
-                .Select(same => $"'{same.Key}' is the name of {string.Join(" and ", same.Select(ClassOf))}; job names must be unique"))
-            .Concat(jobs.Select(job => job is ServiceJob service ? service.Validate() : ValidateSchedule(job)).OfType<string>())
+                .Select(same =>
+                    $"'{same.Key}' is the name of {string.Join(" and ", same.Select(ClassOf))}; " +
+                    "job names must be unique"))
+            .Concat(
+                jobs.Select(job => job is ServiceJob service ? service.Validate() : ValidateSchedule(job))
+                    .OfType<string>())
             .ToList();
         if (problems.Count > 0)
             throw new InvalidOperationException($"Jobs of election '{election}': {string.Join("; ", problems)}");

@@ -13,23 +13,35 @@ internal static class LeaderWork
     /// <param name="options">The candidate's options.</param>
     /// <param name="throttle">Limits concurrent bookkeeping requests across the host's elections.</param>
     /// <param name="clock">The clock by which jobs are due.</param>
-    public static void AddTo(Candidate candidate, IReadOnlyList<ILeaderJob> jobs, ElectionOptions options, SemaphoreSlim throttle, TimeProvider clock)
+    public static void AddTo(
+        Candidate candidate,
+        IReadOnlyList<ILeaderJob> jobs,
+        ElectionOptions options,
+        SemaphoreSlim throttle,
+        TimeProvider clock)
     {
-        var (store, times, logger, migrator) = (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.JobClient.Migrator);
-        var runs = jobs.Select(job => new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.Default, logger)).ToList();
+        var (store, times, logger, migrator) =
+            (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.JobClient.Migrator);
+        var runs = jobs.Select(job =>
+            new JobRun(job, store, candidate.Telemetry, clock, ElectionThreads.Default, logger))
+            .ToList();
         runs.ForEach(run => run.Settings.LogWarnings(candidate.Election));
-        var recorder = new TransitionRecorder(store, times, BootClock.Instance, ElectionThreads.Default, throttle, logger)
+        var recorder = new TransitionRecorder(
+            store, times, BootClock.Instance, ElectionThreads.Default, throttle, logger)
         {
             IsNotifiedOfJobs = runs.Count > 0,
             HasWork = options.WhileLeading.Count > 0,
         };
         candidate.AddWork(recorder.StartAsync);
-        candidate.AddWork(new JobCatalogWriter(migrator is null ? runs : [migrator.Job, .. runs], store, throttle, times.RetryPeriod).StartAsync);
+        candidate.AddWork(
+            new JobCatalogWriter(
+                migrator is null ? runs : [migrator.Job, .. runs], store, throttle, times.RetryPeriod).StartAsync);
         if (migrator is not null)
             candidate.AddWork(new LeaderMigrations(candidate, migrator).StartAsync);
         if (runs.Count == 0)
             return;
-        var leaderJobs = new LeaderJobs(runs, store, clock, times.RetryPeriod, logger) { OnJobsStarted = recorder.OnJobsStarted };
+        var leaderJobs =
+            new LeaderJobs(runs, store, clock, times.RetryPeriod, logger) { OnJobsStarted = recorder.OnJobsStarted };
         candidate.AddWork(migrator is null ? leaderJobs.RunAsync : async held =>
         {
             await migrator.Recorded.WaitAsync(held.Resigning);

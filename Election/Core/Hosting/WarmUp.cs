@@ -76,7 +76,9 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
         };
         options.Callbacks.BecameLeader = static _ => { };
         options.Callbacks.LostLeadership = static (_, _) => { };
-        await using var candidate = new Candidate(Name, store, options, DiscardingLogger.Instance, clock, threads, new Random(TermCount), CandidatePurpose.WarmUp);
+        await using var candidate = new Candidate(
+            Name, store, options, DiscardingLogger.Instance, clock, threads, new Random(TermCount),
+            CandidatePurpose.WarmUp);
         var job = new Job(template.LeaseDuration);
         // The semaphore is not disposed, because a handover note may still be in flight.
         LeaderWork.AddTo(candidate, [job], options, new SemaphoreSlim(1), clock);
@@ -119,7 +121,12 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter) =>
             formatter(state, exception);
     }
 }

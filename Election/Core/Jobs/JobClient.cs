@@ -43,7 +43,8 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
         if (BuildTool.IsRunning)
             return;
         var run = Find(job) ??
-            throw new ArgumentException($"Election '{candidate.Election}' has no job '{job}' on this node", nameof(job));
+            throw new ArgumentException(
+                $"Election '{candidate.Election}' has no job '{job}' on this node", nameof(job));
         if (Startup is { } startup)
             await startup.SuperviseAsync(candidate, token => WaitAsync(run, token), cancellationToken);
         else

@@ -3,7 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Jobs;
 
 /// <summary>Jobs of one term that run one at a time, in order.</summary>
-internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, TimeSpan slice, JobAdmission? admission = null)
+internal sealed class JobLane(
+    IReadOnlyList<JobPlan> plans, TimeProvider clock, TimeSpan slice, JobAdmission? admission = null)
 {
     private readonly WakeSignal _wake = new(clock, slice);
 
@@ -34,7 +35,8 @@ internal sealed class JobLane(IReadOnlyList<JobPlan> plans, TimeProvider clock, 
     public async Task WaitAsync(CancellationToken stopping)
     {
         using (stopping.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), _wake))
-            await _wake.WaitUntilAsync(Runnable().Select(p => p.DueAt).Concat(plans.Select(p => p.PollAt)).Append(long.MaxValue).Min());
+            await _wake.WaitUntilAsync(
+                Runnable().Select(p => p.DueAt).Concat(plans.Select(p => p.PollAt)).Append(long.MaxValue).Min());
         foreach (var plan in plans.TakeWhile(_ => !stopping.IsCancellationRequested))
             await plan.ApplyScheduleChangeAsync(stopping);
     }

@@ -32,13 +32,27 @@ internal sealed class JobPlan
 
     public JobPlan(JobRun run, JobStateWriter writer, Leadership leadership, JobRecord record, TimeProvider clock)
     {
-        (_run, _writer, _leadership, _clock, _runs, _versions) = (run, writer, leadership, clock, [.. record.Runs], record.Versions);
+        (_run, _writer, _leadership, _clock, _runs, _versions) =
+            (run, writer, leadership, clock, [.. record.Runs], record.Versions);
         _schedule = run.Settings.Schedule;
         _state = record.State ?? new JobState { Job = Name, Schedule = _schedule.ToString() };
         if (_schedule.Version is { } version && _state.HidesSuccess(version, _runs))
-            (_state, _isAmended) = (_state.WithFinishedRun(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { DoneVersion = version, LastError = null, Interrupted = 0 }, true);
+            (_state, _isAmended) = (
+                _state.WithFinishedRun(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with
+                {
+                    DoneVersion = version,
+                    LastError = null,
+                    Interrupted = 0,
+                },
+                true);
         else if (_state.HidesCompletion(_runs))
-            (_state, _isAmended) = (_state.WithFinishedRun(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with { State = "waiting", Interrupted = 0 }, true);
+            (_state, _isAmended) = (
+                _state.WithFinishedRun(TimeSpan.FromMilliseconds(_runs[^1].DurationMs ?? 0)) with
+                {
+                    State = "waiting",
+                    Interrupted = 0,
+                },
+                true);
         else if (_state.State == "running")
             MarkInterrupted();
         PlanFromState();
@@ -55,7 +69,8 @@ internal sealed class JobPlan
     /// <summary>
     /// Whether this is a run-once job that has neither succeeded nor been skipped, so later jobs in its lane must wait.
     /// </summary>
-    public bool BlocksLaterJobs => RunsOnce && !HasSucceeded && !_state.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal);
+    public bool BlocksLaterJobs =>
+        RunsOnce && !HasSucceeded && !_state.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal);
 
     /// <summary>Whether a run was requested regardless of the schedule.</summary>
     public bool IsRunRequested => _isRunRequested;
@@ -153,7 +168,8 @@ internal sealed class JobPlan
             if (end.Outcome == JobRun.Done && schedule.Version is { } succeeded)
                 _versions = JobRecord.Recent([.. _versions, succeeded]);
             // The state itself records a single version.
-            await _writer.WriteResultAsync(_state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, DueAt, stopping);
+            await _writer.WriteResultAsync(
+                _state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, DueAt, stopping);
             _run.NotifyRunRecorded(_state with { LastRuns = [.. _runs] });
             return end;
         }
@@ -169,9 +185,21 @@ internal sealed class JobPlan
         var next = _occurrence ?? ToWallClock(DueAt);
         return end.Outcome switch
         {
-            JobRun.Skipped => _state with { Schedule = running.Schedule, State = $"skipped: {end.Text}", NextRun = next, Interrupted = 0 },
-            JobRun.Stopped when schedule.IsWhileLeading => running.WithFinishedRun(end.Duration) with { State = "waiting", NextRun = null, Interrupted = 0 },
-            JobRun.Stopped => running with { State = "waiting", NextRun = Policy.MaxRetries == 0 ? next : _clock.GetUtcNow(), Interrupted = running.Interrupted + 1 },
+            JobRun.Skipped => _state with
+            {
+                Schedule = running.Schedule,
+                State = $"skipped: {end.Text}",
+                NextRun = next,
+                Interrupted = 0,
+            },
+            JobRun.Stopped when schedule.IsWhileLeading =>
+                running.WithFinishedRun(end.Duration) with { State = "waiting", NextRun = null, Interrupted = 0 },
+            JobRun.Stopped => running with
+            {
+                State = "waiting",
+                NextRun = Policy.MaxRetries == 0 ? next : _clock.GetUtcNow(),
+                Interrupted = running.Interrupted + 1,
+            },
             JobRun.Failed => running.WithFinishedRun(end.Duration) with
             {
                 State = "failed",
@@ -219,7 +247,9 @@ internal sealed class JobPlan
         DueAt = _regularAt;
         if (_state.Interrupted == 0 || !RepeatsInterruptedRuns)
             return;
-        var retryAt = _state.Interrupted < CrashLoopThreshold ? _clock.GetTimestamp() : GetRetryTimestamp(_state.Interrupted - CrashLoopThreshold + 1);
+        var retryAt = _state.Interrupted < CrashLoopThreshold
+            ? _clock.GetTimestamp()
+            : GetRetryTimestamp(_state.Interrupted - CrashLoopThreshold + 1);
         // A run-once job has no later occurrence to wait for.
         if (retryAt == long.MaxValue && RunsOnce)
             retryAt = _clock.After(Policy.MaxDelay);
@@ -227,7 +257,8 @@ internal sealed class JobPlan
             (DueAt, _occurrence) = (retryAt, null);
     }
 
-    private long GetRetryTimestamp(int failures) => Policy.GetDelay(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
+    private long GetRetryTimestamp(int failures) =>
+        Policy.GetDelay(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
 
     /// <summary>
     /// Computes the next regular run from the schedule and the previous leader's state, ignoring retries.
@@ -237,9 +268,13 @@ internal sealed class JobPlan
         var now = _clock.GetUtcNow();
         // After an interrupted run, NextRun holds the time of the interruption rather than a planned time.
         var planned = _state.Interrupted == 0 && _state.Schedule == schedule.ToString() ? _state.NextRun : null;
-        var after = _state.Interrupted > 0 && !RepeatsInterruptedRuns && _state.Schedule == schedule.ToString() ? _state.LastRun ?? now : now;
+        var after = _state.Interrupted > 0 && !RepeatsInterruptedRuns && _state.Schedule == schedule.ToString()
+            ? _state.LastRun ?? now
+            : now;
         if (schedule.Expression is not null)
-            return (planned ?? schedule.NextAfter(after)) is { } occurrence ? (GetCheckTimestamp(occurrence), occurrence) : (long.MaxValue, null);
+            return (planned ?? schedule.NextAfter(after)) is { } occurrence
+                ? (GetCheckTimestamp(occurrence), occurrence)
+                : (long.MaxValue, null);
         // A job that another leader skipped may be able to run on this node.
         if (_state.State is not ("waiting" or "failed"))
             planned = null;
@@ -259,7 +294,9 @@ internal sealed class JobPlan
     private (long At, DateTimeOffset? Occurrence) NextAfter(JobSchedule schedule, long startedAt, DateTimeOffset now)
     {
         if (schedule.Expression is not null)
-            return schedule.NextAfter(now) is { } occurrence ? (GetCheckTimestamp(occurrence), occurrence) : (long.MaxValue, null);
+            return schedule.NextAfter(now) is { } occurrence
+                ? (GetCheckTimestamp(occurrence), occurrence)
+                : (long.MaxValue, null);
         if (schedule.Period is not { } period)
             return (long.MaxValue, null);
         // A retry, catch-up or requested run is an extra run and does not shift the schedule.
@@ -272,12 +309,15 @@ internal sealed class JobPlan
     private long GetCheckTimestamp(DateTimeOffset occurrence)
     {
         var remaining = occurrence - _clock.GetUtcNow();
-        return _clock.After(remaining < TimeSpan.Zero ? TimeSpan.Zero : remaining > WallClockCheckInterval ? WallClockCheckInterval : remaining);
+        return _clock.After(
+            remaining < TimeSpan.Zero ? TimeSpan.Zero
+            : remaining > WallClockCheckInterval ? WallClockCheckInterval : remaining);
     }
 
     private DateTimeOffset? ToWallClock(long timestamp) => timestamp == long.MaxValue
         ? null
-        : _clock.GetUtcNow() + TimeSpan.FromSeconds((timestamp - _clock.GetTimestamp()) / (double)_clock.TimestampFrequency);
+        : _clock.GetUtcNow() +
+            TimeSpan.FromSeconds((timestamp - _clock.GetTimestamp()) / (double)_clock.TimestampFrequency);
 
     /// <summary>
     /// Marks a run as interrupted because its leader stopped before recording the result. The count restarts for a

@@ -58,7 +58,9 @@ internal sealed class JobRun(
         using var span = Settings.Schedule.IsWhileLeading ? null : telemetry.StartJob(Name, leadership.Token);
         var limit = Settings.Retry.TimeLimit;
         using var timeout = limit is { } timeLimit ? new CancellationTokenSource(timeLimit.ForTimer(), clock) : null;
-        using var linked = timeout is null ? null : CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
+        using var linked = timeout is null
+            ? null
+            : CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
         var runToken = linked?.Token ?? stopping;
         try
         {
@@ -79,7 +81,10 @@ internal sealed class JobRun(
         catch (Exception exception)
         {
             var error = exception is OperationCanceledException && timeout?.IsCancellationRequested == true
-                ? new TimeoutException(FormattableString.Invariant($"The run exceeded its time limit of {limit!.Value.TotalSeconds:0.###} s."), exception)
+                ? new TimeoutException(
+                    FormattableString.Invariant(
+                        $"The run exceeded its time limit of {limit!.Value.TotalSeconds:0.###} s."),
+                    exception)
                 : exception;
             ElectionLog.JobFailed(logger, Name, leadership.Term.Election, leadership.Token, error);
             ElectionTelemetry.Fail(span, error);

@@ -6,7 +6,8 @@ namespace AspireElection.Jobs;
 /// Runs an election's jobs while this node leads: first the run-once jobs in registration order, then the others
 /// concurrently.
 /// </summary>
-internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
+internal sealed class LeaderJobs(
+    IReadOnlyList<JobRun> jobs, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
 {
     private volatile IReadOnlyList<JobLane> _lanes = [];
     private volatile Leadership? _leadership;
@@ -42,7 +43,8 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
             await job.Settings.PollAsync(leadership.Term.Election);
         var plans = jobs.Select(job => CreatePlan(job, leadership, entries)).ToList();
         var once = new JobLane([.. plans.Where(p => p.RunsOnce)], clock, retryPeriod, Admission);
-        var waiting = plans.Where(p => !p.RunsOnce).Select(p => (p.Name, Lane: new JobLane([p], clock, retryPeriod))).ToList();
+        var waiting =
+            plans.Where(p => !p.RunsOnce).Select(p => (p.Name, Lane: new JobLane([p], clock, retryPeriod))).ToList();
         _lanes = [.. waiting.Select(w => w.Lane), once];
 
         List<Task> running = [];
@@ -66,7 +68,12 @@ internal sealed class LeaderJobs(IReadOnlyList<JobRun> jobs, ILedger ledger, Tim
     }
 
     private JobPlan CreatePlan(JobRun job, Leadership leadership, IReadOnlyDictionary<string, string> entries) =>
-        new(job, new JobStateWriter(job.Name, leadership, ledger, clock, retryPeriod, logger), leadership, JobRecord.From(entries, job.Name), clock) { OnRunStarting = OnJobsStarted };
+        new(
+            job,
+            new JobStateWriter(job.Name, leadership, ledger, clock, retryPeriod, logger),
+            leadership,
+            JobRecord.From(entries, job.Name),
+            clock) { OnRunStarting = OnJobsStarted };
 
     /// <summary>
     /// Reads the job records, retrying for as long as the term lasts. Without them, a run-once job would be repeated.

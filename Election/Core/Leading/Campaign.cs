@@ -47,7 +47,8 @@ internal sealed class Campaign
             // The priority is also read after that, so a concurrent change is either seen here or restarts the attempt.
             var candidacy = CreateCandidacy();
             var requested = _context.StoreTime.Now;
-            var grant = _context.StoreTime.FromStore(await _context.Store.AcquireAsync(candidacy, attempt.Token), requested);
+            var grant =
+                _context.StoreTime.FromStore(await _context.Store.AcquireAsync(candidacy, attempt.Token), requested);
             if (UsesAnotherClock(grant, requested.Caller))
                 await RefuseAsync(grant);
             _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), null);
@@ -114,7 +115,10 @@ internal sealed class Campaign
 
     /// <summary>A follower's campaign has no result while it waits, so one that lasts counts as accepted.</summary>
     private ITimer AcceptUnlessRefused() => _context.Clock.CreateTimer(
-        static health => ((StoreHealth)health!).IsUnsuitable = false, _context.Health, RequestTimeout.Max, Timeout.InfiniteTimeSpan);
+        static health => ((StoreHealth)health!).IsUnsuitable = false,
+        _context.Health,
+        RequestTimeout.Max,
+        Timeout.InfiniteTimeSpan);
 
     /// <summary>
     /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that
@@ -122,7 +126,8 @@ internal sealed class Campaign
     /// </summary>
     private bool UsesAnotherClock(Grant grant, long requestedAt) =>
         StoreCapabilities.Of(_context.Store).Clock is null &&
-        (grant.AnchoredAt > _context.Clock.GetTimestamp() || _context.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _context.Times.LeaseDuration);
+        (grant.AnchoredAt > _context.Clock.GetTimestamp() ||
+            _context.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _context.Times.LeaseDuration);
 
     /// <summary>Releases the lease, so that other nodes do not wait for it, and throws.</summary>
     private async Task RefuseAsync(Grant grant)
@@ -133,7 +138,8 @@ internal sealed class Campaign
         await _context.Store.ReleaseAsync(grant.Term, timeout.Token).WithTimeout(leaseDuration, clock);
         throw new StoreUnavailableException(string.Create(
             CultureInfo.InvariantCulture,
-            $"The {_context.Store.Kind} store dated a lease {offset.TotalSeconds:+0.###;-0.###} s from now, so its clock is not the candidate's. Create the store with BootClock.Instance."))
+            $"The {_context.Store.Kind} store dated a lease {offset.TotalSeconds:+0.###;-0.###} s from now, " +
+            $"so its clock is not the candidate's. Create the store with BootClock.Instance."))
         {
             IsUnsuitable = true,
         };
@@ -146,7 +152,8 @@ internal sealed class Campaign
     {
         var (node, times) = (_context.Node, _context.Times);
         node.IsTermInDoubt = false;
-        var candidacy = new Candidacy(_context.Election, node.Id, times.LeaseDuration, node.AdvertisedPriority, node.Address, _failover)
+        var candidacy = new Candidacy(
+            _context.Election, node.Id, times.LeaseDuration, node.AdvertisedPriority, node.Address, _failover)
         {
             RetryPeriod = times.RetryPeriod,
             FailoverOnDisconnect = _failover.Mode.OnDisconnect == true,

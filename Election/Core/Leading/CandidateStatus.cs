@@ -22,7 +22,8 @@ internal readonly struct CandidateStatus(ElectionContext context, CandidateLoop 
     public TimeSpan StoreOutage => loop.IsRunning ? context.Health.Outage : TimeSpan.Zero;
 
     public TimeSpan TimeSinceLastIteration => loop.IsRunning
-        ? context.Clock.GetElapsedTime(Math.Min(Node.LeaderLoop?.LastIterationAt ?? long.MaxValue, loop.Heartbeat.LastIterationAt))
+        ? context.Clock.GetElapsedTime(
+            Math.Min(Node.LeaderLoop?.LastIterationAt ?? long.MaxValue, loop.Heartbeat.LastIterationAt))
         : TimeSpan.Zero;
 
     private LocalNode Node => context.Node;

@@ -23,7 +23,8 @@ internal sealed record ElectionDurations(
     public TimeSpan HeartbeatPeriod => Min(NodeTimeout / 3, LeaseDuration);
 
     /// <summary>The timeout of a membership request.</summary>
-    public TimeSpan MembershipTimeout => LeaseDuration < TimeSpan.FromSeconds(1) ? TimeSpan.FromSeconds(1) : LeaseDuration;
+    public TimeSpan MembershipTimeout =>
+        LeaseDuration < TimeSpan.FromSeconds(1) ? TimeSpan.FromSeconds(1) : LeaseDuration;
 
     /// <summary>
     /// Reuses the previous instance if it is equal, because the elections of a process usually share their durations.

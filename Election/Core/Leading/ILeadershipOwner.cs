@@ -6,6 +6,8 @@ internal interface ILeadershipOwner
     /// <summary>Resigns, if this leadership is still the current one.</summary>
     Task ResignAsync(Leadership leadership);
 
-    /// <summary>Called once, after the trust window has closed and before the leadership's tokens are canceled.</summary>
+    /// <summary>
+    /// Called once, after the trust window has closed and before the leadership's tokens are canceled.
+    /// </summary>
     void OnEnded(Leadership leadership, LossReason reason, DateTimeOffset at);
 }

@@ -29,7 +29,13 @@ internal sealed class LeaderLoop : IClockJumpListener
     private long? _drainEndsAt;
     private bool _reportedOverrun;
 
-    public LeaderLoop(ElectionContext context, Leadership leadership, Grant grant, ElectionEventPublisher events, MemberHeartbeat heartbeat, ICandidateWorkload workload)
+    public LeaderLoop(
+        ElectionContext context,
+        Leadership leadership,
+        Grant grant,
+        ElectionEventPublisher events,
+        MemberHeartbeat heartbeat,
+        ICandidateWorkload workload)
     {
         _context = context;
         _events = events;
@@ -195,7 +201,8 @@ internal sealed class LeaderLoop : IClockJumpListener
         {
             using var limit = new CancellationTokenSource(Times.RenewPeriod, Clock);
             // The timeout applies even if the store ignores its token, so that the loop can retry.
-            var result = await _context.Store.RenewAsync(Leadership.Term, Times.LeaseDuration, limit.Token).WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
+            var result = await _context.Store.RenewAsync(Leadership.Term, Times.LeaseDuration, limit.Token)
+                .WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
             _context.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), null);
             _context.Health.RecordSuccess();
             if (result == RenewAnswer.Lost)
@@ -212,7 +219,11 @@ internal sealed class LeaderLoop : IClockJumpListener
             ElectionTelemetry.Fail(span, exception);
             _context.Health.RecordFailure(exception);
             ElectionLog.RenewalUnknown(
-                Logger, Leadership.Term.Election, Leadership.Token, Leadership.TrustLeft.TotalMilliseconds, _context.Health.Error);
+                Logger,
+                Leadership.Term.Election,
+                Leadership.Token,
+                Leadership.TrustLeft.TotalMilliseconds,
+                _context.Health.Error);
             _renewAt = Clock.After(Times.RenewPeriod / 4);
         }
     }
@@ -221,7 +232,8 @@ internal sealed class LeaderLoop : IClockJumpListener
     {
         var left = Leadership.TrustLeft;
         if (Leadership.End(LossReason.Lost) && left > TimeSpan.Zero)
-            ElectionLog.StoreLostLease(Logger, _context.Store.Kind, Leadership.Term.Election, Leadership.Token, left.TotalMilliseconds);
+            ElectionLog.StoreLostLease(
+                Logger, _context.Store.Kind, Leadership.Term.Election, Leadership.Token, left.TotalMilliseconds);
     }
 
     private async Task ReleaseAsync()
@@ -229,7 +241,10 @@ internal sealed class LeaderLoop : IClockJumpListener
         try
         {
             // Shutdown waits only briefly. If the store hangs, the lease expires anyway.
-            await ReleaseWithinAsync(ResignReason == LossReason.Stopped && Times.LeaseDuration > ShortReleaseTimeout ? ShortReleaseTimeout : Times.LeaseDuration);
+            await ReleaseWithinAsync(
+                ResignReason == LossReason.Stopped && Times.LeaseDuration > ShortReleaseTimeout
+                    ? ShortReleaseTimeout
+                    : Times.LeaseDuration);
             _context.Health.RecordSuccess();
         }
         catch (Exception exception)
@@ -262,7 +277,8 @@ internal sealed class LeaderLoop : IClockJumpListener
         await _context.Store.ReleaseAsync(Leadership.Term, limit.Token).WithTimeout(timeout, Clock);
     }
 
-    private Task StartWork(IReadOnlyList<Func<Leadership, Task>> whileLeading) => _context.Threads.Start(() => RunWorkAsync(whileLeading));
+    private Task StartWork(IReadOnlyList<Func<Leadership, Task>> whileLeading) =>
+        _context.Threads.Start(() => RunWorkAsync(whileLeading));
 
     /// <summary>
     /// Starts each function separately. Otherwise one that throws or blocks before its first await would prevent the
@@ -302,7 +318,8 @@ internal sealed class LeaderLoop : IClockJumpListener
         {
             // Report progress, so that the health check does not mistake this wait for a hang.
             Volatile.Write(ref _lastIterationAt, Clock.GetTimestamp());
-            await _wake.WaitUntilAsync(Math.Min(_reportedOverrun ? limit : drainEndsAt, Clock.After(Times.LeaseDuration)));
+            await _wake.WaitUntilAsync(
+                Math.Min(_reportedOverrun ? limit : drainEndsAt, Clock.After(Times.LeaseDuration)));
             ReportOverrun();
         }
     }
@@ -312,7 +329,12 @@ internal sealed class LeaderLoop : IClockJumpListener
         if (_reportedOverrun || IsDrained || Clock.GetTimestamp() < _drainEndsAt)
             return;
         _reportedOverrun = true;
-        ElectionLog.WorkOutlivesTerm(Logger, Leadership.Term.Election, Leadership.Token, Times.DrainLimit.TotalSeconds, _workload.DescribeRunningWork());
+        ElectionLog.WorkOutlivesTerm(
+            Logger,
+            Leadership.Term.Election,
+            Leadership.Token,
+            Times.DrainLimit.TotalSeconds,
+            _workload.DescribeRunningWork());
     }
 
     private void WakeAfterWork() => _ = _work.ContinueWith(
@@ -349,5 +371,6 @@ internal sealed class LeaderLoop : IClockJumpListener
 
     private ClockJumpDetector ClockJumps => Ticker.Of(Clock).ClockJumps;
 
-    private LossReason? ResignReason => Volatile.Read(ref _resignReason) is >= 0 and var reason ? (LossReason)reason : null;
+    private LossReason? ResignReason =>
+        Volatile.Read(ref _resignReason) is >= 0 and var reason ? (LossReason)reason : null;
 }

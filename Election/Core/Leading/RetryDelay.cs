@@ -16,7 +16,8 @@ internal sealed class RetryDelay(ElectionContext context)
     public void Reset() => _backoff = null;
 
     /// <summary>Waits for the next, longer delay, or until <see cref="Stop"/> is called.</summary>
-    public ValueTask NextAsync() => DelayAsync((_backoff ??= new(context.Times.RetryPeriod, context.Times.LeaseDuration, context.Random)).Next());
+    public ValueTask NextAsync() =>
+        DelayAsync((_backoff ??= new(context.Times.RetryPeriod, context.Times.LeaseDuration, context.Random)).Next());
 
     /// <summary>Waits for a fixed time, or until <see cref="Stop"/> is called.</summary>
     public async ValueTask DelayAsync(TimeSpan time)

@@ -47,7 +47,8 @@ internal sealed class StoreHealth(ElectionContext context)
     /// Whether a response is overdue, given that a heartbeat is sent at least once per lease duration. Without this
     /// check, a frozen server would appear available until that heartbeat timed out.
     /// </summary>
-    private bool IsOverdue => context.Clock.GetElapsedTime(_lastSuccessAt) > context.Times.LeaseDuration + context.Times.RetryPeriod;
+    private bool IsOverdue =>
+        context.Clock.GetElapsedTime(_lastSuccessAt) > context.Times.LeaseDuration + context.Times.RetryPeriod;
 
     public void RecordSuccess()
     {
@@ -58,7 +59,8 @@ internal sealed class StoreHealth(ElectionContext context)
             if (_error is not null)
             {
                 _error = null;
-                ElectionLog.StoreRecovered(context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds);
+                ElectionLog.StoreRecovered(
+                    context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds);
             }
 
             _lastSuccessAt = context.Clock.GetTimestamp();
@@ -90,7 +92,12 @@ internal sealed class StoreHealth(ElectionContext context)
             if (first)
                 ElectionLog.StoreUnavailable(context.Logger, Store, context.Election, _error);
             else
-                ElectionLog.StoreStillUnavailable(context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds, _error);
+                ElectionLog.StoreStillUnavailable(
+                    context.Logger,
+                    Store,
+                    context.Election,
+                    context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds,
+                    _error);
         }
     }
 

@@ -5,7 +5,8 @@ namespace AspireElection;
 /// <summary>
 /// Decides when a leader yields to a candidate with a higher priority, and how long it waits after resigning.
 /// </summary>
-internal sealed class YieldPolicy(CandidateId self, MemberHeartbeat heartbeat, LeaseObserver observer, ElectionDurations times, TimeProvider clock)
+internal sealed class YieldPolicy(
+    CandidateId self, MemberHeartbeat heartbeat, LeaseObserver observer, ElectionDurations times, TimeProvider clock)
 {
     /// <summary>Whether a live candidate has a strictly higher priority.</summary>
     /// <remarks>
@@ -22,7 +23,8 @@ internal sealed class YieldPolicy(CandidateId self, MemberHeartbeat heartbeat, L
     /// </summary>
     public async Task HoldOffAsync(Campaign campaign)
     {
-        if (!heartbeat.Recent.Any(m => m.Id != self && m.Role != Role.Observer) && !await heartbeat.HasNewcomerAsync(self))
+        if (!heartbeat.Recent.Any(m => m.Id != self && m.Role != Role.Observer) &&
+            !await heartbeat.HasNewcomerAsync(self))
             return;
         var end = clock.After(times.LeaseDuration);
         while (!campaign.IsStopped && clock.Until(end) > TimeSpan.Zero && !(observer.FreeFor > times.RetryPeriod))

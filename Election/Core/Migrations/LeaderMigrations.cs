@@ -47,13 +47,16 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     /// On a first deployment all candidates have the same migrations, so a change of leader would not help.
     /// </summary>
     private async Task<bool> ShouldYieldAsync(CancellationToken cancellationToken) =>
-        (await migrator.Reader.ReadAsync(null, cancellationToken)).Job.Versions is { Count: > 0 } versions && !versions.Contains(migrator.Version);
+        (await migrator.Reader.ReadAsync(null, cancellationToken)).Job.Versions is { Count: > 0 } versions &&
+        !versions.Contains(migrator.Version);
 
     /// <summary>Yields leadership until the migrator, which keeps retrying, succeeds.</summary>
     private async Task YieldAsync()
     {
         using var recovered = new CancellationTokenSource();
-        await Task.WhenAny(node.JobClient.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token), migrator.Recorded);
+        await Task.WhenAny(
+            node.JobClient.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token),
+            migrator.Recorded);
         await recovered.CancelAsync();
     }
 
@@ -65,8 +68,18 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     {
         if (record.Main.State is { State: "done" } mirrored && mirrored.DoneVersion == migrator.Version)
             return Task.CompletedTask;
-        var state = record.Job.State ?? new JobState { Job = MigrationJob.JobName, Schedule = migrator.Job.Settings.Schedule.ToString() };
-        var writer = new JobStateWriter(MigrationJob.JobName, leadership, Context.Store, Context.Clock, Context.Times.RetryPeriod, Context.Logger);
-        return writer.TryWriteAsync(state with { State = "done", DoneVersion = migrator.Version, LastError = null, Progress = null, Interrupted = 0 });
+        var state = record.Job.State
+            ?? new JobState { Job = MigrationJob.JobName, Schedule = migrator.Job.Settings.Schedule.ToString() };
+        var writer = new JobStateWriter(
+            MigrationJob.JobName, leadership, Context.Store, Context.Clock, Context.Times.RetryPeriod, Context.Logger);
+        return writer.TryWriteAsync(
+            state with
+            {
+                State = "done",
+                DoneVersion = migrator.Version,
+                LastError = null,
+                Progress = null,
+                Interrupted = 0,
+            });
     }
 }

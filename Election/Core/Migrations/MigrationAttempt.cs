@@ -10,7 +10,8 @@ namespace AspireElection.Migrations;
 /// <param name="isShared">Whether a record shows a run by another node that makes this attempt unnecessary.</param>
 /// <param name="repeatsAll">Whether versioned steps that have succeeded run again.</param>
 /// <param name="log">Receives the reasons for waiting.</param>
-internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, bool> isShared, bool repeatsAll, WaitLog log)
+internal sealed class MigrationAttempt(
+    Migrator migrator, Func<MigrationRecord, bool> isShared, bool repeatsAll, WaitLog log)
 {
     private readonly TaskCompletionSource<string?> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _hasLease;
@@ -34,7 +35,10 @@ internal sealed class MigrationAttempt(Migrator migrator, Func<MigrationRecord, 
             if (isShared(await migrator.Reader.ReadAsync(log, stopping)))
                 return null;
             if (!candidate.IsLeader)
-                log.Report(candidate.Leader is { } holder ? $"{holder.NodeId} holds the migration lease" : "this node is acquiring the migration lease");
+                log.Report(
+                    candidate.Leader is { } holder
+                        ? $"{holder.NodeId} holds the migration lease"
+                        : "this node is acquiring the migration lease");
         }
 
         return await _result.Task;

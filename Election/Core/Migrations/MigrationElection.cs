@@ -24,7 +24,8 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
     {
         if (election.Length + Suffix.Length <= MaxNameLength && isTaken?.Invoke(election + Suffix) != true)
             return election + Suffix;
-        var ending = $"-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(election)), 0, HashBytes)}{Suffix}";
+        var ending =
+            $"-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(election)), 0, HashBytes)}{Suffix}";
         return election[..Math.Min(election.Length, MaxNameLength - ending.Length)] + ending;
     }
 
@@ -46,7 +47,15 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             // Only the stricter choice carries over: a Redis connection reset should not interrupt a migration.
             FailoverOnDisconnect = options.FailoverOnDisconnect == false ? false : null,
         };
-        return new Candidate(name, context.Store, migrationOptions, new WarningsOnlyLogger(context.Logger), context.Clock, context.Threads, context.Random, CandidatePurpose.Migrations);
+        return new Candidate(
+            name,
+            context.Store,
+            migrationOptions,
+            new WarningsOnlyLogger(context.Logger),
+            context.Clock,
+            context.Threads,
+            context.Random,
+            CandidatePurpose.Migrations);
     }
 
     /// <summary>
@@ -60,7 +69,12 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
 
         public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning && logger.IsEnabled(logLevel);
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter)
         {
             if (IsEnabled(logLevel))
                 logger.Log(logLevel, eventId, state, exception, formatter);

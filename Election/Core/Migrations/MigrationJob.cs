@@ -14,7 +14,8 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
     /// <summary>A single step keeps its own version, which is what earlier releases record and compare.</summary>
     public JobSchedule Schedule { get; } = JobSchedule.Once(steps is [var only]
         ? only.Version
-        : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', steps.Select(step => step.Version)))), 0, 16));
+        : Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', steps.Select(step => step.Version)))), 0, 16));
 
     /// <summary><see cref="Migrator"/> handles retries, because it releases the lease between attempts.</summary>
     public JobRetry Retry => JobRetry.Never;
@@ -34,7 +35,9 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
     {
         bool? all = true;
         foreach (var step in steps)
-            all &= step.VersionedName is null ? await step.IsUpToDateAsync(cancellationToken) : HasSucceeded(step, record);
+            all &= step.VersionedName is null
+                ? await step.IsUpToDateAsync(cancellationToken)
+                : HasSucceeded(step, record);
         return all;
     }
 
@@ -51,12 +54,16 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
         {
             stopping.ThrowIfCancellationRequested();
             if (repeatsAll || step.VersionedName is null || !HasSucceeded(step, record))
-                await step.RunAsync(new JobContext(context.Leadership, context.Ledger, progress => context.ReportAsync((index + progress) / steps.Count)), stopping);
+                await step.RunAsync(
+                    new JobContext(context.Leadership, context.Ledger, progress =>
+                        context.ReportAsync((index + progress) / steps.Count)),
+                    stopping);
             if (step.VersionedName is null)
                 continue;
             // Recorded immediately, so that a later step that fails does not cause this one to be repeated.
             succeeded = JobRecord.Recent([.. succeeded, IdOf(step)]);
-            await context.Ledger.WriteAsync(context.Term, MigrationRecord.StepsKey, JobRecord.ToJson(succeeded), context.Leadership.Lost);
+            await context.Ledger.WriteAsync(
+                context.Term, MigrationRecord.StepsKey, JobRecord.ToJson(succeeded), context.Leadership.Lost);
         }
 
         return JobOutcome.Done;
@@ -69,8 +76,10 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
     private bool HasSucceeded(IMigrationStep step, MigrationRecord record) =>
         record.Steps.Contains(IdOf(step)) || (steps.Count == 1
             ? record.Job.Versions.Contains(step.Version)
-            : record.Steps.Count == 0 && record.Main.State?.DoneVersion == step.Version && steps.Count(other => other.Version == step.Version) == 1);
+            : record.Steps.Count == 0 && record.Main.State?.DoneVersion == step.Version &&
+                steps.Count(other => other.Version == step.Version) == 1);
 
     private string IdOf(IMigrationStep step) =>
-        FormattableString.Invariant($"{step.VersionedName}#{steps.TakeWhile(other => other != step).Count(other => other.VersionedName == step.VersionedName)}:{step.Version}");
+        FormattableString.Invariant(
+            $"{step.VersionedName}#{steps.TakeWhile(other => other != step).Count(other => other.VersionedName == step.VersionedName)}:{step.Version}");
 }

@@ -9,7 +9,8 @@ namespace AspireElection.Migrations;
 /// <param name="migrationElection">The name of the migration election.</param>
 /// <param name="version">The version of this build's migrations.</param>
 /// <param name="database">The store, or null if it has no database that this node may create.</param>
-internal sealed class MigrationReader(ElectionContext context, string migrationElection, string version, IDatabaseStore? database)
+internal sealed class MigrationReader(
+    ElectionContext context, string migrationElection, string version, IDatabaseStore? database)
 {
     private readonly TaskCompletionSource _recorded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -18,7 +19,8 @@ internal sealed class MigrationReader(ElectionContext context, string migrationE
 
     public void MarkRecorded() => _recorded.TrySetResult();
 
-    public async Task<MigrationRecord> ReadAsync(WaitLog? log, CancellationToken cancellationToken, bool holdsLease = false)
+    public async Task<MigrationRecord> ReadAsync(
+        WaitLog? log, CancellationToken cancellationToken, bool holdsLease = false)
     {
         var backoff = new Backoff(TimeSpan.FromMilliseconds(100), context.Times.RetryPeriod, context.Random);
         while (true)
@@ -33,7 +35,9 @@ internal sealed class MigrationReader(ElectionContext context, string migrationE
             catch (Exception exception)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                log?.Report($"the store is unavailable: {(exception is StoreUnavailableException ? exception.Message : exception.GetType().Name)}");
+                log?.Report(
+                    "the store is unavailable: " +
+                    $"{(exception is StoreUnavailableException ? exception.Message : exception.GetType().Name)}");
             }
 
             await Task.Delay(backoff.Next(), context.Clock, cancellationToken);

@@ -31,7 +31,8 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
 
     /// <summary>Whether a run of the version that began after the given term has succeeded.</summary>
     public bool HasSucceededSince(long term, string version) => Own.Runs.Any(run =>
-        run.Term > term && run.Outcome == JobRun.Done && run.Version == version && (LastTerm != run.Term || Own.State?.State != "running"));
+        run.Term > term && run.Outcome == JobRun.Done && run.Version == version &&
+        (LastTerm != run.Term || Own.State?.State != "running"));
 
     /// <summary>
     /// False if the migration election's ledger could not be read, so that <see cref="Own"/> is empty.
@@ -45,16 +46,25 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     /// Whether the caller holds the migration lease. The record is then always complete.
     /// </param>
     /// <param name="cancellationToken">Cancels the read.</param>
-    public static async Task<MigrationRecord> ReadAsync(ILedger ledger, string election, string migrationElection, bool holdsLease, CancellationToken cancellationToken)
+    public static async Task<MigrationRecord> ReadAsync(
+        ILedger ledger, string election, string migrationElection, bool holdsLease, CancellationToken cancellationToken)
     {
         var main = await ledger.ReadAsync(election, Key, cancellationToken);
-        return From(main, holdsLease ? await ledger.ReadAsync(migrationElection, Key, cancellationToken) : await TryReadOwnAsync(ledger, migrationElection, cancellationToken));
+        return From(
+            main,
+            holdsLease
+                ? await ledger.ReadAsync(migrationElection, Key, cancellationToken)
+                : await TryReadOwnAsync(ledger, migrationElection, cancellationToken));
     }
 
     /// <summary>
     /// Combines the main ledger's entries with the migration ledger, for <see cref="JobState.ReadAllAsync"/>.
     /// </summary>
-    public static async Task<JobRecord> ReadForDisplayAsync(ILedger ledger, string election, IReadOnlyDictionary<string, string> entries, CancellationToken cancellationToken)
+    public static async Task<JobRecord> ReadForDisplayAsync(
+        ILedger ledger,
+        string election,
+        IReadOnlyDictionary<string, string> entries,
+        CancellationToken cancellationToken)
     {
         var main = JobRecord.From(entries, MigrationJob.JobName);
         var isListed = JobCatalog.From(entries)?.Jobs.ContainsKey(MigrationJob.JobName) == true;
@@ -63,7 +73,8 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
             return main;
         try
         {
-            return From(entries, await TryReadOwnAsync(ledger, MigrationElection.NameOf(election), cancellationToken)).Job;
+            return From(
+                entries, await TryReadOwnAsync(ledger, MigrationElection.NameOf(election), cancellationToken)).Job;
         }
         catch (StoreUnavailableException) when (main.IsSkipped || !isListed)
         {
@@ -76,7 +87,8 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     /// Reads the migration ledger, or returns null if a quorum store cannot. A quorum may be unable to read a ledger
     /// until its election has a leader, which the migration election usually lacks.
     /// </summary>
-    private static async Task<IReadOnlyDictionary<string, string>?> TryReadOwnAsync(ILedger ledger, string migrationElection, CancellationToken cancellationToken)
+    private static async Task<IReadOnlyDictionary<string, string>?> TryReadOwnAsync(
+        ILedger ledger, string migrationElection, CancellationToken cancellationToken)
     {
         if (!StoreCapabilities.Of(ledger).LedgerReadsNeedLeader)
             return await ledger.ReadAsync(migrationElection, Key, cancellationToken);
@@ -86,13 +98,16 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         {
             return await ledger.ReadAsync(migrationElection, Key, linked.Token);
         }
-        catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception exception)
+            when (exception is StoreUnavailableException or OperationCanceledException &&
+                !cancellationToken.IsCancellationRequested)
         {
             return null;
         }
     }
 
-    private static MigrationRecord From(IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string>? own) => new(
+    private static MigrationRecord From(
+        IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string>? own) => new(
         JobRecord.From(main, MigrationJob.JobName),
         own is null ? new JobRecord(null, [], []) : JobRecord.From(own, MigrationJob.JobName),
         JobRecord.ParseVersions(own?.GetValueOrDefault(StepsKey)))

@@ -34,7 +34,8 @@ internal sealed class Migrator
     {
         (_node, _context, _job, _election) = (node, node.Context, job, election);
         Job = new JobRun(job, _context.Store, _context.Telemetry, _context.Clock, _context.Threads, _context.Logger);
-        Reader = new MigrationReader(_context, election.Name, job.Version, node.Context.Node.IsObserver ? null : database);
+        Reader =
+            new MigrationReader(_context, election.Name, job.Version, node.Context.Node.IsObserver ? null : database);
         Recorded.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
     }
 
@@ -60,7 +61,8 @@ internal sealed class Migrator
     /// Reads the record ahead of a failover. This also creates the store's database on a first start, without which no
     /// leader could be elected.
     /// </summary>
-    public void Prepare() => _ = DetachedTask.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
+    public void Prepare() =>
+        _ = DetachedTask.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
 
     /// <summary>Starts migrating. Idempotent.</summary>
     public void Start()
@@ -116,13 +118,15 @@ internal sealed class Migrator
     /// Creates the polling backoff used while another node migrates. It starts short, because most runs have nothing to
     /// do.
     /// </summary>
-    public Backoff CreatePollBackoff() => new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
+    public Backoff CreatePollBackoff() =>
+        new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
 
     /// <summary>Runs the steps and records the run, under the migration lease.</summary>
     public Task<JobResult> RunJobAsync(Leadership leadership, MigrationRecord record, bool repeatsAll)
     {
         _job.NextRun = (record, repeatsAll);
-        var writer = new JobStateWriter(Job.Name, leadership, _context.Store, _context.Clock, _context.Times.RetryPeriod, _context.Logger);
+        var writer = new JobStateWriter(
+            Job.Name, leadership, _context.Store, _context.Clock, _context.Times.RetryPeriod, _context.Logger);
         return new JobPlan(Job, writer, leadership, record.Job, _context.Clock).RunAsync(leadership.Resigning);
     }
 
@@ -179,11 +183,13 @@ internal sealed class Migrator
                 Volatile.Write(ref _runAgain, new(TaskCreationOptions.RunContinuationsAsynchronously));
             }
 
-            if (await new MigrationAttempt(this, IsShared, repeatsAll, log).RunAsync(_election, stopping) is not { } error)
+            if (await new MigrationAttempt(this, IsShared, repeatsAll, log).RunAsync(_election, stopping)
+                is not { } error)
                 return;
             _hasFailed = true;
             var retryAt = _context.Clock.After(Retry.GetDelay(failures)!.Value);
-            while (_context.Clock.GetTimestamp() < retryAt && !await _runAgain.Task.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
+            while (_context.Clock.GetTimestamp() < retryAt &&
+                !await _runAgain.Task.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
             {
                 stopping.ThrowIfCancellationRequested();
                 log.Report($"the last attempt failed and will be retried: {error}");
@@ -204,7 +210,8 @@ internal sealed class Migrator
         if (!Recorded.IsCompleted || record.Job.State?.State is not ("done" or "running"))
             return false;
         var check = _job.IsUpToDateAsync(record, stopping);
-        while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping) && !stopping.IsCancellationRequested)
+        while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping) &&
+            !stopping.IsCancellationRequested)
             log.Report("the database has not responded yet");
         return await check.WaitAsync(stopping) == true;
     }
@@ -217,7 +224,9 @@ internal sealed class Migrator
             var record = await Reader.ReadAsync(log, stopping);
             if (Recorded.IsCompleted && await _job.IsUpToDateAsync(record, stopping) != false)
                 return;
-            log.Report($"this node is an observer and never migrates, so another node of the same build must; {WaitLog.StatusOf(record.Job.State)}");
+            log.Report(
+                "this node is an observer and never migrates, so another node of the same build must; " +
+                $"{WaitLog.StatusOf(record.Job.State)}");
             await Task.Delay(polls.Next(), _context.Clock, stopping);
         }
     }

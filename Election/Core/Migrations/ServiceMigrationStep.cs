@@ -4,10 +4,12 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Migrations;
 
 /// <summary>Migrations that a service of the host applies, such as a <c>DbContext</c>.</summary>
-internal sealed class ServiceMigrationStep<TService>(IServiceScopeFactory scopes, Func<TService, CancellationToken, Task> migrate, string? version) : IMigrationStep
+internal sealed class ServiceMigrationStep<TService>(
+    IServiceScopeFactory scopes, Func<TService, CancellationToken, Task> migrate, string? version) : IMigrationStep
     where TService : notnull
 {
-    public string Version { get; } = version ?? $"{typeof(TService).Module.ModuleVersionId:n}{migrate.Method.Module.ModuleVersionId:n}";
+    public string Version { get; } =
+        version ?? $"{typeof(TService).Module.ModuleVersionId:n}{migrate.Method.Module.ModuleVersionId:n}";
 
     public string? VersionedName => version is null ? null : typeof(TService).ToString();
 

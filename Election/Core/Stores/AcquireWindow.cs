@@ -27,7 +27,8 @@ internal readonly record struct AcquireWindow(
     /// Returns how long a released lease is reserved for the successor, which is also how long a hung successor delays
     /// the others.
     /// </summary>
-    public static TimeSpan GetReservation(TimeSpan leaseDuration) => leaseDuration / 4 < MaxReservation ? leaseDuration / 4 : MaxReservation;
+    public static TimeSpan GetReservation(TimeSpan leaseDuration) =>
+        leaseDuration / 4 < MaxReservation ? leaseDuration / 4 : MaxReservation;
 
     public long DueAt(TimeProvider clock) => Math.Max(FreeAt, LostUntil) + (Ahead * Slot).ToTicksOf(clock);
 }

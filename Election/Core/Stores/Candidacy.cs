@@ -38,8 +38,16 @@ public sealed class Candidacy
         _renewNow = renewNow;
     }
 
-    /// <summary>Used by <see cref="Candidate"/>. Passing a listener avoids allocating a delegate per candidacy.</summary>
-    internal Candidacy(string election, CandidateId id, TimeSpan leaseDuration, int priority, string? address, ICandidacyListener listener)
+    /// <summary>
+    /// Used by <see cref="Candidate"/>. Passing a listener avoids allocating a delegate per candidacy.
+    /// </summary>
+    internal Candidacy(
+        string election,
+        CandidateId id,
+        TimeSpan leaseDuration,
+        int priority,
+        string? address,
+        ICandidacyListener listener)
         : this(election, id, leaseDuration, priority, address) => _listener = listener;
 
     /// <summary>Gets the name of the election.</summary>

@@ -29,12 +29,13 @@ public readonly record struct CandidateId(string NodeId, string Incarnation)
     /// <param name="instanceId">The hosting environment's name for the instance, or null.</param>
     /// <param name="random">Generates the nonce.</param>
     /// <param name="socketId">
-    /// Identifies the <see cref="Neighbours.LivenessSocket"/> through which other nodes detect that the process has exited,
-    /// or null if there is none.
+    /// Identifies the <see cref="Neighbours.LivenessSocket"/> through which other nodes detect that the process has
+    /// exited, or null if there is none.
     /// </param>
     internal static CandidateId Create(string nodeId, string? instanceId, Random random, string? socketId = null)
     {
-        var nonce = socketId + random.NextInt64(1L << 48).ToString("x12", System.Globalization.CultureInfo.InvariantCulture);
+        var nonce =
+            socketId + random.NextInt64(1L << 48).ToString("x12", System.Globalization.CultureInfo.InvariantCulture);
         return new CandidateId(nodeId, instanceId is { Length: > 0 } ? $"{instanceId}.{nonce}" : nonce);
     }
 

@@ -22,7 +22,9 @@ internal sealed class HeartbeatTracker<THeartbeat>(TimeProvider clock)
         lock (_gate)
         {
             var now = clock.GetTimestamp();
-            (_seen, _updatedAt) = (members.ToDictionary(m => m.Key, m => (m.Beat, Since(m.Key, m.Beat, m.Age ?? TimeSpan.Zero, now))), now);
+            (_seen, _updatedAt) = (
+                members.ToDictionary(m => m.Key, m => (m.Beat, Since(m.Key, m.Beat, m.Age ?? TimeSpan.Zero, now))),
+                now);
         }
     }
 
@@ -42,7 +44,8 @@ internal sealed class HeartbeatTracker<THeartbeat>(TimeProvider clock)
     public Dictionary<string, THeartbeat> GetStale(TimeSpan timeout)
     {
         lock (_gate)
-            return _seen.Where(s => clock.GetElapsedTime(s.Value.Since) > timeout).ToDictionary(s => s.Key, s => s.Value.Beat);
+            return _seen.Where(s => clock.GetElapsedTime(s.Value.Since) > timeout)
+                .ToDictionary(s => s.Key, s => s.Value.Beat);
     }
 
     private long Since(string key, THeartbeat beat, TimeSpan age, long now)

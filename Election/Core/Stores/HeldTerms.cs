@@ -9,7 +9,8 @@ namespace AspireElection;
 internal sealed class HeldTerms<TLease>
     where TLease : class
 {
-    private readonly ConcurrentDictionary<(string Election, CandidateId Id), (long Token, TLease Lease)> _leadership = new();
+    private readonly ConcurrentDictionary<(string Election, CandidateId Id), (long Token, TLease Lease)> _leadership =
+        new();
 
     public IEnumerable<TLease> All => _leadership.Select(entry => entry.Value.Lease);
 
@@ -25,15 +26,20 @@ internal sealed class HeldTerms<TLease>
     }
 
     /// <summary>Returns the lease of this exact term, or null if it is not held.</summary>
-    public TLease? Find(Term term) => _leadership.TryGetValue(KeyOf(term), out var entry) && entry.Token == term.Token ? entry.Lease : null;
+    public TLease? Find(Term term) =>
+        _leadership.TryGetValue(KeyOf(term), out var entry) && entry.Token == term.Token ? entry.Lease : null;
 
     /// <summary>
     /// Removes this exact term and returns its lease to exactly one caller. Returns null if it is not held.
     /// </summary>
-    public TLease? Remove(Term term) => Find(term) is { } lease && _leadership.TryRemove(KeyValuePair.Create(KeyOf(term), (term.Token, lease))) ? lease : null;
+    public TLease? Remove(Term term) =>
+        Find(term) is { } lease && _leadership.TryRemove(KeyValuePair.Create(KeyOf(term), (term.Token, lease)))
+            ? lease
+            : null;
 
     /// <summary>Removes whichever term the candidate holds and returns its lease.</summary>
-    public TLease? RemoveAny(string election, CandidateId id) => _leadership.TryRemove((election, id), out var entry) ? entry.Lease : null;
+    public TLease? RemoveAny(string election, CandidateId id) =>
+        _leadership.TryRemove((election, id), out var entry) ? entry.Lease : null;
 
     private static (string, CandidateId) KeyOf(Term term) => (term.Election, term.Candidate);
 }

@@ -8,7 +8,8 @@ internal interface IDatabaseStore
     /// <summary>Creates the database if the call failed because it is missing.</summary>
     /// <returns>Null if the failure has another cause. Otherwise the database now exists.</returns>
     /// <exception cref="StoreUnavailableException">The database is missing and could not be created.</exception>
-    Task<DatabaseCreation?> CreateIfMissingAsync(StoreUnavailableException failure, CancellationToken cancellationToken);
+    Task<DatabaseCreation?> CreateIfMissingAsync(
+        StoreUnavailableException failure, CancellationToken cancellationToken);
 }
 
 /// <param name="Database">The name of the database.</param>

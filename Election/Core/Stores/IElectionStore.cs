@@ -14,5 +14,6 @@ public interface IElectionStore : ILeaseStore, IMembership, ILedger, IAsyncDispo
     /// acknowledged writes.
     /// </summary>
     string Promise =>
-        "one leader at a time unless the store loses data or fails over to a stale replica; stale writes are always refused";
+        "one leader at a time unless the store loses data or fails over to a stale replica; " +
+        "stale writes are always refused";
 }

@@ -10,9 +10,12 @@ internal static partial class KeyPrefixes
     /// of different applications cannot collide.
     /// </summary>
     /// <exception cref="ArgumentException">The prefix is invalid.</exception>
-    public static string Validate(string prefix) => prefix.Length == 0 || (Pattern().IsMatch(prefix) && !prefix.StartsWith("election:", StringComparison.Ordinal))
-        ? prefix
-        : throw new ArgumentException($"The key prefix is '{prefix}'; allowed: letters, digits and . _ - with a colon at the end, such as shop:");
+    public static string Validate(string prefix) =>
+        prefix.Length == 0 || (Pattern().IsMatch(prefix) && !prefix.StartsWith("election:", StringComparison.Ordinal))
+            ? prefix
+            : throw new ArgumentException(
+                $"The key prefix is '{prefix}'; allowed: letters, digits and . _ - with a colon at the end, " +
+                "such as shop:");
 
     [GeneratedRegex(@"\A[A-Za-z0-9._:-]{1,100}:\z")]
     private static partial Regex Pattern();

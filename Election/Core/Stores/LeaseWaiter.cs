@@ -8,7 +8,8 @@ namespace AspireElection;
 /// </summary>
 internal static class LeaseWaiter
 {
-    public static async ValueTask<Grant> AcquireAsync(IQueueEntry entry, TimeProvider clock, CancellationToken cancellationToken)
+    public static async ValueTask<Grant> AcquireAsync(
+        IQueueEntry entry, TimeProvider clock, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var registration = cancellationToken.UnsafeRegister(static wake => ((WakeSignal)wake!).Set(), entry.Wake);
@@ -31,7 +32,9 @@ internal static class LeaseWaiter
         }
         finally
         {
-            await entry.LeaveAsync(grant is not null ? WaitOutcome.Granted : cancellationToken.IsCancellationRequested ? WaitOutcome.Canceled : WaitOutcome.Failed);
+            await entry.LeaveAsync(
+                grant is not null ? WaitOutcome.Granted
+                : cancellationToken.IsCancellationRequested ? WaitOutcome.Canceled : WaitOutcome.Failed);
         }
     }
 }

@@ -3,7 +3,8 @@ namespace AspireElection.Stores;
 /// <summary>The complete ledger of an election as of one term.</summary>
 internal sealed record LedgerDocument(Dictionary<string, string> Values, Dictionary<string, List<string>> Logs)
 {
-    public IReadOnlyDictionary<string, string> Read(string prefix) => Values.Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal)).ToDictionary();
+    public IReadOnlyDictionary<string, string> Read(string prefix) =>
+        Values.Where(v => v.Key.StartsWith(prefix, StringComparison.Ordinal)).ToDictionary();
 
     public IReadOnlyList<string> ReadLog(string log) => [.. Logs.GetValueOrDefault(log, [])];
 

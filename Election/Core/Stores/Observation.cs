@@ -28,7 +28,8 @@ internal sealed class Observation(Observations observations, string election, Ca
     public IAsyncEnumerator<Sighting> GetAsyncEnumerator(CancellationToken cancellationToken)
     {
         if (!cancellation.CanBeCanceled || !cancellationToken.CanBeCanceled || cancellation == cancellationToken)
-            return new Observation(observations, election, cancellation.CanBeCanceled ? cancellation : cancellationToken);
+            return new Observation(
+                observations, election, cancellation.CanBeCanceled ? cancellation : cancellationToken);
         var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, cancellationToken);
         return new Observation(observations, election, linked.Token) { _linkedCancellation = linked };
     }

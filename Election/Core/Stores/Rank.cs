@@ -6,7 +6,8 @@ namespace AspireElection;
 internal static class Rank
 {
     public static int Compare(int priority, CandidateId id, int otherPriority, CandidateId other) =>
-        Compare(priority, id.NodeId, otherPriority, other.NodeId) ?? string.CompareOrdinal(id.Incarnation, other.Incarnation);
+        Compare(priority, id.NodeId, otherPriority, other.NodeId)
+        ?? string.CompareOrdinal(id.Incarnation, other.Incarnation);
 
     /// <summary>Compares by priority and node ID. Returns null for a tie.</summary>
     public static int? Compare(int priority, string? nodeId, int otherPriority, string? otherNodeId) =>

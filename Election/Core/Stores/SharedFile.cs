@@ -37,7 +37,8 @@ internal static class SharedFile
     {
         try
         {
-            using var reader = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, Unrestricted, bufferSize: 0), Encoding.UTF8);
+            using var reader = new StreamReader(
+                new FileStream(path, FileMode.Open, FileAccess.Read, Unrestricted, bufferSize: 0), Encoding.UTF8);
             return reader.ReadToEnd();
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
@@ -113,7 +114,8 @@ internal static class SharedFile
     /// Windows reports a pending delete and an open rename target as "access denied", just like missing permissions.
     /// </summary>
     internal static bool IsBusyOnWindows(Exception failure) =>
-        failure is UnauthorizedAccessException or IOException { HResult: SharingViolation or LockViolation or DeletePending };
+        failure is UnauthorizedAccessException or IOException { HResult: SharingViolation or LockViolation
+            or DeletePending };
 
     private static bool IsBusy(Exception failure) => OperatingSystem.IsWindows() && IsBusyOnWindows(failure);
 

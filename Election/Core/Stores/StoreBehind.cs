@@ -34,7 +34,8 @@ public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilit
     }
 
     /// <inheritdoc/>
-    public virtual async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    public virtual async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return await (await OpenAsync(cancellationToken)).RenewAsync(term, leaseDuration, cancellationToken);
@@ -51,7 +52,8 @@ public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilit
     public virtual IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         CallerContext.Leave(ObserveOpenedAsync(election, cancellationToken));
 
-    private async IAsyncEnumerable<Sighting> ObserveOpenedAsync(string election, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<Sighting> ObserveOpenedAsync(
+        string election, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         await foreach (var sighting in (await OpenAsync(cancellationToken)).ObserveAsync(election, cancellationToken))
             yield return sighting;
@@ -79,7 +81,8 @@ public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilit
     }
 
     /// <inheritdoc/>
-    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
+    public async ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return await (await OpenAsync(cancellationToken)).RemoveStaleAsync(election, nodeTimeout, cancellationToken);
@@ -101,14 +104,16 @@ public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilit
     }
 
     /// <inheritdoc/>
-    public async ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
+    public async ValueTask AppendAsync(
+        Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         await (await OpenAsync(cancellationToken)).AppendAsync(term, log, entry, keep, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         return await (await OpenAsync(cancellationToken)).ReadLogAsync(election, log, cancellationToken);

@@ -41,7 +41,9 @@ internal sealed record StoreCapabilities
     /// <summary>Whether the store cannot elect until this node's host accepts connections from its peers.</summary>
     public bool NeedsListener { get; init; }
 
-    /// <summary>Whether reading an election's ledger may create the election, and block until it has a leader.</summary>
+    /// <summary>
+    /// Whether reading an election's ledger may create the election, and block until it has a leader.
+    /// </summary>
     public bool LedgerReadsNeedLeader { get; init; }
 
     /// <summary>Returns the capabilities of a store, or of a part of one such as its ledger.</summary>

@@ -17,11 +17,16 @@ internal readonly struct StoreTime(IElectionStore store, TimeProvider callerCloc
     private bool IsSameClock => ReferenceEquals(_store, callerClock);
 
     public Sighting FromStore(Sighting sighting) =>
-        IsSameClock || sighting.Leader is null ? sighting : sighting with { EndsAt = ToCallerTimestamp(sighting.EndsAt, Now) };
+        IsSameClock || sighting.Leader is null
+            ? sighting
+            : sighting with { EndsAt = ToCallerTimestamp(sighting.EndsAt, Now) };
 
     public Sighting ToStore(Sighting sighting) => IsSameClock || sighting.Leader is null
         ? sighting
-        : sighting with { EndsAt = _store.After(callerClock.GetElapsedTime(callerClock.GetTimestamp(), sighting.EndsAt)) };
+        : sighting with
+        {
+            EndsAt = _store.After(callerClock.GetElapsedTime(callerClock.GetTimestamp(), sighting.EndsAt)),
+        };
 
     /// <summary>
     /// Converts the start of a trust window. If the offset changed since <paramref name="requested"/>, the earlier
@@ -29,9 +34,14 @@ internal readonly struct StoreTime(IElectionStore store, TimeProvider callerCloc
     /// </summary>
     public Grant FromStore(Grant grant, Moment requested) => IsSameClock
         ? grant
-        : grant with { AnchoredAt = Math.Min(ToCallerTimestamp(grant.AnchoredAt, requested), ToCallerTimestamp(grant.AnchoredAt, Now)) };
+        : grant with
+        {
+            AnchoredAt =
+                Math.Min(ToCallerTimestamp(grant.AnchoredAt, requested), ToCallerTimestamp(grant.AnchoredAt, Now)),
+        };
 
-    private long ToCallerTimestamp(long timestamp, Moment at) => at.Caller + _store.GetElapsedTime(at.Store, timestamp).ToTicksOf(callerClock);
+    private long ToCallerTimestamp(long timestamp, Moment at) =>
+        at.Caller + _store.GetElapsedTime(at.Store, timestamp).ToTicksOf(callerClock);
 
     public readonly record struct Moment(long Caller, long Store);
 }

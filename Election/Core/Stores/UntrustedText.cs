@@ -14,7 +14,8 @@ internal static class UntrustedText
 
     /// <summary>Returns the text as one line, truncated to the maximum length.</summary>
     [return: NotNullIfNotNull(nameof(text))]
-    public static string? Line(string? text, int maxLength = DefaultMaxLength) => Sanitize(text, maxLength, keepLines: false);
+    public static string? Line(string? text, int maxLength = DefaultMaxLength) =>
+        Sanitize(text, maxLength, keepLines: false);
 
     /// <summary>
     /// Returns the text truncated to the maximum length, keeping line breaks and tabs, as error messages need.
@@ -25,7 +26,10 @@ internal static class UntrustedText
     /// <summary>
     /// Quotes a configured name. An invalid name is not shown, because it may be a connection string with a password.
     /// </summary>
-    public static string Name(string text) => ElectionOptionsValidator.IsName(text) ? $"'{text}'" : "that was given (not shown: it is not a valid name and may contain a password)";
+    public static string Name(string text) =>
+        ElectionOptionsValidator.IsName(text)
+            ? $"'{text}'"
+            : "that was given (not shown: it is not a valid name and may contain a password)";
 
     private static string? Sanitize(string? text, int maxLength, bool keepLines)
     {
@@ -35,7 +39,9 @@ internal static class UntrustedText
         var builder = new StringBuilder(Math.Min(text.Length, maxLength));
         foreach (var rune in text.EnumerateRunes())
         {
-            var part = IsPrintable(rune) || (keepLines && rune.Value is '\n' or '\t') ? rune.ToString() : $"\\u{rune.Value:x4}";
+            var part = IsPrintable(rune) || (keepLines && rune.Value is '\n' or '\t')
+                ? rune.ToString()
+                : $"\\u{rune.Value:x4}";
             if (builder.Length + part.Length > maxLength)
             {
                 builder.Length = Math.Min(builder.Length, maxLength - 1);
@@ -50,6 +56,8 @@ internal static class UntrustedText
     }
 
     private static bool IsPrintable(Rune rune) =>
-        Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator)
-        && rune.Value is not (0x061c or 0x200b or 0x200e or 0x200f or 0xfeff or (>= 0x202a and <= 0x202e) or (>= 0x2060 and <= 0x206f));
+        Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control or UnicodeCategory.LineSeparator
+            or UnicodeCategory.ParagraphSeparator)
+        && rune.Value is not (0x061c or 0x200b or 0x200e or 0x200f or 0xfeff or (>= 0x202a and <= 0x202e) or (>= 0x2060
+            and <= 0x206f));
 }

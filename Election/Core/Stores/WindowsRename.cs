@@ -27,7 +27,8 @@ internal static partial class WindowsRename
 
     internal static bool TryRename(string source, string destination, int informationClass, int flags)
     {
-        using var file = CreateFile(ToExtendedPath(source), DeleteAccess, SharedFile.Unrestricted, 0, FileMode.Open, 0, 0);
+        using var file =
+            CreateFile(ToExtendedPath(source), DeleteAccess, SharedFile.Unrestricted, 0, FileMode.Open, 0, 0);
         if (file.IsInvalid)
             return false;
 
@@ -44,14 +45,17 @@ internal static partial class WindowsRename
     }
 
     /// <summary>Adds the extended-length prefix, without which Win32 limits a path to 260 characters.</summary>
-    private static string ToExtendedPath(string path) => path.StartsWith(@"\\", StringComparison.Ordinal) ? path : @"\\?\" + path;
+    private static string ToExtendedPath(string path) =>
+        path.StartsWith(@"\\", StringComparison.Ordinal) ? path : @"\\?\" + path;
 
     [LibraryImport("kernel32.dll", EntryPoint = "CreateFileW", StringMarshalling = StringMarshalling.Utf16)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
-    private static partial SafeFileHandle CreateFile(string path, uint access, FileShare share, nint security, FileMode mode, uint attributes, nint template);
+    private static partial SafeFileHandle CreateFile(
+        string path, uint access, FileShare share, nint security, FileMode mode, uint attributes, nint template);
 
     [LibraryImport("kernel32.dll")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
     [return: MarshalAs(UnmanagedType.Bool)]
-    private static partial bool SetFileInformationByHandle(SafeFileHandle file, int informationClass, ReadOnlySpan<byte> information, int size);
+    private static partial bool SetFileInformationByHandle(
+        SafeFileHandle file, int informationClass, ReadOnlySpan<byte> information, int size);
 }

@@ -33,7 +33,8 @@ internal static partial class ElectionLog
     [LoggerMessage(7, LogLevel.Warning,
         "Election '{Election}': the {Store} store has been unavailable for {Seconds:0} s: {Trouble}",
         EventName = "StoreIsStillAway")]
-    public static partial void StoreStillUnavailable(ILogger logger, string store, string election, double seconds, string trouble);
+    public static partial void StoreStillUnavailable(
+        ILogger logger, string store, string election, double seconds, string trouble);
 
     [LoggerMessage(8, LogLevel.Information,
         "Election '{Election}': the {Store} store is available again after {Seconds:0.0} s",
@@ -44,7 +45,8 @@ internal static partial class ElectionLog
         "Election '{Election}': work of term {Term} is still running after the drain limit of {Seconds:0.0} s: {Work}. "
         + "It may overlap with the next leader, and only writes that carry the fencing token are refused. "
         + "Observe the cancellation token, or raise DrainLimit")]
-    public static partial void WorkOutlivesTerm(ILogger logger, string election, long term, double seconds, string work);
+    public static partial void WorkOutlivesTerm(
+        ILogger logger, string election, long term, double seconds, string work);
 
     [LoggerMessage(10, LogLevel.Error, "Election '{Election}': the leader's work failed in term {Term}")]
     public static partial void WorkFailed(ILogger logger, string election, long term, Exception exception);
@@ -81,12 +83,14 @@ internal static partial class ElectionLog
     [LoggerMessage(19, LogLevel.Error,
         "Election '{Election}': calls to the {Store} store did not complete within {Seconds:0.0} s of being canceled; "
         + "shutdown continues without them")]
-    public static partial void StoreHangs(ILogger logger, string store, string election, double seconds, Exception exception);
+    public static partial void StoreHangs(
+        ILogger logger, string store, string election, double seconds, Exception exception);
 
     [LoggerMessage(20, LogLevel.Information,
         "Election '{Election}': {Node} is campaigning on the {Store} store. Guarantee: {Promise}",
         EventName = "Stands")]
-    public static partial void CampaignStarted(ILogger logger, string node, string election, string store, string promise);
+    public static partial void CampaignStarted(
+        ILogger logger, string node, string election, string store, string promise);
 
     [LoggerMessage(21, LogLevel.Warning,
         "Election '{Election}': the {Store} store lost the lease of term {Term} while it was still valid for "
@@ -128,5 +132,6 @@ internal static partial class ElectionLog
     [LoggerMessage(28, LogLevel.Warning,
         "Election '{Election}': the previous leader {Before} {Ending}; {Node} acquired a new lease with term {Term}. "
         + "There was no leader for {Gap}")]
-    public static partial void TookOver(ILogger logger, string before, string ending, string node, string election, long term, string gap);
+    public static partial void TookOver(
+        ILogger logger, string before, string ending, string node, string election, long term, string gap);
 }

@@ -26,9 +26,11 @@ public sealed class ElectionTelemetry
     private static readonly Histogram<double> CampaignDuration = CreateDuration(
         "election.campaign.duration", "Time from the start of a campaign until it acquires the lease or fails");
 
-    private static readonly Histogram<double> RenewalDuration = CreateDuration("election.renewal.duration", "Round-trip time of a lease renewal");
+    private static readonly Histogram<double> RenewalDuration =
+        CreateDuration("election.renewal.duration", "Round-trip time of a lease renewal");
 
-    private static readonly Histogram<double> LeadershipDuration = CreateDuration("election.leadership.duration", "Time from acquiring the lease until leadership ends");
+    private static readonly Histogram<double> LeadershipDuration =
+        CreateDuration("election.leadership.duration", "Time from acquiring the lease until leadership ends");
 
     private static readonly Histogram<double> LeaderlessDuration = CreateDuration(
         "election.leaderless.duration", "Time without a leader before a new term, as measured by the new leader");
@@ -39,19 +41,26 @@ public sealed class ElectionTelemetry
     private static readonly UpDownCounter<long> JobsRunning = Meter.CreateUpDownCounter<long>(
         "election.job.running", "{run}", "Number of leader job runs in progress");
 
-    private static readonly Histogram<double> JobDuration = CreateDuration("election.job.duration", "Duration of leader job runs");
+    private static readonly Histogram<double> JobDuration =
+        CreateDuration("election.job.duration", "Duration of leader job runs");
 
     private static readonly Counter<long> FanOutDropped = Meter.CreateCounter<long>(
         "election.fanout.dropped", "{message}", "Number of notifications dropped because a subscriber was too slow");
 
     private static readonly Counter<long> StaleWrites = Meter.CreateCounter<long>(
-        "election.stale_writes.refused", "{write}", "Number of writes refused because a newer term has already written");
+        "election.stale_writes.refused",
+        "{write}",
+        "Number of writes refused because a newer term has already written");
 
     private static readonly Counter<long> ClockJumps = Meter.CreateCounter<long>(
-        "election.clock.jumps", "{jump}", "Number of suspends and of wall clock jumps relative to the host's boot clock");
+        "election.clock.jumps",
+        "{jump}",
+        "Number of suspends and of wall clock jumps relative to the host's boot clock");
 
     private static readonly Counter<long> MajorityChanges = Meter.CreateCounter<long>(
-        "election.majority.changes", "{change}", "Number of times a quorum lost or regained its majority, or its count of unreachable peers changed");
+        "election.majority.changes",
+        "{change}",
+        "Number of times a quorum lost or regained its majority, or its count of unreachable peers changed");
 
     private readonly Candidate _candidate;
     private readonly string _store;
@@ -63,14 +72,32 @@ public sealed class ElectionTelemetry
 
     static ElectionTelemetry()
     {
-        Meter.CreateObservableGauge("election.is_leader", () => Observe(t => t.Snapshot.IsLeader ? 1L : 0L, leads => leads.Sum()), null, "1 if this node is the leader, otherwise 0");
-        // Only leaders report the term, so that its sum over all nodes is still the current term.
-        Meter.CreateObservableGauge("election.term", () => Observe(t => t.Snapshot.Term, terms => terms.Max(), t => t._candidate.IsLeader), null, "Current term, reported only by the leader");
-        Meter.CreateObservableCounter(
-            "election.led", () => Observe(t => t.SecondsAsLeader, led => led.Sum()), "s", "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
         Meter.CreateObservableGauge(
-            "election.lease.remaining", () => Observe(t => t.Snapshot.LeaseRemaining.TotalSeconds, left => left.Min()), "s", "Time until the leader's lease expires");
-        Meter.CreateObservableGauge("election.members", () => Observe(t => (long)t.Snapshot.Members.Count, members => members.Sum()), "{member}", "Number of members in the election");
+            "election.is_leader",
+            () => Observe(t => t.Snapshot.IsLeader ? 1L : 0L, leads => leads.Sum()),
+            null,
+            "1 if this node is the leader, otherwise 0");
+        // Only leaders report the term, so that its sum over all nodes is still the current term.
+        Meter.CreateObservableGauge(
+            "election.term",
+            () => Observe(t => t.Snapshot.Term, terms => terms.Max(), t => t._candidate.IsLeader),
+            null,
+            "Current term, reported only by the leader");
+        Meter.CreateObservableCounter(
+            "election.led",
+            () => Observe(t => t.SecondsAsLeader, led => led.Sum()),
+            "s",
+            "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
+        Meter.CreateObservableGauge(
+            "election.lease.remaining",
+            () => Observe(t => t.Snapshot.LeaseRemaining.TotalSeconds, left => left.Min()),
+            "s",
+            "Time until the leader's lease expires");
+        Meter.CreateObservableGauge(
+            "election.members",
+            () => Observe(t => (long)t.Snapshot.Members.Count, members => members.Sum()),
+            "{member}",
+            "Number of members in the election");
     }
 
     internal ElectionTelemetry(Candidate candidate, string store, bool tagsElectionName, bool isMuted)
@@ -102,7 +129,9 @@ public sealed class ElectionTelemetry
     internal Activity? StartUntracedWait()
     {
         Activity.Current = null;
-        return _isMuted || !Source.HasListeners() ? null : new Activity("wait").SetIdFormat(ActivityIdFormat.W3C).Start();
+        return _isMuted || !Source.HasListeners()
+            ? null
+            : new Activity("wait").SetIdFormat(ActivityIdFormat.W3C).Start();
     }
 
     internal Activity? StartRenewal(long term) => Start("renew", term);
@@ -119,7 +148,8 @@ public sealed class ElectionTelemetry
     internal Activity? StartJob(string job, long term)
     {
         var previousTerm = Interlocked.Exchange(ref _previousTerm, 0);
-        return Start($"job {job}", term, previousTerm > 0 ? GetFailoverContext(previousTerm) : default)?.SetTag("election.job", job);
+        return Start($"job {job}", term, previousTerm > 0 ? GetFailoverContext(previousTerm) : default)
+            ?.SetTag("election.job", job);
     }
 
     internal void CampaignEnded(TimeSpan duration, Exception? error)
@@ -131,7 +161,8 @@ public sealed class ElectionTelemetry
         Fail(span, error);
     }
 
-    internal void RenewalEnded(TimeSpan duration, Exception? error) => Record(RenewalDuration, duration, CreateTags(error));
+    internal void RenewalEnded(TimeSpan duration, Exception? error) =>
+        Record(RenewalDuration, duration, CreateTags(error));
 
     internal void BecameLeader(Leadership leadership, Succession succession)
     {
@@ -141,8 +172,14 @@ public sealed class ElectionTelemetry
         var previousTerm = succession.Previous?.Term ?? 0;
         Volatile.Write(ref _previousTerm, previousTerm);
         // The span starts when the lease became free, because the campaign itself may have waited for days.
-        var duration = succession.Leaderless > succession.GrantDuration ? succession.Leaderless.Value : succession.GrantDuration;
-        using var span = Start("campaign", leadership.Token, previousTerm > 0 ? GetFailoverContext(previousTerm) : default, leadership.Since - duration);
+        var duration = succession.Leaderless > succession.GrantDuration
+            ? succession.Leaderless.Value
+            : succession.GrantDuration;
+        using var span = Start(
+            "campaign",
+            leadership.Token,
+            previousTerm > 0 ? GetFailoverContext(previousTerm) : default,
+            leadership.Since - duration);
     }
 
     internal void LostLeadership(TimeSpan duration, LossReason reason)
@@ -169,7 +206,8 @@ public sealed class ElectionTelemetry
     internal void ClockJumped() => Count(ClockJumps, Tags(_tagsElectionName));
 
     /// <summary>Counts an announcement that was dropped because a listener was too slow.</summary>
-    internal static void AnnouncementDropped(string election) => FanOutDropped.Add(1, new KeyValuePair<string, object?>("election.name", election));
+    internal static void AnnouncementDropped(string election) =>
+        FanOutDropped.Add(1, new KeyValuePair<string, object?>("election.name", election));
 
     /// <summary>
     /// Counts a <see cref="Sighting"/> that was dropped because an observer of the store was too slow.
@@ -202,7 +240,9 @@ public sealed class ElectionTelemetry
     private static string? FindStoreKind(Term term)
     {
         lock (Instances)
-            return Instances.FirstOrDefault(t => t._candidate.Id == term.Candidate && t._candidate.Election == term.Election)?._store;
+            return Instances.FirstOrDefault(t =>
+                t._candidate.Id == term.Candidate && t._candidate.Election == term.Election)
+                ?._store;
     }
 
     /// <summary>Returns the lowercase name of a loss reason, as used in logs and telemetry attributes.</summary>
@@ -247,7 +287,8 @@ public sealed class ElectionTelemetry
     private ActivityContext GetFailoverContext(long term)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{_store}/{_candidate.Election}/{term}"));
-        return new(ActivityTraceId.CreateFromBytes(hash.AsSpan(0, 16)), default, ActivityTraceFlags.Recorded, isRemote: true);
+        return new(
+            ActivityTraceId.CreateFromBytes(hash.AsSpan(0, 16)), default, ActivityTraceFlags.Recorded, isRemote: true);
     }
 
     /// <summary>
@@ -255,7 +296,9 @@ public sealed class ElectionTelemetry
     /// store.
     /// </summary>
     private static IEnumerable<Measurement<T>> Observe<T>(
-        Func<ElectionTelemetry, T> value, Func<IEnumerable<T>, T> aggregate, Func<ElectionTelemetry, bool>? filter = null)
+        Func<ElectionTelemetry, T> value,
+        Func<IEnumerable<T>, T> aggregate,
+        Func<ElectionTelemetry, bool>? filter = null)
         where T : struct
     {
         ElectionTelemetry[] live;
@@ -271,12 +314,15 @@ public sealed class ElectionTelemetry
     /// Creates a histogram with buckets from 1 ms (a renewal) to one day (a leadership). The default buckets start at 5
     /// because they assume milliseconds.
     /// </summary>
-    private static Histogram<double> CreateDuration(string name, string description) => Meter.CreateHistogram(name, "s", description, null, new InstrumentAdvice<double>
-    {
-        HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 3600, 86400],
-    });
+    private static Histogram<double> CreateDuration(string name, string description) =>
+        Meter.CreateHistogram(name, "s", description, null, new InstrumentAdvice<double>
+        {
+            HistogramBucketBoundaries =
+                [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 3600, 86400],
+        });
 
-    private Activity? Start(string name, long? term = null, ActivityContext trace = default, DateTimeOffset since = default)
+    private Activity? Start(
+        string name, long? term = null, ActivityContext trace = default, DateTimeOffset since = default)
     {
         // Detach from the ambient activity. Otherwise whichever activity started the loop would be the parent of all
         // election spans forever, and also of other libraries' spans when this source has no listener.
@@ -323,5 +369,6 @@ public sealed class ElectionTelemetry
         return tags;
     }
 
-    private TagList CreateTags(Exception? error) => error is null ? Tags(_tagsElectionName) : CreateTags("error.type", error.GetType().FullName!);
+    private TagList CreateTags(Exception? error) =>
+        error is null ? Tags(_tagsElectionName) : CreateTags("error.type", error.GetType().FullName!);
 }

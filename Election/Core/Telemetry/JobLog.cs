@@ -5,23 +5,31 @@ namespace AspireElection.Telemetry;
 /// <summary>Log messages about schedules, hosted services, waits and migrations.</summary>
 internal static partial class JobLog
 {
-    [LoggerMessage(29, LogLevel.Error, "Election '{Election}': the schedule of job '{Job}' could not be read; '{Schedule}' remains in effect")]
-    public static partial void InvalidSchedule(ILogger logger, string job, string election, string schedule, Exception exception);
+    [LoggerMessage(
+        29,
+        LogLevel.Error,
+        "Election '{Election}': the schedule of job '{Job}' could not be read; '{Schedule}' remains in effect")]
+    public static partial void InvalidSchedule(
+        ILogger logger, string job, string election, string schedule, Exception exception);
 
     [LoggerMessage(30, LogLevel.Warning, "Election '{Election}': job '{Job}' has the schedule '{Schedule}': {Problem}")]
-    public static partial void SuspiciousSchedule(ILogger logger, string job, string election, string schedule, string problem);
+    public static partial void SuspiciousSchedule(
+        ILogger logger, string job, string election, string schedule, string problem);
 
     [LoggerMessage(31, LogLevel.Warning,
-        "Election '{Election}': service '{Job}' returned from ExecuteAsync and will be restarted. To keep it alive instead, register it with AddHostedService")]
+        "Election '{Election}': service '{Job}' returned from ExecuteAsync and will be restarted. " +
+        "To keep it alive instead, register it with AddHostedService")]
     public static partial void ServiceReturned(ILogger logger, string job, string election);
 
     [LoggerMessage(32, LogLevel.Information, "Election '{Election}': waiting for job '{Job}': {Reason}")]
     public static partial void Waiting(ILogger logger, string job, string election, string reason);
 
-    [LoggerMessage(33, LogLevel.Warning, "Election '{Election}': still waiting for job '{Job}' after {Seconds:0} s: {Reason}")]
+    [LoggerMessage(
+        33, LogLevel.Warning, "Election '{Election}': still waiting for job '{Job}' after {Seconds:0} s: {Reason}")]
     public static partial void StillWaiting(ILogger logger, string job, string election, double seconds, string reason);
 
-    [LoggerMessage(34, LogLevel.Warning, "Election '{Election}': {Node} resigns so that another node can lead, because {Reason}")]
+    [LoggerMessage(
+        34, LogLevel.Warning, "Election '{Election}': {Node} resigns so that another node can lead, because {Reason}")]
     public static partial void Yielding(ILogger logger, string node, string election, string reason);
 
     [LoggerMessage(35, LogLevel.Information, "Election '{Election}': created the missing database '{Database}'")]
@@ -30,6 +38,9 @@ internal static partial class JobLog
     [LoggerMessage(36, LogLevel.Information, "Election '{Election}': applied the SQL migration {File}")]
     public static partial void SqlFileApplied(ILogger logger, string election, string file);
 
-    [LoggerMessage(37, LogLevel.Warning, "Election '{Election}': no SQL migrations were found. Check that the build copies or embeds the .sql files")]
+    [LoggerMessage(
+        37,
+        LogLevel.Warning,
+        "Election '{Election}': no SQL migrations were found. Check that the build copies or embeds the .sql files")]
     public static partial void NoSqlFiles(ILogger logger, string election);
 }

@@ -13,7 +13,8 @@ internal sealed class NonThrowingLogger : ILogger
 
     private NonThrowingLogger(ILogger logger) => _logger = logger;
 
-    public static ILogger Wrap(ILogger? logger) => logger is null or NullLogger ? NullLogger.Instance : new NonThrowingLogger(logger);
+    public static ILogger Wrap(ILogger? logger) =>
+        logger is null or NullLogger ? NullLogger.Instance : new NonThrowingLogger(logger);
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => _logger.BeginScope(state);
@@ -31,7 +32,12 @@ internal sealed class NonThrowingLogger : ILogger
         }
     }
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter)
     {
         try
         {

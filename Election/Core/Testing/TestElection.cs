@@ -106,7 +106,8 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
             while (!node.TryRunJob(job))
             {
                 if (!node.IsLeader)
-                    throw new InvalidOperationException($"Node {node.Id.NodeId} is not the leader. Call {nameof(LeadAsync)} first.");
+                    throw new InvalidOperationException(
+                        $"Node {node.Id.NodeId} is not the leader. Call {nameof(LeadAsync)} first.");
                 await Task.Delay(TimeSpan.FromMilliseconds(5), BootClock.Instance, cancellationToken);
             }
 
@@ -146,12 +147,16 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     }
 
     /// <inheritdoc/>
-    public override ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        term == Volatile.Read(ref _revokedTerm) ? ValueTask.FromResult(RenewAnswer.Lost) : base.RenewAsync(term, leaseDuration, cancellationToken);
+    public override ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
+        term == Volatile.Read(ref _revokedTerm)
+            ? ValueTask.FromResult(RenewAnswer.Lost)
+            : base.RenewAsync(term, leaseDuration, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask DisposeAsync() => _store.DisposeAsync();
 
     /// <inheritdoc/>
-    protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) => Task.FromResult<IElectionStore>(_store);
+    protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IElectionStore>(_store);
 }

@@ -8,7 +8,11 @@ internal static class BoundedWait
     /// not reported again through <see cref="TaskScheduler.UnobservedTaskException"/>.
     /// </summary>
     /// <exception cref="TimeoutException">The operation did not complete in time.</exception>
-    public static Task<T> WithTimeout<T>(this ValueTask<T> operation, TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken = default)
+    public static Task<T> WithTimeout<T>(
+        this ValueTask<T> operation,
+        TimeSpan timeout,
+        TimeProvider clock,
+        CancellationToken cancellationToken = default)
     {
         var task = operation.AsTask();
         ObserveFailure(task);
@@ -16,7 +20,8 @@ internal static class BoundedWait
     }
 
     /// <inheritdoc cref="WithTimeout{T}"/>
-    public static Task WithTimeout(this ValueTask operation, TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken = default)
+    public static Task WithTimeout(
+        this ValueTask operation, TimeSpan timeout, TimeProvider clock, CancellationToken cancellationToken = default)
     {
         var task = operation.AsTask();
         ObserveFailure(task);
@@ -31,7 +36,8 @@ internal static class BoundedWait
     /// Waits until the task completes, the limit passes or the token is canceled, without throwing. Returns whether the
     /// task has completed.
     /// </summary>
-    public static async Task<bool> CompletesWithinAsync(this Task task, TimeSpan limit, TimeProvider clock, CancellationToken cancellationToken = default)
+    public static async Task<bool> CompletesWithinAsync(
+        this Task task, TimeSpan limit, TimeProvider clock, CancellationToken cancellationToken = default)
     {
         if (task.IsCompleted)
             return true;
@@ -46,7 +52,9 @@ internal static class BoundedWait
         if (!task.IsCompleted)
         {
             task.ContinueWith(
-                static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
+                static t => t.Exception,
+                CancellationToken.None,
+                TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
         }
     }

@@ -19,7 +19,8 @@ internal sealed class CallerContext : SynchronizationContext, IDisposable
     /// </summary>
     public static CallerContext? Leave()
     {
-        if (Current is CallerContext or ISimulatedContext || (Current is null && TaskScheduler.Current == TaskScheduler.Default))
+        if (Current is CallerContext or ISimulatedContext ||
+            (Current is null && TaskScheduler.Current == TaskScheduler.Default))
             return null;
         var replacement = new CallerContext();
         SetSynchronizationContext(replacement);
@@ -38,7 +39,8 @@ internal sealed class CallerContext : SynchronizationContext, IDisposable
 
     private sealed class Sequence<T>(IAsyncEnumerable<T> source) : IAsyncEnumerable<T>
     {
-        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) => new Enumerator<T>(source.GetAsyncEnumerator(cancellationToken));
+        public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
+            new Enumerator<T>(source.GetAsyncEnumerator(cancellationToken));
     }
 
     private sealed class Enumerator<T>(IAsyncEnumerator<T> source) : IAsyncEnumerator<T>

@@ -19,5 +19,6 @@ internal static class ClockArithmetic
     /// <summary>
     /// Rounds up to whole milliseconds. Timers round down, so a wait for less than one would spin until it is due.
     /// </summary>
-    public static TimeSpan ForTimer(this TimeSpan duration) => TimeSpan.FromMilliseconds(Math.Ceiling(duration.TotalMilliseconds));
+    public static TimeSpan ForTimer(this TimeSpan duration) =>
+        TimeSpan.FromMilliseconds(Math.Ceiling(duration.TotalMilliseconds));
 }

@@ -61,6 +61,8 @@ internal sealed class ClockJumpDetector(TimeProvider clock)
         var before = clock.GetTimestamp();
         var offset = Offset;
         // A pause between the two reads would be mistaken for a jump.
-        return clock.GetElapsedTime(before) <= Threshold && (offset - _notifiedOffset).Duration() >= Threshold ? offset : null;
+        return clock.GetElapsedTime(before) <= Threshold && (offset - _notifiedOffset).Duration() >= Threshold
+            ? offset
+            : null;
     }
 }

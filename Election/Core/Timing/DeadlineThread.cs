@@ -24,7 +24,13 @@ internal sealed class DeadlineThread
             if (!_started)
             {
                 _started = true;
-                new Thread(Run) { IsBackground = true, Name = "election deadlines", Priority = ThreadPriority.AboveNormal }.Start();
+                new Thread(Run)
+                {
+                    IsBackground = true,
+                    Name = "election deadlines",
+                    Priority = ThreadPriority.AboveNormal,
+                }
+                    .Start();
             }
 
             Monitor.Pulse(_gate);

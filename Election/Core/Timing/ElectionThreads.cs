@@ -49,15 +49,18 @@ internal abstract class ElectionThreads
         private readonly DeadlineThread _deadlines = new(clock);
         private readonly CancellationThreads _cancellations = new();
 
-        public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) => _deadlines.Watch(deadline, checkInterval);
+        public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>
+            _deadlines.Watch(deadline, checkInterval);
 
         public override void Cancel(CancellationTokenSource source) => _cancellations.Cancel(source);
 
-        public override ConfiguredTaskAwaitable YieldAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        public override ConfiguredTaskAwaitable YieldAsync() =>
+            Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
         public override Task Start(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach);
 
-        public override Task StartLongRunning(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.LongRunning);
+        public override Task StartLongRunning(Func<Task> work) =>
+            Start(work, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.LongRunning);
 
         private static Task Start(Func<Task> work, TaskCreationOptions options) =>
             Task.Factory.StartNew(work, CancellationToken.None, options, TaskScheduler.Default).Unwrap();

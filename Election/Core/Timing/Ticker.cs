@@ -81,7 +81,8 @@ internal sealed class Ticker
             var (now, canBatch) = (_clock.GetTimestamp(), _waits.Count >= BatchThreshold);
             // A wait ends early only together with one that is due. Otherwise each periodic tick would shorten all
             // periods.
-            while (_waits.First is { } first && now >= (canBatch && due?.Count < MaxBatchSize ? first.Earliest : first.Due))
+            while (_waits.First is { } first &&
+                now >= (canBatch && due?.Count < MaxBatchSize ? first.Earliest : first.Due))
             {
                 _waits.Remove(first);
                 (due ??= []).Add(first);
@@ -113,7 +114,8 @@ internal sealed class Ticker
         _nextTickAt = _clock.After(sleep);
         _timer ??= _clock == BootClock.Instance
             ? new ThreadTimer(_clock, Tick)
-            : _clock.CreateTimer(static ticker => ((Ticker)ticker!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            : _clock.CreateTimer(
+                static ticker => ((Ticker)ticker!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _timer.Change(sleep, Timeout.InfiniteTimeSpan);
         // A fake clock may have been advanced in the meantime, and its timers would not notice that.
         if (HasPassed(_waits.First.Due))

@@ -12,7 +12,8 @@ namespace AspireElection.Timing;
 /// Whether <see cref="Set"/> runs the waiter's continuation inline, which saves a thread switch in a handover. Must be
 /// false if a thread that must not be delayed, such as the deadline thread, sets the signal.
 /// </param>
-internal sealed class WakeSignal(TimeProvider clock, TimeSpan checkInterval, bool runsInline = false) : IValueTaskSource<bool>
+internal sealed class WakeSignal(TimeProvider clock, TimeSpan checkInterval, bool runsInline = false)
+    : IValueTaskSource<bool>
 {
     private readonly Ticker _ticker = Ticker.Of(clock, checkInterval);
     private ManualResetValueTaskSourceCore<bool> _waiting;

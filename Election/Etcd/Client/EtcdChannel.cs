@@ -15,7 +15,11 @@ internal sealed class EtcdChannel : EtcdConnection
 
     private EtcdChannel(int member, HttpClient http)
         // A queue with thousands of candidates, or a long log, exceeds gRPC's default message size limit.
-        : this(member, http, GrpcChannel.ForAddress(http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, MaxReceiveMessageSize = null }))
+        : this(
+            member,
+            http,
+            GrpcChannel.ForAddress(
+                http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, MaxReceiveMessageSize = null }))
     {
     }
 
@@ -31,7 +35,8 @@ internal sealed class EtcdChannel : EtcdConnection
             using var response = await _http.GetAsync(new Uri("/version", UriKind.Relative), timeoutSource.Token);
             return response.Headers.Date;
         }
-        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception exception)
+            when (exception is HttpRequestException or OperationCanceledException or ObjectDisposedException)
         {
             // The concurrent gRPC request reports the error, if there is one.
             return null;

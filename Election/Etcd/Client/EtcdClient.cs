@@ -54,10 +54,15 @@ internal sealed class EtcdClient : IDisposable
     /// The total timeout across all members. Defaults to <see cref="RequestTimeout.Max"/>.
     /// </param>
     /// <param name="isIdempotent">Whether the transaction may be applied twice if the first response is lost.</param>
-    public async ValueTask<EtcdResponse<TxnResponse>> ExecuteAsync(Txn transaction, CancellationToken cancellationToken, TimeSpan? timeout = null, bool isIdempotent = true)
+    public async ValueTask<EtcdResponse<TxnResponse>> ExecuteAsync(
+        Txn transaction, CancellationToken cancellationToken, TimeSpan? timeout = null, bool isIdempotent = true)
     {
         var request = _prefix.AddTo(transaction.Request);
-        var response = await SendAsync((connection, callOptions) => connection.Keys.TxnAsync(request, callOptions).ResponseAsync, timeout ?? RequestTimeout.Max, cancellationToken, isIdempotent);
+        var response = await SendAsync(
+            (connection, callOptions) => connection.Keys.TxnAsync(request, callOptions).ResponseAsync,
+            timeout ?? RequestTimeout.Max,
+            cancellationToken,
+            isIdempotent);
         _prefix.StripFrom(response.Content);
         return response;
     }
@@ -69,7 +74,11 @@ internal sealed class EtcdClient : IDisposable
     /// <param name="isIdempotent">Whether the request can be retried even if it may already have been applied.</param>
     /// <param name="pinnedConnection">A connection to try once, or null for any member that responds.</param>
     public async ValueTask<EtcdResponse<T>> SendAsync<T>(
-        Func<EtcdConnection, CallOptions, Task<T>> request, TimeSpan timeout, CancellationToken cancellationToken, bool isIdempotent = true, EtcdConnection? pinnedConnection = null)
+        Func<EtcdConnection, CallOptions, Task<T>> request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        bool isIdempotent = true,
+        EtcdConnection? pinnedConnection = null)
     {
         var deadline = _clock.After(timeout);
         // If there are several members, one that hangs must leave time to try the next.
@@ -80,14 +89,16 @@ internal sealed class EtcdClient : IDisposable
             var connection = pinnedConnection ?? Volatile.Read(ref _connection);
             var startedAt = _clock.GetTimestamp();
             var remaining = _clock.Until(deadline);
-            using var timeoutSource = new CancellationTokenSource(remaining < RetryDelay ? RetryDelay : remaining < attemptTimeout ? remaining : attemptTimeout, _clock);
+            using var timeoutSource = new CancellationTokenSource(
+                remaining < RetryDelay ? RetryDelay : remaining < attemptTimeout ? remaining : attemptTimeout, _clock);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeoutSource.Token);
             Exception failure;
             bool wasReplaced;
             try
             {
                 var serverTimeTask = Time.IsDue ? connection.GetTimeAsync(attemptTimeout / 2, _clock) : null;
-                var response = new EtcdResponse<T>(await _session.SendAsync(connection, request, linked.Token), startedAt, connection);
+                var response = new EtcdResponse<T>(
+                    await _session.SendAsync(connection, request, linked.Token), startedAt, connection);
                 if (serverTimeTask is not null)
                     Time.Record(await serverTimeTask);
                 return response;
@@ -100,7 +111,8 @@ internal sealed class EtcdClient : IDisposable
                 // Cancellation does not indicate a faulty member, unless the caller had already waited a long time: the
                 // caller's own timeout may be shorter than this one.
                 var isCanceled = cancellationToken.IsCancellationRequested;
-                var hasHung = timeoutSource.IsCancellationRequested || (isCanceled && _clock.GetElapsedTime(startedAt) >= attemptTimeout / 2);
+                var hasHung = timeoutSource.IsCancellationRequested ||
+                    (isCanceled && _clock.GetElapsedTime(startedAt) >= attemptTimeout / 2);
                 if (hasHung || (!isCanceled && EtcdFailure.IsMemberSpecific(exception)))
                     SwitchToNextMember(connection, EtcdFailure.IsRefusal(exception));
                 cancellationToken.ThrowIfCancellationRequested();
@@ -130,7 +142,8 @@ internal sealed class EtcdClient : IDisposable
     /// <param name="createRequest">The keys to watch.</param>
     /// <param name="onResponse">Receives each response. The first one confirms that the watch has started.</param>
     /// <param name="cancellationToken">Stops the watch.</param>
-    public async Task WatchAsync(WatchCreateRequest createRequest, Action<WatchResponse> onResponse, CancellationToken cancellationToken)
+    public async Task WatchAsync(
+        WatchCreateRequest createRequest, Action<WatchResponse> onResponse, CancellationToken cancellationToken)
     {
         var connection = Volatile.Read(ref _connection);
         using var timeoutSource = new CancellationTokenSource(RequestTimeout.Max, _clock);
@@ -153,7 +166,8 @@ internal sealed class EtcdClient : IDisposable
         async Task<bool> WatchAsync(EtcdConnection watchConnection, CallOptions callOptions)
         {
             using var watch = watchConnection.Watches.Watch(callOptions);
-            await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = _prefix.AddTo(createRequest) }, linked.Token);
+            await watch.RequestStream.WriteAsync(
+                new WatchRequest { CreateRequest = _prefix.AddTo(createRequest) }, linked.Token);
             while (await watch.ResponseStream.MoveNext(linked.Token))
             {
                 var response = watch.ResponseStream.Current;
@@ -170,9 +184,12 @@ internal sealed class EtcdClient : IDisposable
     /// <summary>Creates an exception that names the endpoints, followed by the problem and what to do.</summary>
     public StoreUnavailableException CreateError(string problem) => new($"etcd {_options} {problem}");
 
-    public StoreUnavailableException CreateLeaseTooShortError(long granted, TimeSpan leaseDuration) => new(string.Create(
-        CultureInfo.InvariantCulture,
-        $"etcd {_options} grants no lease below {granted} s, and the lease duration is {leaseDuration.TotalSeconds:0.###} s; increase the lease duration to at least {granted} s, or lower etcd's --election-timeout"))
+    public StoreUnavailableException CreateLeaseTooShortError(long granted, TimeSpan leaseDuration) => new(
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"etcd {_options} grants no lease below {granted} s, and the lease duration is " +
+            $"{leaseDuration.TotalSeconds:0.###} s; increase the lease duration to at least {granted} s, " +
+            $"or lower etcd's --election-timeout"))
     {
         LeaseIsTooShort = true,
     };

@@ -12,10 +12,14 @@ internal static class EtcdLease
     /// <summary>
     /// Creates a lease for the duration, rounded up to seconds. Throws if the server grants a longer one.
     /// </summary>
-    public static async ValueTask<(long Id, long SentAt)> GrantAsync(this EtcdClient client, TimeSpan duration, CancellationToken cancellationToken)
+    public static async ValueTask<(long Id, long SentAt)> GrantAsync(
+        this EtcdClient client, TimeSpan duration, CancellationToken cancellationToken)
     {
         var request = new LeaseGrantRequest { TTL = ToSeconds(duration) };
-        var response = await client.SendAsync((connection, callOptions) => connection.Leases.LeaseGrantAsync(request, callOptions).ResponseAsync, RequestTimeout.ForLease(duration), cancellationToken);
+        var response = await client.SendAsync(
+            (connection, callOptions) => connection.Leases.LeaseGrantAsync(request, callOptions).ResponseAsync,
+            RequestTimeout.ForLease(duration),
+            cancellationToken);
         var granted = response.Content;
         if (granted.TTL <= request.TTL)
             return (granted.ID, response.SentAt);
@@ -26,7 +30,8 @@ internal static class EtcdLease
     /// <summary>
     /// Renews a lease. Returns the timestamp at which the request was sent, or null if the lease no longer exists.
     /// </summary>
-    public static async ValueTask<long?> KeepAliveAsync(this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
+    public static async ValueTask<long?> KeepAliveAsync(
+        this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var keepAlive = await client.SendAsync(KeepAlive(leaseId, client.Clock), timeout, cancellationToken);
         return keepAlive.Content.TTL > 0 ? keepAlive.SentAt : null;
@@ -43,7 +48,12 @@ internal static class EtcdLease
     /// the lease no longer exists, or if <c>isHeld</c> rejects the transaction's result.
     /// </returns>
     public static async ValueTask<(EtcdResponse<TxnResponse> Response, long? RenewedAt)> ExecuteAndKeepAliveAsync(
-        this EtcdClient client, Txn transaction, long leaseId, TimeSpan timeout, CancellationToken cancellationToken, Func<EtcdResponse<TxnResponse>, bool>? isHeld = null)
+        this EtcdClient client,
+        Txn transaction,
+        long leaseId,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Func<EtcdResponse<TxnResponse>, bool>? isHeld = null)
     {
         var keepAliveTask = client.TryKeepAliveAsync(leaseId, timeout, cancellationToken);
         var executed = await client.ExecuteAsync(transaction, cancellationToken, timeout);
@@ -52,7 +62,8 @@ internal static class EtcdLease
             return (executed, null);
         if (await keepAliveTask is { } concurrent && IsConcurrentKeepAliveValid(concurrent, executed))
             return (executed, Math.Min(concurrent.SentAt, executed.SentAt));
-        var after = await client.SendAsync(KeepAlive(leaseId, client.Clock), timeout, cancellationToken, pinnedConnection: executed.Connection);
+        var after = await client.SendAsync(
+            KeepAlive(leaseId, client.Clock), timeout, cancellationToken, pinnedConnection: executed.Connection);
         return (executed, after.Content.TTL > 0 ? executed.SentAt : null);
     }
 
@@ -67,16 +78,23 @@ internal static class EtcdLease
     /// leader resets every lease to its full TTL. Therefore, only a keep-alive from an earlier Raft term proves
     /// nothing.
     /// </remarks>
-    public static bool IsConcurrentKeepAliveValid(EtcdResponse<LeaseKeepAliveResponse> keepAlive, EtcdResponse<TxnResponse> executed) =>
-        keepAlive.Content is { TTL: > 0, Header: { } keepAliveHeader } && executed.Content.Header is { RaftTerm: > 0 } transactionHeader && keepAliveHeader.RaftTerm >= transactionHeader.RaftTerm &&
+    public static bool IsConcurrentKeepAliveValid(
+        EtcdResponse<LeaseKeepAliveResponse> keepAlive, EtcdResponse<TxnResponse> executed) =>
+        keepAlive.Content is { TTL: > 0, Header: { } keepAliveHeader } &&
+        executed.Content.Header is { RaftTerm: > 0 } transactionHeader &&
+        keepAliveHeader.RaftTerm >= transactionHeader.RaftTerm &&
         // One connection may go through a load balancer to several members.
         keepAlive.Connection == executed.Connection && keepAliveHeader.MemberId == transactionHeader.MemberId;
 
     /// <summary>Returns whether the lease still exists.</summary>
-    public static async ValueTask<bool> LeaseExistsAsync(this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
+    public static async ValueTask<bool> LeaseExistsAsync(
+        this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var request = new LeaseTimeToLiveRequest { ID = leaseId };
-        var response = await client.SendAsync((connection, callOptions) => connection.Leases.LeaseTimeToLiveAsync(request, callOptions).ResponseAsync, timeout, cancellationToken);
+        var response = await client.SendAsync(
+            (connection, callOptions) => connection.Leases.LeaseTimeToLiveAsync(request, callOptions).ResponseAsync,
+            timeout,
+            cancellationToken);
         // The TTL is 0 during the last second, and -1 once the lease is gone.
         return response.Content.TTL >= 0;
     }
@@ -89,7 +107,10 @@ internal static class EtcdLease
         try
         {
             var request = new LeaseRevokeRequest { ID = leaseId };
-            await client.SendAsync((connection, callOptions) => connection.Leases.LeaseRevokeAsync(request, callOptions).ResponseAsync, RequestTimeout.Cleanup, CancellationToken.None);
+            await client.SendAsync(
+                (connection, callOptions) => connection.Leases.LeaseRevokeAsync(request, callOptions).ResponseAsync,
+                RequestTimeout.Cleanup,
+                CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {
@@ -101,7 +122,8 @@ internal static class EtcdLease
     /// Sends a keep-alive, and returns null if it fails. The concurrent transaction either reports the same error or
     /// succeeds without it.
     /// </summary>
-    private static async Task<EtcdResponse<LeaseKeepAliveResponse>?> TryKeepAliveAsync(this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
+    private static async Task<EtcdResponse<LeaseKeepAliveResponse>?> TryKeepAliveAsync(
+        this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
@@ -114,12 +136,14 @@ internal static class EtcdLease
     }
 
     /// <summary>Sends one keep-alive on a new stream. The response has no TTL if the lease no longer exists.</summary>
-    private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(long leaseId, TimeProvider clock) => async (connection, callOptions) =>
+    private static Func<EtcdConnection, CallOptions, Task<LeaseKeepAliveResponse>> KeepAlive(
+        long leaseId, TimeProvider clock) => async (connection, callOptions) =>
     {
         var stream = connection.Leases.LeaseKeepAlive(callOptions);
         try
         {
-            await stream.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = leaseId }, callOptions.CancellationToken);
+            await stream.RequestStream.WriteAsync(
+                new LeaseKeepAliveRequest { ID = leaseId }, callOptions.CancellationToken);
             if (!await stream.ResponseStream.MoveNext(callOptions.CancellationToken))
                 throw new RpcException(new Status(StatusCode.Unavailable, "the keep-alive ended without a response"));
         }
@@ -138,7 +162,8 @@ internal static class EtcdLease
     /// etcd counts a canceled stream as a failed request, and ends a half-closed one with OK. The half-close must
     /// follow the response, because etcd's gRPC proxy drops pending responses when it arrives.
     /// </summary>
-    private static async Task CloseAsync(AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, TimeProvider clock)
+    private static async Task CloseAsync(
+        AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, TimeProvider clock)
     {
         using (stream)
             await DrainAsync().CompletesWithinAsync(RequestTimeout.Max, clock);

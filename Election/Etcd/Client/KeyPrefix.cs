@@ -23,12 +23,15 @@ internal sealed class KeyPrefix(string text)
 
     /// <inheritdoc cref="AddTo(TxnRequest)"/>
     public WatchCreateRequest AddTo(WatchCreateRequest watch) =>
-        _prefix.IsEmpty ? watch : new WatchCreateRequest(watch) { Key = Prefixed(watch.Key), RangeEnd = PrefixedRangeEnd(watch.RangeEnd) };
+        _prefix.IsEmpty
+            ? watch
+            : new WatchCreateRequest(watch) { Key = Prefixed(watch.Key), RangeEnd = PrefixedRangeEnd(watch.RangeEnd) };
 
     /// <summary>Strips the prefix from the keys of a response.</summary>
     public void StripFrom(TxnResponse response)
     {
-        foreach (var key in response.Responses.Where(r => r.ResponseRange is not null).SelectMany(r => r.ResponseRange.Kvs))
+        foreach (var key in response.Responses.Where(r => r.ResponseRange is not null)
+            .SelectMany(r => r.ResponseRange.Kvs))
             key.Key = Unprefixed(key.Key);
     }
 
@@ -60,5 +63,6 @@ internal sealed class KeyPrefix(string text)
 
     private ByteString PrefixedRangeEnd(ByteString end) => end.IsEmpty ? end : Prefixed(end);
 
-    private ByteString Unprefixed(ByteString key) => _prefix.IsEmpty ? key : ByteString.CopyFrom(key.Span[_prefix.Length..]);
+    private ByteString Unprefixed(ByteString key) =>
+        _prefix.IsEmpty ? key : ByteString.CopyFrom(key.Span[_prefix.Length..]);
 }

@@ -15,16 +15,26 @@ internal sealed class Txn
     public static Txn Of(params IEnumerable<RequestOp> operations) => new Txn().Then(operations);
 
     /// <summary>Requires that the key was created at the revision. 0 requires that it does not exist.</summary>
-    public Txn IfCreated(string key, long revision) => If(key, new Compare { Target = CompareTarget.Create, CreateRevision = revision });
+    public Txn IfCreated(string key, long revision) =>
+        If(key, new Compare { Target = CompareTarget.Create, CreateRevision = revision });
 
     /// <summary>Requires that the key was last modified at the revision. 0 requires that it does not exist.</summary>
-    public Txn IfModified(string key, long revision) => If(key, new Compare { Target = CompareTarget.Mod, ModRevision = revision });
+    public Txn IfModified(string key, long revision) =>
+        If(key, new Compare { Target = CompareTarget.Mod, ModRevision = revision });
 
-    public Txn IfValue(string key, string value) => If(key, new Compare { Target = CompareTarget.Value, Value = ByteString.CopyFromUtf8(value) });
+    public Txn IfValue(string key, string value) =>
+        If(key, new Compare { Target = CompareTarget.Value, Value = ByteString.CopyFromUtf8(value) });
 
     /// <summary>Requires that no key with the prefix was modified after the revision.</summary>
     public Txn IfNoneModifiedAfter(string prefix, long revision) => If(
-        prefix, new Compare { Target = CompareTarget.Mod, Result = CompareResult.Less, ModRevision = revision + 1, RangeEnd = EtcdKeys.EndOf(prefix) });
+        prefix,
+        new Compare
+        {
+            Target = CompareTarget.Mod,
+            Result = CompareResult.Less,
+            ModRevision = revision + 1,
+            RangeEnd = EtcdKeys.EndOf(prefix),
+        });
 
     public Txn Then(params IEnumerable<RequestOp> operations)
     {
@@ -39,14 +49,24 @@ internal sealed class Txn
     }
 
     public static RequestOp Put(string key, string value, long lease = 0) =>
-        new() { RequestPut = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value), Lease = lease } };
+        new()
+        {
+            RequestPut = new PutRequest
+            {
+                Key = ByteString.CopyFromUtf8(key),
+                Value = ByteString.CopyFromUtf8(value),
+                Lease = lease,
+            },
+        };
 
-    public static RequestOp Delete(string key) => new() { RequestDeleteRange = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(key) } };
+    public static RequestOp Delete(string key) =>
+        new() { RequestDeleteRange = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(key) } };
 
     /// <summary>Creates an operation that runs a nested transaction.</summary>
     public static RequestOp Nested(Txn transaction) => new() { RequestTxn = transaction.Request };
 
-    public static RequestOp Get(string key) => new() { RequestRange = new RangeRequest { Key = ByteString.CopyFromUtf8(key) } };
+    public static RequestOp Get(string key) =>
+        new() { RequestRange = new RangeRequest { Key = ByteString.CopyFromUtf8(key) } };
 
     /// <summary>Reads the keys with the prefix in creation order, optionally only the first few.</summary>
     public static RequestOp GetAll(string prefix, int limit = 0) => new()

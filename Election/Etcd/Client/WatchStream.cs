@@ -28,12 +28,18 @@ internal sealed class WatchStream : IDisposable
     /// <param name="revision">The first revision to report, or 0 to report only future changes.</param>
     /// <param name="onEvent">Called for each change.</param>
     /// <param name="onStateChanged">Called when the watch has started, and when it has ended.</param>
-    public WatchStream(EtcdClient client, string prefix, long revision, Action<WatchEvent> onEvent, Action onStateChanged)
+    public WatchStream(
+        EtcdClient client, string prefix, long revision, Action<WatchEvent> onEvent, Action onStateChanged)
     {
         _client = client;
         _onEvent = onEvent;
         _onStateChanged = onStateChanged;
-        var request = new WatchCreateRequest { Key = ByteString.CopyFromUtf8(prefix), RangeEnd = EtcdKeys.EndOf(prefix), StartRevision = revision };
+        var request = new WatchCreateRequest
+        {
+            Key = ByteString.CopyFromUtf8(prefix),
+            RangeEnd = EtcdKeys.EndOf(prefix),
+            StartRevision = revision,
+        };
         _ = DetachedTask.Start(() => RunAsync(request));
     }
 
@@ -44,7 +50,8 @@ internal sealed class WatchStream : IDisposable
     public StoreUnavailableException? Error => _failure;
 
     /// <summary>Waits until the server has confirmed the watch.</summary>
-    public Task WaitUntilStartedAsync(CancellationToken cancellationToken) => _started.Task.WaitAsync(cancellationToken);
+    public Task WaitUntilStartedAsync(CancellationToken cancellationToken) =>
+        _started.Task.WaitAsync(cancellationToken);
 
     public void Dispose() => _ = StopAsync();
 

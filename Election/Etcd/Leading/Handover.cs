@@ -39,7 +39,8 @@ internal static class Handover
     /// <param name="election">The election name.</param>
     /// <param name="successorTerm">The successor's term.</param>
     /// <param name="queueRevision">The revision at which the leader read the queue.</param>
-    public static Txn CreateHandover(this TermRecord record, string election, TermRecord successorTerm, long queueRevision) => new Txn()
+    public static Txn CreateHandover(
+        this TermRecord record, string election, TermRecord successorTerm, long queueRevision) => new Txn()
         .IfCreated(record.Key, record.Created)
         .IfValue(EtcdKeys.Term(election), record.ToString())
         .IfCreated(successorTerm.Key, successorTerm.Created)
@@ -47,5 +48,8 @@ internal static class Handover
         .Then(
             Txn.Delete(record.Key),
             Txn.Put(EtcdKeys.Term(election), successorTerm.ToString()),
-            Txn.Put(EtcdKeys.Fence(election), new Fence(successorTerm.Token, successorTerm.Holder) { Previous = (record.Token, record.Holder) }.ToString()));
+            Txn.Put(
+                EtcdKeys.Fence(election),
+                new Fence(successorTerm.Token, successorTerm.Holder) { Previous = (record.Token, record.Holder) }
+                    .ToString()));
 }

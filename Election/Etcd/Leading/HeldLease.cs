@@ -30,7 +30,13 @@ internal sealed class HeldLease : IDisposable
     /// <param name="snapshot">The election state and queue as read before the grant.</param>
     /// <param name="previousTermReleased">True if the previous leader released its lease.</param>
     public HeldLease(
-        EtcdClient client, TimeProvider clock, Candidacy candidacy, TermRecord record, long anchoredAt, LeaseSnapshot snapshot, bool? previousTermReleased)
+        EtcdClient client,
+        TimeProvider clock,
+        Candidacy candidacy,
+        TermRecord record,
+        long anchoredAt,
+        LeaseSnapshot snapshot,
+        bool? previousTermReleased)
     {
         _client = client;
         _clock = clock;
@@ -38,7 +44,9 @@ internal sealed class HeldLease : IDisposable
         _record = record;
         _snapshot = snapshot;
         _wakeSignal = new WakeSignal(clock, candidacy.LeaseDuration / 10);
-        Grant = new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchoredAt) { PreviousTermReleased = previousTermReleased };
+        Grant = new Grant(
+            new Term(candidacy.Election, candidacy.Id, record.Token),
+            anchoredAt) { PreviousTermReleased = previousTermReleased };
         _ = DetachedTask.Start(WatchAsync);
     }
 
@@ -56,7 +64,11 @@ internal sealed class HeldLease : IDisposable
     public async ValueTask<RenewAnswer> RenewAsync(TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         var (_, renewedAt) = await _client.ExecuteAndKeepAliveAsync(
-            Txn.Of(Txn.Get(_record.Key)), _record.Lease, RequestTimeout.ForLease(leaseDuration), cancellationToken, isHeld: response => response.KeyOf(0).Created == _record.Created);
+            Txn.Of(Txn.Get(_record.Key)),
+            _record.Lease,
+            RequestTimeout.ForLease(leaseDuration),
+            cancellationToken,
+            isHeld: response => response.KeyOf(0).Created == _record.Created);
         return renewedAt is null ? RenewAnswer.Lost : RenewAnswer.Renewed;
     }
 
@@ -112,12 +124,14 @@ internal sealed class HeldLease : IDisposable
         var waiters = snapshot.Queue.Where(p => p.Key != _record.Key).ToList();
         // An entry of this same incarnation is left over from an abandoned attempt, so no candidate would take the
         // term.
-        if (waiters is not [{ Candidate: { } holder, Lease: { } lease, Seconds: > 0 } next, ..] || holder == _record.Holder ||
+        if (waiters is not [{ Candidate: { } holder, Lease: { } lease, Seconds: > 0 } next, ..] ||
+            holder == _record.Holder ||
             waiters.Exists(p => p.Candidate is null || p.Priority > next.Priority))
             return null;
         var token = FencingToken.Next(next.TokenAfter(_record) - 1, _candidacy.HighestToken, _client.Time.Microseconds);
         var successorTerm = new TermRecord(
-            token, holder, next.Address, _client.Time.Now, next.Key, next.Created, lease, next.Seconds, _record.FirstToken, Released: false);
+            token, holder, next.Address, _client.Time.Now, next.Key, next.Created, lease, next.Seconds,
+            _record.FirstToken, Released: false);
         return _record.CreateHandover(Term.Election, successorTerm, snapshot.Revision);
     }
 
@@ -133,7 +147,8 @@ internal sealed class HeldLease : IDisposable
         for (var revision = _snapshot.Revision + 1; !_hasEnded; revision = 0)
         {
             var openedAt = _clock.GetTimestamp();
-            using var watch = new WatchStream(_client, EtcdKeys.Queue(Term.Election), revision, OnQueueChanged, _wakeSignal.Set);
+            using var watch =
+                new WatchStream(_client, EtcdKeys.Queue(Term.Election), revision, OnQueueChanged, _wakeSignal.Set);
             // The history since the last watch may have been compacted. The renewal detects what happened in between.
             var isReconnect = revision == 0;
             while (watch.Error is null && !_hasEnded)
@@ -169,7 +184,8 @@ internal sealed class HeldLease : IDisposable
         _isSnapshotStale = false;
         try
         {
-            _snapshot = LeaseSnapshot.Of(await _client.ExecuteAsync(Txn.Of(LeaseSnapshot.Operations(Term.Election)), CancellationToken.None));
+            _snapshot = LeaseSnapshot.Of(
+                await _client.ExecuteAsync(Txn.Of(LeaseSnapshot.Operations(Term.Election)), CancellationToken.None));
         }
         catch (StoreUnavailableException)
         {

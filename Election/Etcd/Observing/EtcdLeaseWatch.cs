@@ -3,7 +3,9 @@ namespace AspireElection.Stores.Etcd;
 /// <summary>
 /// Observes one election. It reads the state once, and then publishes the updates of the process's cache.
 /// </summary>
-internal sealed class EtcdLeaseWatch(EtcdClient client, TimeProvider clock, LeaseCache cache, Func<WatchStream> watchTerms, ObservedLease observed) : LeaseWatch(observed, clock)
+internal sealed class EtcdLeaseWatch(
+    EtcdClient client, TimeProvider clock, LeaseCache cache, Func<WatchStream> watchTerms, ObservedLease observed)
+    : LeaseWatch(observed, clock)
 {
     private WatchStream? _termsWatch;
     private volatile Sighting? _published;
@@ -24,7 +26,10 @@ internal sealed class EtcdLeaseWatch(EtcdClient client, TimeProvider clock, Leas
             throw error;
         // This process's heartbeats read the state once per lease duration. A process without heartbeats reads it here.
         if (!woken)
-            cache.Update(LeaseSnapshot.Of(await client.ExecuteAsync(Txn.Of(LeaseSnapshot.Operations(Observed.Election, limit: 1)), StartRequest())));
+            cache.Update(
+                LeaseSnapshot.Of(
+                    await client.ExecuteAsync(
+                        Txn.Of(LeaseSnapshot.Operations(Observed.Election, limit: 1)), StartRequest())));
         var (newest, staleAt) = cache.Latest;
         if (!ReferenceEquals(newest, _published))
         {

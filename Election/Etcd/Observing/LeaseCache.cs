@@ -106,7 +106,9 @@ internal sealed class LeaseCache(TimeProvider clock)
             return new Sighting(GetExternalLeader(external), GetExpiry(ExternalLeaseSeconds));
         var hasLeader = _term is { Released: false } && (!_isFirstKnown || _first?.Key == _term.Key);
         return hasLeader
-            ? new Sighting(new Leader(_term!.Holder.NodeId, _term.Holder.Incarnation, _term.Address, _term.Token, _term.Since), GetExpiry(_term.Seconds))
+            ? new Sighting(
+                new Leader(_term!.Holder.NodeId, _term.Holder.Incarnation, _term.Address, _term.Token, _term.Since),
+                GetExpiry(_term.Seconds))
             : new Sighting(null, 0, _term is { Released: true });
     }
 
@@ -117,7 +119,8 @@ internal sealed class LeaseCache(TimeProvider clock)
     private Leader GetExternalLeader(QueueRecord external)
     {
         if (_externalKey != external.Key)
-            (_externalKey, _externalToken, _externalSince) = (external.Key, external.TokenAfter(_term), clock.GetUtcNow());
+            (_externalKey, _externalToken, _externalSince) =
+                (external.Key, external.TokenAfter(_term), clock.GetUtcNow());
         return new Leader(external.Value, string.Empty, null, _externalToken, _externalSince);
     }
 

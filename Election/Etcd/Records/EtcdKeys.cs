@@ -19,7 +19,8 @@ internal static class EtcdKeys
 
     public static string Queue(string election) => election + "/";
 
-    public static string QueueEntry(string election, long leaseId) => Queue(election) + leaseId.ToString("x", CultureInfo.InvariantCulture);
+    public static string QueueEntry(string election, long leaseId) =>
+        Queue(election) + leaseId.ToString("x", CultureInfo.InvariantCulture);
 
     public static string Fence(string election) => Data(election) + "fence";
 

@@ -27,9 +27,13 @@ internal readonly record struct Fence(long Token, CandidateId Holder)
     public bool Rejects(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
 
     /// <summary>Returns whether a term is the direct predecessor, which may still write its handover note.</summary>
-    public bool Follows(Term term) => Previous is { } previous && previous.Token == term.Token && previous.Holder == term.Candidate;
+    public bool Follows(Term term) =>
+        Previous is { } previous && previous.Token == term.Token && previous.Holder == term.Candidate;
 
-    public override string ToString() => Previous is { } previous ? $"{FormatEntry(Token, Holder)}\n{FormatEntry(previous.Token, previous.Holder)}" : FormatEntry(Token, Holder);
+    public override string ToString() =>
+        Previous is { } previous
+            ? $"{FormatEntry(Token, Holder)}\n{FormatEntry(previous.Token, previous.Holder)}"
+            : FormatEntry(Token, Holder);
 
     private static (long Token, CandidateId Holder)? ParseEntry(string text) =>
         text.Split(':', 2) is [var token, var holder] && holder.Split('#', 2) is [var node, var incarnation] &&
@@ -37,5 +41,6 @@ internal readonly record struct Fence(long Token, CandidateId Holder)
             ? (number, new CandidateId(node, incarnation))
             : null;
 
-    private static string FormatEntry(long token, CandidateId holder) => string.Create(CultureInfo.InvariantCulture, $"{token}:{holder}");
+    private static string FormatEntry(long token, CandidateId holder) =>
+        string.Create(CultureInfo.InvariantCulture, $"{token}:{holder}");
 }

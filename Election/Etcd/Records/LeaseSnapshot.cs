@@ -8,7 +8,8 @@ namespace AspireElection.Stores.Etcd;
 /// <param name="Term">The last term, or null if there has been none.</param>
 /// <param name="TermModified">The revision at which the term record was last written.</param>
 /// <param name="Queue">The queue in order, or only its first entry.</param>
-internal sealed record LeaseSnapshot(long Revision, long RequestedAt, TermRecord? Term, long TermModified, IReadOnlyList<QueueRecord> Queue)
+internal sealed record LeaseSnapshot(
+    long Revision, long RequestedAt, TermRecord? Term, long TermModified, IReadOnlyList<QueueRecord> Queue)
 {
     public QueueRecord? First => Queue.Count > 0 ? Queue[0] : null;
 
@@ -24,6 +25,10 @@ internal sealed record LeaseSnapshot(long Revision, long RequestedAt, TermRecord
     {
         var term = response.KeyOf(index + 1);
         return new LeaseSnapshot(
-            response.Content.Header.Revision, response.SentAt, TermRecord.Parse(term.Value), term.Modified, [.. response.KeysOf(index).Select(QueueRecord.Of)]);
+            response.Content.Header.Revision,
+            response.SentAt,
+            TermRecord.Parse(term.Value),
+            term.Modified,
+            [.. response.KeysOf(index).Select(QueueRecord.Of)]);
     }
 }

@@ -14,7 +14,13 @@ namespace AspireElection.Stores.Etcd;
 /// The TTL of its lease, or 0 if the entry does not state one. Such a candidate does not accept direct handovers.
 /// </param>
 internal sealed record QueueRecord(
-    string Key, long Created, CandidateId? Candidate, int Priority, string Value, string? Address = null, long Seconds = 0)
+    string Key,
+    long Created,
+    CandidateId? Candidate,
+    int Priority,
+    string Value,
+    string? Address = null,
+    long Seconds = 0)
 {
     private const int MaxValueLength = 128;
 
@@ -26,7 +32,8 @@ internal sealed record QueueRecord(
                 return null;
             var candidate = new CandidateId(node, incarnation);
             return new QueueRecord(
-                key.Key, key.Created, candidate, (int)json.Number("priority"), candidate.ToString(), (string?)json["address"], json.Number("seconds"));
+                key.Key, key.Created, candidate, (int)json.Number("priority"), candidate.ToString(),
+                (string?)json["address"], json.Number("seconds"));
         });
         if (own is not null)
             return own;
@@ -38,7 +45,8 @@ internal sealed record QueueRecord(
     /// Returns the minimum token of a term that starts at this entry. It is above the last term's token and, because
     /// revisions increase, above the token reported for any external leader in between.
     /// </summary>
-    public long TokenAfter(TermRecord? last) => last is null ? Created : last.Token + Math.Max(1, Created - last.Created);
+    public long TokenAfter(TermRecord? last) =>
+        last is null ? Created : last.Token + Math.Max(1, Created - last.Created);
 
     /// <summary>Returns the value that a candidate stores in its entry, which <c>etcdctl elect</c> displays.</summary>
     public static string ValueOf(Candidacy candidacy) => new JsonObject
@@ -54,5 +62,11 @@ internal sealed record QueueRecord(
 
     /// <summary>The ID of the etcd lease that the key is attached to, which is part of the key's name.</summary>
     public long? Lease =>
-        long.TryParse(Key.AsSpan(Key.LastIndexOf('/') + 1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var lease) ? lease : null;
+        long.TryParse(
+            Key.AsSpan(Key.LastIndexOf('/') + 1),
+            NumberStyles.AllowHexSpecifier,
+            CultureInfo.InvariantCulture,
+            out var lease)
+            ? lease
+            : null;
 }

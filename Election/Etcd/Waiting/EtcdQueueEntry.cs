@@ -8,7 +8,8 @@ namespace AspireElection.Stores.Etcd;
 /// head of the queue, it yields to higher-priority candidates and then acquires the term.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "LeaveAsync disposes the watch and is always called.")]
-internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, LeaseCache cache, Candidacy candidacy) : IQueueEntry
+internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, LeaseCache cache, Candidacy candidacy)
+    : IQueueEntry
 {
     private readonly TimeSpan _timeout = RequestTimeout.ForLease(candidacy.LeaseDuration);
     private readonly QueueHead _head = new(client, clock, candidacy);
@@ -44,7 +45,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
         if (_snapshot is null)
             return await EvaluateAsync(await JoinAsync(cancellationToken), cancellationToken);
         if (clock.GetTimestamp() >= RenewAt)
-            _renewedAt = await client.KeepAliveAsync(_leaseId, _timeout, cancellationToken) ?? throw CreateLeaseLostError();
+            _renewedAt =
+                await client.KeepAliveAsync(_leaseId, _timeout, cancellationToken) ?? throw CreateLeaseLostError();
         if (_predecessor is { } predecessor)
         {
             if (!predecessor.IsGone && predecessor.IsWatched)
@@ -63,7 +65,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     public async ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken)
     {
         Held = _isDesignated
-            ? new HeldLease(client, clock, candidacy, _snapshot!.Term!, _renewedAt, _snapshot, previousTermReleased: true)
+            ? new HeldLease(
+                client, clock, candidacy, _snapshot!.Term!, _renewedAt, _snapshot, previousTermReleased: true)
             : await WriteTermAsync(_snapshot!, cancellationToken);
         return Held?.Grant;
     }
@@ -82,9 +85,14 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
         {
             // The candidate may have just been designated as successor, or have acquired a term whose response was
             // lost.
-            var snapshot = LeaseSnapshot.Of(await client.ExecuteAsync(Txn.Of(LeaseSnapshot.Operations(candidacy.Election, limit: 1)), CancellationToken.None, RequestTimeout.Cleanup));
+            var snapshot = LeaseSnapshot.Of(
+                await client.ExecuteAsync(
+                    Txn.Of(LeaseSnapshot.Operations(candidacy.Election, limit: 1)),
+                    CancellationToken.None,
+                    RequestTimeout.Cleanup));
             if (OwnsTerm(snapshot))
-                await client.ExecuteAsync(snapshot.Term!.CreateRelease(candidacy.Election), CancellationToken.None, RequestTimeout.Cleanup);
+                await client.ExecuteAsync(
+                    snapshot.Term!.CreateRelease(candidacy.Election), CancellationToken.None, RequestTimeout.Cleanup);
             await client.RevokeAsync(_leaseId);
         }
         catch (StoreUnavailableException)
@@ -116,7 +124,11 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     {
         // The key contains the lease ID, so an existing key was written by a request whose response was lost.
         var join = new Txn().IfCreated(_key, 0)
-            .Then([Txn.Put(_key, QueueRecord.ValueOf(candidacy), _leaseId), .. LeaseSnapshot.Operations(candidacy.Election)])
+            .Then(
+            [
+                Txn.Put(_key, QueueRecord.ValueOf(candidacy), _leaseId),
+                .. LeaseSnapshot.Operations(candidacy.Election),
+            ])
             .Else([Txn.Get(_key), .. LeaseSnapshot.Operations(candidacy.Election)]);
         var snapshot = Observe(LeaseSnapshot.Of(await client.ExecuteAsync(join, cancellationToken, _timeout), 1));
         // These keys are left over from attempts that this same incarnation has abandoned.
@@ -132,7 +144,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     /// </summary>
     private async ValueTask<LeaseSnapshot> ReadAsync(CancellationToken cancellationToken)
     {
-        var (response, renewedAt) = await client.ExecuteAndKeepAliveAsync(Txn.Of(LeaseSnapshot.Operations(candidacy.Election)), _leaseId, _timeout, cancellationToken);
+        var (response, renewedAt) = await client.ExecuteAndKeepAliveAsync(
+            Txn.Of(LeaseSnapshot.Operations(candidacy.Election)), _leaseId, _timeout, cancellationToken);
         _renewedAt = renewedAt ?? throw CreateLeaseLostError();
         return Observe(LeaseSnapshot.Of(response));
     }
@@ -156,16 +169,20 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     /// designated.
     /// </returns>
     private bool IsDesignated(LeaseSnapshot snapshot) =>
-        OwnsTerm(snapshot) && snapshot.First?.Key == _key && snapshot.Term!.Token > candidacy.HighestTokenOfOthers && _head.LostUntil(snapshot.Term) is null;
+        OwnsTerm(snapshot) && snapshot.First?.Key == _key && snapshot.Term!.Token > candidacy.HighestTokenOfOthers &&
+        _head.LostUntil(snapshot.Term) is null;
 
     private bool OwnsTerm(LeaseSnapshot snapshot) =>
-        snapshot.Term is { Released: false } term && term.Key == _key && term.Created == _created && term.Holder == candidacy.Id;
+        snapshot.Term is { Released: false } term && term.Key == _key && term.Created == _created &&
+        term.Holder == candidacy.Id;
 
     private async ValueTask<LeaseSnapshot> RequeueAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
     {
         // This takes two transactions, because one cannot both delete and put a key. A term that was handed to this
         // candidate is released, because it would block the next one.
-        var leave = OwnsTerm(snapshot) ? snapshot.Term!.CreateRelease(candidacy.Election) : new Txn().IfCreated(_key, _created).Then(Txn.Delete(_key));
+        var leave = OwnsTerm(snapshot)
+            ? snapshot.Term!.CreateRelease(candidacy.Election)
+            : new Txn().IfCreated(_key, _created).Then(Txn.Delete(_key));
         await client.ExecuteAsync(leave, cancellationToken, _timeout);
         return await JoinAsync(cancellationToken);
     }
@@ -176,18 +193,29 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     /// </summary>
     private async ValueTask<HeldLease?> WriteTermAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
     {
-        var token = FencingToken.Next(snapshot.First!.TokenAfter(snapshot.Term) - 1, candidacy.HighestToken, client.Time.Microseconds);
+        var token = FencingToken.Next(
+            snapshot.First!.TokenAfter(snapshot.Term) - 1, candidacy.HighestToken, client.Time.Microseconds);
         var term = new TermRecord(
             token, candidacy.Id, candidacy.Address, client.Time.Now, _key, _created, _leaseId,
             EtcdLease.ToSeconds(candidacy.LeaseDuration), snapshot.Term?.FirstToken ?? token, Released: false);
         var termKey = EtcdKeys.Term(candidacy.Election);
         var acquire = new Txn().IfCreated(_key, _created).IfModified(termKey, snapshot.TermModified)
-            .Then(Txn.Put(termKey, term.ToString()), Txn.Put(EtcdKeys.Fence(candidacy.Election), new Fence(token, candidacy.Id).ToString()))
+            .Then(
+                Txn.Put(termKey, term.ToString()),
+                Txn.Put(EtcdKeys.Fence(candidacy.Election), new Fence(token, candidacy.Id).ToString()))
             .Else(Txn.Get(termKey), Txn.Get(_key));
         var response = await client.ExecuteAsync(acquire, cancellationToken, _timeout);
         // An earlier request, whose response was lost, may already have written the term.
-        return response.Content.Succeeded || (response.KeyOf(0).Value == term.ToString() && response.KeyOf(1).Created == _created)
-            ? new HeldLease(client, clock, candidacy, term, _renewedAt, snapshot, previousTermReleased: snapshot.Term is { Released: true } ? true : null)
+        return response.Content.Succeeded ||
+            (response.KeyOf(0).Value == term.ToString() && response.KeyOf(1).Created == _created)
+            ? new HeldLease(
+                client,
+                clock,
+                candidacy,
+                term,
+                _renewedAt,
+                snapshot,
+                previousTermReleased: snapshot.Term is { Released: true } ? true : null)
             : null;
     }
 

@@ -27,14 +27,18 @@ internal sealed class QueueHead(EtcdClient client, TimeProvider clock, Candidacy
     /// Returns the end of the trust window of any term that the server has lost, or null if there is none.
     /// </summary>
     public long? LostUntil(TermRecord? record) =>
-        candidacy.LostUntil(clock, token => record is not null && token >= record.FirstToken && token <= record.Token) is > long.MinValue and var until ? until : null;
+        candidacy.LostUntil(clock, token => record is not null && token >= record.FirstToken && token <= record.Token)
+            is > long.MinValue and var until
+            ? until
+            : null;
 
     /// <summary>
     /// Returns the timestamp until which the head of the queue must wait, or null. It waits for the end of a term that
     /// a wiped server has lost, and for a leader whose key was deleted while its etcd lease still exists, because that
     /// leader is still in its trust window.
     /// </summary>
-    public async ValueTask<long?> BlockedUntilAsync(LeaseSnapshot snapshot, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<long?> BlockedUntilAsync(
+        LeaseSnapshot snapshot, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (LostUntil(snapshot.Term) is { } until)
             return until;

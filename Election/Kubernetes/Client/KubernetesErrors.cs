@@ -23,7 +23,8 @@ internal static class KubernetesErrors
     /// <summary>Returns the address of a server without the credentials that it may contain.</summary>
     public static string FormatAddress(Uri server) => $"{server.Scheme}://{server.Authority}";
 
-    public static StoreUnavailableException Create(Uri server, string namespaceName, Exception failure, TimeSpan timeout)
+    public static StoreUnavailableException Create(
+        Uri server, string namespaceName, Exception failure, TimeSpan timeout)
     {
         if (failure is HttpOperationException httpError)
             failure = ErrorResponse.WithoutCredentials(httpError);
@@ -31,9 +32,11 @@ internal static class KubernetesErrors
     }
 
     /// <summary>Describes the result of an access review.</summary>
-    public static StoreUnavailableException Denied(Uri server, string namespaceName, string[] verbs, string? reason) => new(
-        $"kubernetes {FormatAddress(server)} does not allow this node to {string.Join(", ", verbs)} leases " +
-        $"in namespace '{namespaceName}'{(reason is null ? "" : $" ({UntrustedText.Line(reason)})")}; {GrantAdvice}");
+    public static StoreUnavailableException Denied(Uri server, string namespaceName, string[] verbs, string? reason) =>
+        new(
+            $"kubernetes {FormatAddress(server)} does not allow this node to {string.Join(", ", verbs)} leases " +
+            $"in namespace '{namespaceName}'{(reason is null ? "" : $" ({UntrustedText.Line(reason)})")}; " +
+            $"{GrantAdvice}");
 
     private static string Describe(Uri server, string namespaceName, Exception failure, TimeSpan timeout)
     {

@@ -27,29 +27,42 @@ internal sealed class LeaseApi(IKubernetes client, string namespaceName, TimePro
     public TimeProvider Clock => clock;
 
     /// <summary>Returns the Lease, or null if it does not exist, and the resource version to watch from.</summary>
-    public async ValueTask<(V1Lease? Lease, string Version)> ReadAsync(string name, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<(V1Lease? Lease, string Version)> ReadAsync(
+        string name, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var list = await SendAsync(
-            t => client.CoordinationV1.ListNamespacedLeaseWithHttpMessagesAsync(namespaceName, fieldSelector: NameSelector(name), cancellationToken: t),
+            t =>
+                client.CoordinationV1.ListNamespacedLeaseWithHttpMessagesAsync(
+                    namespaceName, fieldSelector: NameSelector(name), cancellationToken: t),
             timeout, isIdempotent: true, [], cancellationToken);
         return (list!.Items.FirstOrDefault(), list.Metadata.ResourceVersion);
     }
 
     /// <summary>Creates a Lease. Returns null if one with this name already exists.</summary>
     public ValueTask<V1Lease?> CreateAsync(
-        string name, Dictionary<string, string> annotations, V1LeaseSpec spec, TimeSpan timeout, CancellationToken cancellationToken, bool isIdempotent = true)
+        string name,
+        Dictionary<string, string> annotations,
+        V1LeaseSpec spec,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        bool isIdempotent = true)
     {
         var lease = new V1Lease { Metadata = new V1ObjectMeta { Name = name, Annotations = annotations }, Spec = spec };
         return SendAsync(
-            t => client.CoordinationV1.CreateNamespacedLeaseWithHttpMessagesAsync(lease, namespaceName, cancellationToken: t),
+            t =>
+                client.CoordinationV1.CreateNamespacedLeaseWithHttpMessagesAsync(
+                    lease, namespaceName, cancellationToken: t),
             timeout, isIdempotent, [HttpStatusCode.Conflict], cancellationToken);
     }
 
     /// <summary>Patches a Lease. Returns null if it does not exist or its resource version does not match.</summary>
     public ValueTask<V1Lease?> PatchAsync(
-        string name, V1Patch patch, TimeSpan timeout, CancellationToken cancellationToken, bool isIdempotent = true) => SendAsync(
-            t => client.CoordinationV1.PatchNamespacedLeaseWithHttpMessagesAsync(patch, name, namespaceName, cancellationToken: t),
-            timeout, isIdempotent, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancellationToken);
+        string name, V1Patch patch, TimeSpan timeout, CancellationToken cancellationToken, bool isIdempotent = true) =>
+            SendAsync(
+                t =>
+                    client.CoordinationV1.PatchNamespacedLeaseWithHttpMessagesAsync(
+                        patch, name, namespaceName, cancellationToken: t),
+                timeout, isIdempotent, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancellationToken);
 
     /// <summary>Streams the changes after a version until the server ends the watch or the connection breaks.</summary>
     public async IAsyncEnumerable<(V1Lease Lease, bool IsDeleted)> WatchAsync(
@@ -57,7 +70,12 @@ internal sealed class LeaseApi(IKubernetes client, string namespaceName, TimePro
     {
         var ended = false;
         var events = client.CoordinationV1.WatchListNamespacedLeaseAsync(
-            namespaceName, fieldSelector: NameSelector(name), resourceVersion: version, timeoutSeconds: WatchTimeoutSeconds, onError: _ => ended = true, cancellationToken: cancellationToken);
+            namespaceName,
+            fieldSelector: NameSelector(name),
+            resourceVersion: version,
+            timeoutSeconds: WatchTimeoutSeconds,
+            onError: _ => ended = true,
+            cancellationToken: cancellationToken);
         await foreach (var (type, lease) in events)
         {
             if (ended)
@@ -79,7 +97,11 @@ internal sealed class LeaseApi(IKubernetes client, string namespaceName, TimePro
     /// <param name="nullStatusCodes">The expected error status codes, for which null is returned.</param>
     /// <param name="cancellationToken">Cancels the wait. The server may still apply the request.</param>
     private async ValueTask<T?> SendAsync<T>(
-        Func<CancellationToken, Task<HttpOperationResponse<T>>> request, TimeSpan timeout, bool isIdempotent, HttpStatusCode[] nullStatusCodes, CancellationToken cancellationToken)
+        Func<CancellationToken, Task<HttpOperationResponse<T>>> request,
+        TimeSpan timeout,
+        bool isIdempotent,
+        HttpStatusCode[] nullStatusCodes,
+        CancellationToken cancellationToken)
         where T : class
     {
         using var limit = new CancellationTokenSource(timeout, clock);

@@ -9,9 +9,13 @@ internal static class Patches
     /// <param name="annotations">The annotations to set. A null value removes the annotation.</param>
     /// <param name="version">The resource version that the Lease must have, or null to patch unconditionally.</param>
     /// <param name="spec">The spec fields to set.</param>
-    public static V1Patch Create(IEnumerable<KeyValuePair<string, string?>> annotations, string? version = null, JsonObject? spec = null)
+    public static V1Patch Create(
+        IEnumerable<KeyValuePair<string, string?>> annotations, string? version = null, JsonObject? spec = null)
     {
-        var metadata = new JsonObject { ["annotations"] = new JsonObject(annotations.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value))) };
+        var metadata = new JsonObject
+        {
+            ["annotations"] = new JsonObject(annotations.Select(a => KeyValuePair.Create(a.Key, (JsonNode?)a.Value))),
+        };
         var patch = new JsonObject { ["metadata"] = metadata };
         if (version is not null)
             metadata["resourceVersion"] = version;

@@ -57,7 +57,8 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
             }
 
             if (retry == MaxRetries)
-                throw new StoreUnavailableException(denial.Message, denial.InnerException) { IsPermissionDenied = true };
+                throw new StoreUnavailableException(
+                    denial.Message, denial.InnerException) { IsPermissionDenied = true };
             await Task.Delay(RetryDelay, clock, cancellationToken);
         }
     }
@@ -81,7 +82,8 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
         {
             // The review is optional: the campaign's own requests report what is wrong. Repeating it would add to
             // the load of a server that is throttling or failing.
-            _isReviewed = httpError.Response?.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden);
+            _isReviewed =
+                httpError.Response?.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden);
             return new Review([], null, IsForbidden(httpError));
         }
     }

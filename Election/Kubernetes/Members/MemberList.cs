@@ -33,11 +33,17 @@ internal sealed class MemberList(LeaseApi api, LeaseCache cache, MembersLease le
         {
             // Another client with the same incarnation may have joined earlier.
             var annotations = await lease.ReadAsync(RequestTimeout.Max, cancellationToken);
-            joined = annotations.TryGetValue(key, out var text) && UntrustedJson.Parse(text, LeaseJson.Default.Member) is { } existing ? existing.Joined : api.Time.Now;
+            joined = annotations.TryGetValue(key, out var text) &&
+                UntrustedJson.Parse(text, LeaseJson.Default.Member) is { } existing
+                ? existing.Joined
+                : api.Time.Now;
         }
 
         var member = self with { Joined = joined, LastHeartbeat = api.Time.Now };
-        var all = await lease.WriteAsync([new(key, JsonSerializer.Serialize(member, LeaseJson.Default.Member))], RequestTimeout.Max, cancellationToken);
+        var all = await lease.WriteAsync(
+            [new(key, JsonSerializer.Serialize(member, LeaseJson.Default.Member))],
+            RequestTimeout.Max,
+            cancellationToken);
         _joined[self.Id] = joined;
         ClearLeader(self.Id);
         if (cache.Latest?.IsHeldBy(self.Id) == true)
@@ -57,7 +63,8 @@ internal sealed class MemberList(LeaseApi api, LeaseCache cache, MembersLease le
     {
         _joined.TryRemove(id, out _);
         ClearLeader(id);
-        await lease.WriteAsync([new(KeyOf(id), null), new(QueueKeyOf(KeyOf(id)), null)], RequestTimeout.Max, cancellationToken);
+        await lease.WriteAsync(
+            [new(KeyOf(id), null), new(QueueKeyOf(KeyOf(id)), null)], RequestTimeout.Max, cancellationToken);
     }
 
     /// <summary>
@@ -73,7 +80,8 @@ internal sealed class MemberList(LeaseApi api, LeaseCache cache, MembersLease le
             lease.StopWatch();
         }
 
-        var removed = await lease.RemoveAsync(() => WithQueueKeys(lease.Unresponsive.GetStale(nodeTimeout).Keys), cancellationToken);
+        var removed = await lease.RemoveAsync(
+            () => WithQueueKeys(lease.Unresponsive.GetStale(nodeTimeout).Keys), cancellationToken);
         return removed.Count(k => k.StartsWith(MembersLease.MemberPrefix, StringComparison.Ordinal));
     }
 
@@ -103,7 +111,8 @@ internal sealed class MemberList(LeaseApi api, LeaseCache cache, MembersLease le
         .Ranked();
 
     private Member WithRenewalAsHeartbeat(Member member) =>
-        cache.Latest is { RenewedAt: { } renewedAt } held && held.IsHeldBy(member.Id) && renewedAt > member.LastHeartbeat
+        cache.Latest is { RenewedAt: { } renewedAt } held && held.IsHeldBy(member.Id) &&
+            renewedAt > member.LastHeartbeat
             ? member with { LastHeartbeat = renewedAt }
             : member;
 }

@@ -41,9 +41,11 @@ internal sealed class MembersLease(LeaseApi api, string name)
     /// <summary>
     /// Returns the key of a member or waiter. It is a hash, because annotation names are limited in length.
     /// </summary>
-    public static string KeyOf(CandidateId id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}")).AsSpan(0, 16));
+    public static string KeyOf(CandidateId id) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}")).AsSpan(0, 16));
 
-    public async ValueTask<IDictionary<string, string>> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+    public async ValueTask<IDictionary<string, string>> ReadAsync(
+        TimeSpan timeout, CancellationToken cancellationToken) =>
         Update((await api.ReadAsync(name, timeout, cancellationToken)).Lease);
 
     /// <summary>Sets annotations, and removes those whose value is null.</summary>
@@ -69,7 +71,9 @@ internal sealed class MembersLease(LeaseApi api, string name)
                 return Update(created);
         }
 
-        throw new StoreUnavailableException($"kubernetes: a write to the Lease {name} conflicted {MaxAttempts} times in a row; check what else writes to it");
+        throw new StoreUnavailableException(
+            $"kubernetes: a write to the Lease {name} conflicted {MaxAttempts} times in a row; " +
+            "check what else writes to it");
     }
 
     /// <summary>
@@ -85,7 +89,8 @@ internal sealed class MembersLease(LeaseApi api, string name)
             var keys = selectKeys();
             if (keys.Length == 0)
                 return [];
-            var patch = Patches.Create(keys.Select(k => KeyValuePair.Create(k, (string?)null)), lease!.Metadata.ResourceVersion);
+            var patch = Patches.Create(
+                keys.Select(k => KeyValuePair.Create(k, (string?)null)), lease!.Metadata.ResourceVersion);
             if (await api.PatchAsync(name, patch, RequestTimeout.Max, cancellationToken) is not null)
                 return keys;
         }
@@ -111,20 +116,27 @@ internal sealed class MembersLease(LeaseApi api, string name)
     /// </summary>
     private static bool CountsAsHeartbeat(string key, IDictionary<string, string> all) =>
         key.StartsWith(MemberPrefix, StringComparison.Ordinal) ||
-        (key.StartsWith(WaiterPrefix, StringComparison.Ordinal) && !all.ContainsKey(MemberPrefix + key[WaiterPrefix.Length..]));
+        (key.StartsWith(WaiterPrefix, StringComparison.Ordinal) &&
+            !all.ContainsKey(MemberPrefix + key[WaiterPrefix.Length..]));
 
     /// <summary>Caches a version unless a newer one is already cached, and returns its annotations.</summary>
     private IDictionary<string, string> Update(V1Lease? lease)
     {
         var snapshot = new Snapshot(
-            lease?.Metadata.Uid, LeaseView.ParseVersion(lease?.Metadata.ResourceVersion), lease?.Metadata.Annotations ?? new Dictionary<string, string>());
+            lease?.Metadata.Uid,
+            LeaseView.ParseVersion(lease?.Metadata.ResourceVersion),
+            lease?.Metadata.Annotations ?? new Dictionary<string, string>());
         lock (_lock)
         {
             if (snapshot.Uid != _latest.Uid || snapshot.ResourceVersion >= _latest.ResourceVersion)
             {
                 Volatile.Write(ref _latest, snapshot);
                 Unresponsive.Update(snapshot.Annotations.Where(a => CountsAsHeartbeat(a.Key, snapshot.Annotations))
-                    .Select(a => (a.Key, a.Value, api.Time.Now - UntrustedJson.Parse(a.Value, LeaseJson.Default.Member)?.LastHeartbeat)));
+                    .Select(a =>
+                        (
+                            a.Key,
+                            a.Value,
+                            api.Time.Now - UntrustedJson.Parse(a.Value, LeaseJson.Default.Member)?.LastHeartbeat)));
             }
         }
 

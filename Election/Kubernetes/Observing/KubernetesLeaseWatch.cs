@@ -1,7 +1,8 @@
 namespace AspireElection.Stores.Kubernetes;
 
 /// <summary>Observes one election by publishing each version of its Lease that this process receives.</summary>
-internal sealed class KubernetesLeaseWatch(LeaseCache cache, TimeProvider clock, ObservedLease observed) : LeaseWatch(observed, clock)
+internal sealed class KubernetesLeaseWatch(LeaseCache cache, TimeProvider clock, ObservedLease observed)
+    : LeaseWatch(observed, clock)
 {
     private readonly TimeProvider _clock = clock;
     private volatile LeaseView? _published;

@@ -81,13 +81,15 @@ internal sealed class LeaseCache(LeaseApi api, string name)
     }
 
     /// <summary>Reads the current Lease from the server.</summary>
-    public async ValueTask<LeaseView> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken) => (await ReadWithVersionAsync(timeout, cancellationToken)).View;
+    public async ValueTask<LeaseView> ReadAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        (await ReadWithVersionAsync(timeout, cancellationToken)).View;
 
     /// <summary>
     /// Writes a term record to the Lease, on condition that the Lease still has the version that was seen.
     /// </summary>
     /// <returns>The new version, or null if the Lease has changed.</returns>
-    public async ValueTask<LeaseView?> WriteAsync(LeaseView seen, TermRecord record, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<LeaseView?> WriteAsync(
+        LeaseView seen, TermRecord record, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var write = new LeaseWrite(record, seen, api.Time.Now);
         var written = seen.Lease is null
@@ -96,7 +98,8 @@ internal sealed class LeaseCache(LeaseApi api, string name)
         return written is null ? null : Update(written, written.Metadata.ResourceVersion, Clock.GetTimestamp());
     }
 
-    private async ValueTask<(LeaseView View, string Version)> ReadWithVersionAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    private async ValueTask<(LeaseView View, string Version)> ReadWithVersionAsync(
+        TimeSpan timeout, CancellationToken cancellationToken)
     {
         var requestedAt = Clock.GetTimestamp();
         var (lease, version) = await api.ReadAsync(name, timeout, cancellationToken);
@@ -151,7 +154,8 @@ internal sealed class LeaseCache(LeaseApi api, string name)
                 // Back off so that a watch that keeps ending immediately does not overload the server. No events arrive
                 // during the delay, so it is limited to a small fraction of the lease duration.
                 var maxDelay = RequestTimeout.ForLease(Latest!.Duration) / 2;
-                delay = Clock.GetElapsedTime(startedAt) > maxDelay ? InitialRetryDelay : delay * 2 < maxDelay ? delay * 2 : maxDelay;
+                delay = Clock.GetElapsedTime(startedAt) > maxDelay ? InitialRetryDelay
+                    : delay * 2 < maxDelay ? delay * 2 : maxDelay;
                 await Task.Delay(delay, Clock, watching.Token);
             }
         }
@@ -210,7 +214,9 @@ internal sealed class LeaseCache(LeaseApi api, string name)
                 idle.CancelAfter(IdleTimeout);
             }
         }
-        catch (k8s.Autorest.HttpOperationException httpError) when (httpError.Response.StatusCode is System.Net.HttpStatusCode.Forbidden or System.Net.HttpStatusCode.Unauthorized)
+        catch (k8s.Autorest.HttpOperationException httpError)
+            when (httpError.Response.StatusCode is System.Net.HttpStatusCode.Forbidden
+                or System.Net.HttpStatusCode.Unauthorized)
         {
             throw api.CreateException(httpError, RequestTimeout.Max);
         }
@@ -228,5 +234,6 @@ internal sealed class LeaseCache(LeaseApi api, string name)
     }
 
     /// <summary>How long a watch may be idle. A live leader renews once or twice within this time.</summary>
-    private TimeSpan IdleTimeout => (Latest is { IsHeld: true } held ? held.Duration * 0.75 : IdleTimeoutWhenFree).ForTimer();
+    private TimeSpan IdleTimeout =>
+        (Latest is { IsHeld: true } held ? held.Duration * 0.75 : IdleTimeoutWhenFree).ForTimer();
 }

@@ -28,13 +28,15 @@ internal static partial class LeaseNames
 
     private static bool IsPlain(string name) =>
         ValidName().IsMatch(name) && !name.StartsWith(EncodedPrefix, StringComparison.Ordinal) &&
-        !name.EndsWith(MembersSuffix, StringComparison.Ordinal) && !name.EndsWith(LedgerSuffix, StringComparison.Ordinal);
+        !name.EndsWith(MembersSuffix, StringComparison.Ordinal) &&
+        !name.EndsWith(LedgerSuffix, StringComparison.Ordinal);
 
     private static string Encode(string name)
     {
         var suffix = new StringBuilder();
         for (var i = 0; i < name.Length; i += 2)
-            suffix.Append("0123456789a"[(CharacterClass(name[i]) * 4) + (i + 1 < name.Length ? CharacterClass(name[i + 1]) : 0)]);
+            suffix.Append(
+                "0123456789a"[(CharacterClass(name[i]) * 4) + (i + 1 < name.Length ? CharacterClass(name[i + 1]) : 0)]);
         var lowercase = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'));
         return $"{EncodedPrefix}{lowercase}-{suffix}";
     }

@@ -25,12 +25,16 @@ internal sealed class LeaseView
         var spec = lease?.Spec;
         var holder = spec?.HolderIdentity ?? string.Empty;
         Transitions = spec?.LeaseTransitions ?? 0;
-        var isOwn = Record is { } record && record.Transitions == Transitions && (holder.Length == 0 || holder == record.Identity);
+        var isOwn = Record is { } record && record.Transitions == Transitions &&
+            (holder.Length == 0 || holder == record.Identity);
         IsHeld = holder.Length > 0 && !(isOwn && Record!.Released);
         // A holder that was removed manually does not know it and may still trust its lease, so that is not a release.
         IsReleased = lease is not null && !IsHeld && (!isOwn || Record!.Released);
-        Duration = isOwn ? Record!.LeaseDuration : TimeSpan.FromSeconds(spec?.LeaseDurationSeconds ?? DefaultDurationSeconds);
-        (Token, FirstToken) = isOwn ? (Record!.Token, Record.First) : lease is null ? (0, 0) : DeriveForeignTokens(lease);
+        Duration = isOwn
+            ? Record!.LeaseDuration
+            : TimeSpan.FromSeconds(spec?.LeaseDurationSeconds ?? DefaultDurationSeconds);
+        (Token, FirstToken) = isOwn ? (Record!.Token, Record.First)
+            : lease is null ? (0, 0) : DeriveForeignTokens(lease);
         if (isOwn)
             OwnRecord = Record;
         if (IsHeld)
@@ -80,7 +84,8 @@ internal sealed class LeaseView
     /// <summary>Returns the timestamp at which the lease expires unless it is renewed.</summary>
     public long ExpiresAt(TimeProvider clock) => SeenAt + Duration.ToTicksOf(clock);
 
-    public Sighting ToSighting(TimeProvider clock) => IsHeld ? new Sighting(Leader, ExpiresAt(clock)) : new Sighting(null, SeenAt, IsReleased);
+    public Sighting ToSighting(TimeProvider clock) =>
+        IsHeld ? new Sighting(Leader, ExpiresAt(clock)) : new Sighting(null, SeenAt, IsReleased);
 
     public bool IsHeldBy(CandidateId id) => IsHeld && OwnRecord?.Holder == id;
 
@@ -89,7 +94,8 @@ internal sealed class LeaseView
     /// <summary>
     /// Parses a resource version. Versions increase monotonically as long as the server keeps its data.
     /// </summary>
-    public static long ParseVersion(string? version) => long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    public static long ParseVersion(string? version) =>
+        long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>
     /// Derives the tokens for a foreign elector's term. Every node computes the same values, and this library's next
@@ -99,11 +105,14 @@ internal sealed class LeaseView
     {
         var createdAt = Microseconds(lease.Metadata.CreationTimestamp);
         var terms = Math.Max(1, Transitions - (Record?.Transitions ?? 0));
-        var token = FencingToken.Next((Record?.Token ?? 0) + terms - 1, 0, Math.Max(createdAt, Microseconds(lease.Spec?.AcquireTime)));
+        var token = FencingToken.Next(
+            (Record?.Token ?? 0) + terms - 1, 0, Math.Max(createdAt, Microseconds(lease.Spec?.AcquireTime)));
         return (token, Record?.First ?? Math.Max(1, createdAt));
     }
 
-    private static long Microseconds(DateTime? time) => Utc(time) is { } utc ? (utc - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond : 0;
+    private static long Microseconds(DateTime? time) =>
+        Utc(time) is { } utc ? (utc - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond : 0;
 
-    private static DateTimeOffset? Utc(DateTime? time) => time is { } value ? new DateTimeOffset(value.ToUniversalTime(), TimeSpan.Zero) : null;
+    private static DateTimeOffset? Utc(DateTime? time) =>
+        time is { } value ? new DateTimeOffset(value.ToUniversalTime(), TimeSpan.Zero) : null;
 }

@@ -37,7 +37,8 @@ internal sealed record TermRecord(
 
     public static TermRecord Create(
         Candidacy candidacy, long token, long firstToken, DateTimeOffset since, int transitions) => new(
-            CurrentVersion, token, firstToken, candidacy.Id, candidacy.Address is { Length: <= MaxAddressLength } address ? address : null,
+            CurrentVersion, token, firstToken, candidacy.Id,
+            candidacy.Address is { Length: <= MaxAddressLength } address ? address : null,
             candidacy.LeaseDuration.TotalMilliseconds, since, transitions);
 
     /// <summary>The <c>holderIdentity</c> of the Lease, which other tools display.</summary>
@@ -56,7 +57,16 @@ internal sealed record TermRecord(
         if (annotations is null || !annotations.TryGetValue(Annotation, out var text))
             return null;
         var record = UntrustedJson.Parse(text, LeaseJson.Default.TermRecord);
-        return record is { Version: CurrentVersion, Token: > 0, Milliseconds: > 0 and <= int.MaxValue, Holder: { NodeId: not null, Incarnation: not null } } ? record : null;
+        return record
+            is
+            {
+                Version: CurrentVersion,
+                Token: > 0,
+                Milliseconds: > 0 and <= int.MaxValue,
+                Holder: { NodeId: not null, Incarnation: not null },
+            }
+            ? record
+            : null;
     }
 
     public string ToJson() => JsonSerializer.Serialize(this, LeaseJson.Default.TermRecord);

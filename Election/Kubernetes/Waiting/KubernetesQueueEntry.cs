@@ -6,7 +6,8 @@ namespace AspireElection.Stores.Kubernetes;
 /// A candidate's wait for the lease in Kubernetes. A watch delivers each version of the Lease, and the candidate joins
 /// the queue only if it has to wait.
 /// </summary>
-internal sealed class KubernetesQueueEntry(LeaderLease lease, LeaseCache cache, WaitQueue queue, MembersLease members, TimeProvider clock, Candidacy candidacy)
+internal sealed class KubernetesQueueEntry(
+    LeaderLease lease, LeaseCache cache, WaitQueue queue, MembersLease members, TimeProvider clock, Candidacy candidacy)
     : IQueueEntry
 {
     /// <summary>
@@ -44,13 +45,19 @@ internal sealed class KubernetesQueueEntry(LeaderLease lease, LeaseCache cache, 
         return new(window);
     }
 
-    public ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken) => lease.TryAcquireAsync(_seen!, candidacy, _timeout, cancellationToken);
+    public ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken) =>
+        lease.TryAcquireAsync(_seen!, candidacy, _timeout, cancellationToken);
 
     public async ValueTask LeaveAsync(WaitOutcome outcome)
     {
         try
         {
-            var leaving = _enqueued is null ? null : queue.LeaveAsync(candidacy.Id, missedSuccessor: outcome == WaitOutcome.Granted ? _seen!.OwnRecord?.Successor : null, _timeout);
+            var leaving = _enqueued is null
+                ? null
+                : queue.LeaveAsync(
+                    candidacy.Id,
+                    missedSuccessor: outcome == WaitOutcome.Granted ? _seen!.OwnRecord?.Successor : null,
+                    _timeout);
             if (leaving is null || outcome != WaitOutcome.Canceled)
                 return;
             await leaving;
@@ -67,16 +74,20 @@ internal sealed class KubernetesQueueEntry(LeaderLease lease, LeaseCache cache, 
     {
         // Wait out known terms that belonged to a deleted Lease. This includes the terms of foreign electors, for which
         // every node derives the same token.
-        var lostUntil = candidacy.KnownTerms.Where(k => k.Leader!.Term < seen.FirstToken || k.Leader.Term > seen.Token).Max(k => (long?)k.EndsAt) ?? long.MinValue;
+        var lostUntil = candidacy.KnownTerms.Where(k => k.Leader!.Term < seen.FirstToken || k.Leader.Term > seen.Token)
+            .Max(k => (long?)k.EndsAt)
+            ?? long.MinValue;
         var successor = seen.IsReleased ? seen.OwnRecord?.Successor : null;
         // If this candidate already holds the lease, the response to its write was lost.
-        if (seen.Lease is null || seen.IsHeldBy(candidacy.Id) || (successor is not null && successor == MembersLease.KeyOf(candidacy.Id)))
+        if (seen.Lease is null || seen.IsHeldBy(candidacy.Id) ||
+            (successor is not null && successor == MembersLease.KeyOf(candidacy.Id)))
             return new AcquireWindow(long.MinValue, lostUntil);
         var reservation = AcquireWindow.GetReservation(seen.Duration);
         // The previous holder sees its own release first, and the newest candidates may not be in the queue yet, so it
         // waits as if the lease were reserved.
         var reserved = successor is not null || seen.OwnRecord?.Holder == candidacy.Id ? reservation : TimeSpan.Zero;
         var freeAt = seen.IsReleased ? seen.SeenAt + reserved.ToTicksOf(clock) : seen.ExpiresAt(clock);
-        return new AcquireWindow(freeAt, lostUntil, Math.Min(queue.CountAhead(_self, successor), MaxRank), reservation / 5);
+        return new AcquireWindow(
+            freeAt, lostUntil, Math.Min(queue.CountAhead(_self, successor), MaxRank), reservation / 5);
     }
 }

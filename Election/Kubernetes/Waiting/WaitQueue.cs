@@ -19,7 +19,12 @@ internal sealed class WaitQueue(MembersLease lease)
     {
         var key = MembersLease.KeyOf(waiter.Id);
         _waiting[key] = waiter;
-        await ChangeAsync(() => _waiting.ContainsKey(key) ? [new(EntryKeyOf(key), JsonSerializer.Serialize(waiter, LeaseJson.Default.Waiter))] : [], timeout);
+        await ChangeAsync(
+            () =>
+                _waiting.ContainsKey(key)
+                    ? [new(EntryKeyOf(key), JsonSerializer.Serialize(waiter, LeaseJson.Default.Waiter))]
+                    : [],
+            timeout);
     }
 
     /// <summary>Rewrites the queue entries of this process that are missing from the given annotations.</summary>
@@ -40,11 +45,17 @@ internal sealed class WaitQueue(MembersLease lease)
     {
         var key = MembersLease.KeyOf(id);
         _waiting.TryRemove(key, out _);
-        await ChangeAsync(() => missedSuccessor is null || missedSuccessor == key ? [new(EntryKeyOf(key), null)] : [new(EntryKeyOf(key), null), new(EntryKeyOf(missedSuccessor), null)], timeout);
+        await ChangeAsync(
+            () =>
+                missedSuccessor is null || missedSuccessor == key
+                    ? [new(EntryKeyOf(key), null)]
+                    : [new(EntryKeyOf(key), null), new(EntryKeyOf(missedSuccessor), null)],
+            timeout);
     }
 
     /// <summary>Returns the key of the next waiter, or null if the queue is empty or cannot be read in time.</summary>
-    public async ValueTask<string?> NextAsync(CandidateId leaving, TimeSpan timeout, CancellationToken cancellationToken)
+    public async ValueTask<string?> NextAsync(
+        CandidateId leaving, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try
         {
@@ -65,13 +76,15 @@ internal sealed class WaitQueue(MembersLease lease)
     /// <summary>Counts the waiters ahead of a waiter in the cached queue.</summary>
     /// <param name="waiter">The waiter whose rank is needed.</param>
     /// <param name="except">The key of a waiter to skip, because it has had its reservation.</param>
-    public int CountAhead(Waiter waiter, string? except) => ParseWaiters(lease.Latest).Count(w => w.Key != except && w.Waiter.CompareTo(waiter) < 0);
+    public int CountAhead(Waiter waiter, string? except) =>
+        ParseWaiters(lease.Latest).Count(w => w.Key != except && w.Waiter.CompareTo(waiter) < 0);
 
     private static string EntryKeyOf(string key) => MembersLease.WaiterPrefix + key;
 
     private static IEnumerable<(string Key, Waiter Waiter)> ParseWaiters(IDictionary<string, string> all) => all
         .Where(a => a.Key.StartsWith(MembersLease.WaiterPrefix, StringComparison.Ordinal))
-        .Select(a => (a.Key[MembersLease.WaiterPrefix.Length..], UntrustedJson.Parse(a.Value, LeaseJson.Default.Waiter)!))
+        .Select(a =>
+            (a.Key[MembersLease.WaiterPrefix.Length..], UntrustedJson.Parse(a.Value, LeaseJson.Default.Waiter)!))
         .Where(w => w.Item2 is not null);
 
     /// <summary>

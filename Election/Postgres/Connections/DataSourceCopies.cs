@@ -24,7 +24,8 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
     private static readonly FieldInfo?[] Initializers =
         [PropertyField("ConnectionInitializer"), PropertyField("ConnectionInitializerAsync")];
 
-    private static readonly FieldInfo?[] PasswordProviders = [Field("_passwordProvider"), Field("_passwordProviderAsync")];
+    private static readonly FieldInfo?[] PasswordProviders =
+        [Field("_passwordProvider"), Field("_passwordProviderAsync")];
 
     private static readonly FieldInfo?[] Security =
     [
@@ -48,7 +49,8 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
     /// <summary>A copy of the application's settings, without the password.</summary>
     public NpgsqlConnectionStringBuilder CreateSettings() => new(source.ConnectionString) { Password = null };
 
-    public async Task<NpgsqlConnection> OpenAsync(NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)
+    public async Task<NpgsqlConnection> OpenAsync(
+        NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)
     {
         var connection = await CreateAsync(settings.ConnectionString, cancellationToken);
         try

@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Postgres;
 /// <param name="primary">The server that the connection reached.</param>
 /// <param name="leaseDuration">The lease duration of the terms that the session may hold.</param>
 /// <param name="clock">Delays the closing of an abandoned connection.</param>
-internal sealed class DedicatedSession(NpgsqlConnection connection, Primary primary, TimeSpan leaseDuration, TimeProvider clock)
+internal sealed class DedicatedSession(
+    NpgsqlConnection connection, Primary primary, TimeSpan leaseDuration, TimeProvider clock)
     : IAsyncDisposable
 {
     private static readonly TimeSpan MinProbeDelay = TimeSpan.FromMilliseconds(500);
@@ -22,7 +23,8 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
 
     /// <summary>Returns how late a response may be before the store probes for a new primary.</summary>
     public static TimeSpan ProbeDelayFor(TimeSpan leaseDuration) =>
-        TimeSpan.FromTicks(Math.Clamp(leaseDuration.Ticks / 8, MinProbeDelay.Ticks, PrimaryLocator.DefaultProbeDelay.Ticks));
+        TimeSpan.FromTicks(
+            Math.Clamp(leaseDuration.Ticks / 8, MinProbeDelay.Ticks, PrimaryLocator.DefaultProbeDelay.Ticks));
 
     /// <param name="statements">Uses <see cref="Connection"/>.</param>
     /// <param name="expected">How long the statements may legitimately block in the server.</param>
@@ -77,7 +79,8 @@ internal sealed class DedicatedSession(NpgsqlConnection connection, Primary prim
     /// </summary>
     private async Task CloseLaterAsync()
     {
-        await Task.WhenAll(_call, Task.Delay(leaseDuration, clock)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_call, Task.Delay(leaseDuration, clock))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -24,18 +24,22 @@ internal static class MissingDatabase
         try
         {
             await using var connection = (await locator.ConnectAsync(
-                settings => settings.Database = MaintenanceDatabase, PrimaryLocator.DefaultProbeDelay, cancellationToken)).Connection;
+                settings => settings.Database = MaintenanceDatabase,
+                PrimaryLocator.DefaultProbeDelay,
+                cancellationToken)).Connection;
             await connection.RunAsync([new($"CREATE DATABASE {Sql.Quoted(name)}")], cancellationToken);
             return new DatabaseCreation(name, ByThisNode: true);
         }
-        catch (PostgresException exists) when (exists.SqlState is PostgresErrorCodes.DuplicateDatabase or PostgresErrorCodes.UniqueViolation)
+        catch (PostgresException exists)
+            when (exists.SqlState is PostgresErrorCodes.DuplicateDatabase or PostgresErrorCodes.UniqueViolation)
         {
             return new DatabaseCreation(name, ByThisNode: false);
         }
         catch (PostgresException refused)
         {
             throw errors.CreateException(
-                $"the database does not exist, and creating it failed: {refused.MessageText} ({refused.SqlState}); create it, or grant the user CREATEDB");
+                $"the database does not exist, and creating it failed: {refused.MessageText} ({refused.SqlState}); " +
+                $"create it, or grant the user CREATEDB");
         }
     }
 }

@@ -6,7 +6,8 @@ namespace AspireElection.Stores.Postgres;
 /// Runs membership and ledger statements on pooled connections. Every setting that they change is local to their
 /// transaction, because the application or another client of a pooler uses the connection next.
 /// </summary>
-internal sealed class PooledStatements(StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
+internal sealed class PooledStatements(
+    StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
     : IDisposable
 {
     private static readonly TimeSpan YieldDuration = TimeSpan.FromMilliseconds(200);
@@ -24,7 +25,8 @@ internal sealed class PooledStatements(StoreConnections connections, PostgresSch
     /// Runs the statements and returns the result rows. The statements are created after connecting, and again for each
     /// retry.
     /// </summary>
-    public async Task<List<T>> QueryAsync<T>(Func<NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, T> readRow, CancellationToken cancellationToken)
+    public async Task<List<T>> QueryAsync<T>(
+        Func<NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, T> readRow, CancellationToken cancellationToken)
     {
         await _yieldDelay.WaitAsync(cancellationToken);
         for (var retries = 0; ; retries++)
@@ -34,11 +36,14 @@ internal sealed class PooledStatements(StoreConnections connections, PostgresSch
             {
                 return await connections.UsePooledAsync(QueryOnAsync, cancellationToken);
             }
-            catch (PostgresException exception) when (retries == 0 && exception.SqlState == PostgresErrorCodes.UndefinedTable)
+            catch (PostgresException exception)
+                when (retries == 0 && exception.SqlState == PostgresErrorCodes.UndefinedTable)
             {
                 _hasTables = false;
             }
-            catch (PostgresException exception) when (PostgresErrors.ShouldRetry(exception, retries) || (retries == 0 && exception.SqlState == PostgresErrorCodes.IdleSessionTimeout))
+            catch (PostgresException exception)
+                when (PostgresErrors.ShouldRetry(exception, retries) ||
+                    (retries == 0 && exception.SqlState == PostgresErrorCodes.IdleSessionTimeout))
             {
                 // Nothing was written, so a retry is safe. A role's idle_session_timeout also ends idle pooled
                 // sessions.
@@ -63,12 +68,15 @@ internal sealed class PooledStatements(StoreConnections connections, PostgresSch
             connection.Notice += (_, e) => isUnreplicated |= e.Notice.Routine == "SyncRepWaitForLSN";
             var rows = await schema.QueryAsync(connection, statements(), readRow, cancellationToken);
             return isUnreplicated
-                ? throw errors.CreateException("the write waits for a synchronous standby that is unavailable; restore it, or remove it from synchronous_standby_names")
+                ? throw errors.CreateException(
+                    "the write waits for a synchronous standby that is unavailable; restore it, " +
+                    "or remove it from synchronous_standby_names")
                 : rows;
         }
     }
 
-    public Task RunAsync(Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken) => QueryAsync(statements, _ => true, cancellationToken);
+    public Task RunAsync(Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken) =>
+        QueryAsync(statements, _ => true, cancellationToken);
 
     public void Dispose() => _slots.Dispose();
 }

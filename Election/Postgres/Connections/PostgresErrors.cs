@@ -20,9 +20,12 @@ internal sealed class PostgresErrors
     {
         var settings = new NpgsqlConnectionStringBuilder(connectionString);
         var host = settings.Host is { Length: > 0 } named ? named : "(no host)";
-        var endpoint = host.Contains(',', StringComparison.Ordinal) || host.StartsWith('/') ? host : $"{host}:{settings.Port}";
+        var endpoint = host.Contains(',', StringComparison.Ordinal) || host.StartsWith('/')
+            ? host
+            : $"{host}:{settings.Port}";
         _user = settings.Username ?? string.Empty;
-        _server = $"postgres at {endpoint}, database '{settings.Database ?? settings.Username}', user '{settings.Username}'";
+        _server =
+            $"postgres at {endpoint}, database '{settings.Database ?? settings.Username}', user '{settings.Username}'";
     }
 
     /// <summary>
@@ -35,11 +38,14 @@ internal sealed class PostgresErrors
     /// as it does at higher isolation levels.
     /// </summary>
     public static bool ShouldRetry(PostgresException refused, int retries) =>
-        retries < MaxRetries && refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
+        retries < MaxRetries &&
+        refused.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected;
 
     /// <summary>Whether the same statement is likely to succeed in a moment.</summary>
     public static bool IsTransient(Exception exception) => exception is PostgresException refused &&
-        (ShouldRetry(refused, 0) || refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.UndefinedTable);
+        (ShouldRetry(refused, 0) ||
+            refused.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.QueryCanceled
+                or PostgresErrorCodes.UndefinedTable);
 
     /// <summary>Whether the server or the connection failed, as opposed to the caller or this code.</summary>
     public static bool IsServerError(Exception exception) =>
@@ -47,7 +53,8 @@ internal sealed class PostgresErrors
 
     /// <summary>Whether the host may no longer be the primary.</summary>
     public static bool SuggestsFailover(NpgsqlException exception) => exception is not PostgresException refused ||
-        refused.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction or PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown;
+        refused.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction or PostgresErrorCodes.CannotConnectNow
+            or PostgresErrorCodes.AdminShutdown;
 
     public StoreUnavailableException Unavailable(Exception exception) =>
         new(FormatMessage(Describe(exception)), exception) { IsUnsuitable = exception is UnsuitableServerException };
@@ -63,15 +70,20 @@ internal sealed class PostgresErrors
     public StoreUnavailableException Unsuitable(string problem) => new(FormatMessage(problem)) { IsUnsuitable = true };
 
     public StoreUnavailableException SchemaIsInaccessible(string schema, PostgresException refused) => new(
-        FormatMessage($"{FirstLine(refused.MessageText)} ({refused.SqlState}); the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
-            $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(schema)}; GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(_user)}"),
+        FormatMessage(
+            $"{FirstLine(refused.MessageText)} ({refused.SqlState}); " +
+            $"the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
+                $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(schema)}; GRANT USAGE, " +
+                $"CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(_user)}"),
         refused);
 
     /// <summary>Reports each host's failure. The inner exception is a server's own error, if there is one.</summary>
     public StoreUnavailableException NoPrimary(IReadOnlyDictionary<string, Exception> failures)
     {
         var hosts = failures.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => $"[{f.Key}] {Describe(f.Value)}");
-        return new(FormatMessage($"no host is a usable primary. {string.Join(". ", hosts)}"), failures.Values.MaxBy(f => f is PostgresException));
+        return new(
+            FormatMessage($"no host is a usable primary. {string.Join(". ", hosts)}"),
+            failures.Values.MaxBy(f => f is PostgresException));
     }
 
     private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
@@ -87,18 +99,21 @@ internal sealed class PostgresErrors
     private string Describe(Exception exception)
     {
         if (exception is PostgresException refused)
-            return $"{FirstLine(refused.MessageText)} ({refused.SqlState}){(Advice(refused) is { } advice ? $"; {advice}" : "")}";
+            return $"{FirstLine(refused.MessageText)} " +
+                $"({refused.SqlState}){(Advice(refused) is { } advice ? $"; {advice}" : "")}";
         var root = FirstLine(exception.GetBaseException().Message);
         return exception switch
         {
             UnsuitableServerException => exception.Message,
             _ when Causes(exception).Any(cause => cause is AuthenticationException) =>
-                $"the TLS handshake failed ({root}); check that the server's certificate is issued for this host name " +
+                $"the TLS handshake failed ({root}); " +
+                "check that the server's certificate is issued for this host name " +
                 "by a trusted authority (Root Certificate), and the client certificate if the server requires one",
             SocketException or { InnerException: SocketException } =>
                 $"not reached ({root}); check that the server is running, and the host and port",
             TimeoutException or { InnerException: TimeoutException } =>
-                $"no response in time ({FirstLine(exception.Message)}); check the server, the network, and {CheckLocksAdvice}",
+                $"no response in time ({FirstLine(exception.Message)}); check the server, the network, " +
+                $"and {CheckLocksAdvice}",
             IOException or { InnerException: IOException } => $"the connection broke ({root}); reconnecting",
             { InnerException: not null } => $"{FirstLine(exception.Message)} ({root})",
             _ => root,
@@ -114,14 +129,17 @@ internal sealed class PostgresErrors
             "raise max_connections or the connection limit: a process usually needs three to seven connections",
         PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown => "reconnecting",
         PostgresErrorCodes.InsufficientPrivilege when refused.InvariantSeverity != "FATAL" =>
-            $"as the owner of the schema, run GRANT USAGE, CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}; " +
-            $"or, if the election's tables exist, GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}",
+            "as the owner of the schema, run GRANT USAGE, " +
+            $"CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}; " +
+            "or, if the election's tables exist, GRANT SELECT, INSERT, UPDATE, " +
+            $"DELETE ON ALL TABLES IN SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}",
         PostgresErrorCodes.InvalidSchemaName =>
             "create a schema of the user's search path, or set Search Path in the connection string",
         PostgresErrorCodes.ReadOnlySqlTransaction =>
             "connect to the primary, or remove default_transaction_read_only from the user and the database",
         PostgresErrorCodes.UndefinedTable => "the election's tables are re-created on the next attempt",
-        PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.LockNotAvailable => $"check whether the server is slow, and {CheckLocksAdvice}",
+        PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.LockNotAvailable =>
+            $"check whether the server is slow, and {CheckLocksAdvice}",
         PostgresErrorCodes.IdleSessionTimeout => "this process was paused or cut off for too long; reconnecting",
         _ => null,
     };

@@ -61,5 +61,6 @@ internal sealed class Primary(string serverStart, PrimaryLocator locator, TimePr
         await call;
     }
 
-    private static async Task IgnoreAsync(Task call) => await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private static async Task IgnoreAsync(Task call) =>
+        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

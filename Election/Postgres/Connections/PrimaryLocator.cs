@@ -62,7 +62,11 @@ internal sealed class PrimaryLocator : IDisposable
         var known = _current;
         // The first connection of a process is slow, and must not skip a host because of that.
         var reached = await RaceAsync(
-            [.. _hosts.OrderBy(host => host != known?.Host)], known, configure, known is null ? DefaultProbeDelay : probeDelay, cancellationToken);
+            [.. _hosts.OrderBy(host => host != known?.Host)],
+            known,
+            configure,
+            known is null ? DefaultProbeDelay : probeDelay,
+            cancellationToken);
         if (known is null && HasSeveralHosts)
             reached = await PreferPromotedAsync(reached, configure, cancellationToken);
         lock (_gate)
@@ -97,7 +101,11 @@ internal sealed class PrimaryLocator : IDisposable
     }
 
     private Task<HostConnection> RaceAsync(
-        string[] hosts, Primary? known, Action<NpgsqlConnectionStringBuilder>? configure, TimeSpan delay, CancellationToken cancellationToken) =>
+        string[] hosts,
+        Primary? known,
+        Action<NpgsqlConnectionStringBuilder>? configure,
+        TimeSpan delay,
+        CancellationToken cancellationToken) =>
         HostRace.RunAsync(
             hosts,
             (host, abandoned) => ConnectToAsync(host, known, configure, abandoned),
@@ -150,7 +158,10 @@ internal sealed class PrimaryLocator : IDisposable
     }
 
     private async Task<HostConnection> ConnectToAsync(
-        string host, Primary? known, Action<NpgsqlConnectionStringBuilder>? configure, CancellationToken cancellationToken)
+        string host,
+        Primary? known,
+        Action<NpgsqlConnectionStringBuilder>? configure,
+        CancellationToken cancellationToken)
     {
         var settings = SettingsFor(host);
         settings.Pooling = false;
@@ -160,15 +171,22 @@ internal sealed class PrimaryLocator : IDisposable
         {
             connection = await _copies.OpenAsync(settings, cancellationToken);
             var (isStandby, start, isReadOnly) = (await connection.QueryAsync(
-                [new(Identify)], row => (row.GetBoolean(0), row.GetString(1), row.GetBoolean(2)), cancellationToken))[0];
+                [new(Identify)],
+                row => (row.GetBoolean(0), row.GetString(1), row.GetBoolean(2)),
+                cancellationToken))[0];
             if (isStandby)
-                throw new UnsuitableServerException("it is a standby, whose locks the primary does not see; connect to the primary");
+                throw new UnsuitableServerException(
+                    "it is a standby, whose locks the primary does not see; connect to the primary");
             if (isReadOnly && HasSeveralHosts)
                 throw new UnsuitableServerException("it is read-only (default_transaction_read_only)");
             // An old primary that resumes must not win merely because its successor is slow for a moment.
             if (known is { IsUnreachable: false } && host != known.Host && start == known.PredecessorStart)
                 throw new UnsuitableServerException($"it was replaced as the primary by {known.Host}");
-            return new HostConnection(host, connection, start, HasSeveralHosts ? await ServerCheck.TimelineOfAsync(connection, cancellationToken) : "");
+            return new HostConnection(
+                host,
+                connection,
+                start,
+                HasSeveralHosts ? await ServerCheck.TimelineOfAsync(connection, cancellationToken) : "");
         }
         catch (Exception exception)
         {

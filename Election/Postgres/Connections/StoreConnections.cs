@@ -43,9 +43,11 @@ internal sealed class StoreConnections : IDisposable
     /// </param>
     /// <param name="timeout">The default command timeout.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public async Task<DedicatedSession> OpenSessionAsync(TimeSpan leaseDuration, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<DedicatedSession> OpenSessionAsync(
+        TimeSpan leaseDuration, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (connection, primary) = await _locator.ConnectAsync(Configure, DedicatedSession.ProbeDelayFor(leaseDuration), cancellationToken);
+        var (connection, primary) =
+            await _locator.ConnectAsync(Configure, DedicatedSession.ProbeDelayFor(leaseDuration), cancellationToken);
         return new DedicatedSession(connection, primary, leaseDuration, _clock);
 
         void Configure(NpgsqlConnectionStringBuilder settings)
@@ -70,12 +72,14 @@ internal sealed class StoreConnections : IDisposable
     /// primary, because the application's pool may connect to a standby and keeps its connections to an unresponsive
     /// host.
     /// </summary>
-    public async Task<T> UsePooledAsync<T>(Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
+    public async Task<T> UsePooledAsync<T>(
+        Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
     {
         if (!HasSeveralHosts)
             return await RunAsync(Source.OpenConnectionAsync(cancellationToken).AsTask());
         if (_locator.Current is null)
-            await (await _locator.ConnectAsync(null, PrimaryLocator.DefaultProbeDelay, cancellationToken)).Connection.DisposeAsync();
+            await (await _locator.ConnectAsync(null, PrimaryLocator.DefaultProbeDelay, cancellationToken)).Connection
+                .DisposeAsync();
         var primary = _locator.Current!;
         var settings = _locator.SettingsFor(primary.Host);
         (settings.Pooling, settings.MinPoolSize, settings.MaxPoolSize) = (true, 0, PoolSize);

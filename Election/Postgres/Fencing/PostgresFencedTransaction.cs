@@ -28,7 +28,8 @@ namespace AspireElection.Fencing;
 public sealed class PostgresFencedTransaction : IAsyncDisposable
 {
     // IF NOT EXISTS is not enough: two sessions that create the table concurrently collide in the catalog (23505).
-    private const string LockForCreation = "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
+    private const string LockForCreation =
+        "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
 
     private const string Create = """
         CREATE TABLE IF NOT EXISTS election_fence (
@@ -90,7 +91,8 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
             {
                 // Check for the table first: a role that may only write to existing tables cannot even run CREATE TABLE
                 // IF NOT EXISTS.
-                if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken) is true)
+                if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken)
+                    is true)
                     await connection.RunAsync([new(LockForCreation), new(Create)], cancellationToken);
                 SourcesWithFenceTable.AddOrUpdate(dataSource, dataSource);
             }
@@ -100,7 +102,10 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
                 var transaction = await connection.BeginTransactionAsync(cancellationToken);
                 try
                 {
-                    var setTimeouts = Sql.Command(SetTimeouts, Sql.Milliseconds(leaseDuration), Sql.Milliseconds(leaseDuration * 2 + TimeSpan.FromSeconds(1)));
+                    var setTimeouts = Sql.Command(
+                        SetTimeouts,
+                        Sql.Milliseconds(leaseDuration),
+                        Sql.Milliseconds(leaseDuration * 2 + TimeSpan.FromSeconds(1)));
                     await using var batch = connection.Batch([setTimeouts, Sql.ForTerm(term, AcquireFence)]);
                     await batch.ExecuteNonQueryAsync(cancellationToken);
                     if (batch.BatchCommands[1].RecordsAffected == 1)

@@ -43,4 +43,5 @@ internal abstract record AcquireResult
 /// </param>
 /// <param name="LastTerm">The last term at the time when the lease was seen to be free.</param>
 /// <param name="ElapsedSlots">How many higher-ranked candidates have had time to acquire the lease since then.</param>
-internal sealed record AcquireRequest(Candidacy Candidacy, long OldestTrustedTerm, string ExpiredTerm, long LastTerm, int ElapsedSlots);
+internal sealed record AcquireRequest(
+    Candidacy Candidacy, long OldestTrustedTerm, string ExpiredTerm, long LastTerm, int ElapsedSlots);

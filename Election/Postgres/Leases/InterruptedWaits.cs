@@ -26,7 +26,8 @@ internal sealed class InterruptedWaits(TimeProvider clock)
             return;
         if (clock.Until(known.EndsAt) == TimeSpan.Zero)
             _sightings.Remove(candidacy.Election);
-        else if (candidacy.LastSeen is not { } seen || (seen.Leader?.Term == known.Leader!.Term && seen.EndsAt < known.EndsAt))
+        else if (candidacy.LastSeen is not { } seen ||
+            (seen.Leader?.Term == known.Leader!.Term && seen.EndsAt < known.EndsAt))
             candidacy.Saw(known);
     }
 }

@@ -31,7 +31,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private ILeaseSession? _registered;
     private long _closeUnusedAt = long.MaxValue;
 
-    public LeaseKeeper(Candidacy first, ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads)
+    public LeaseKeeper(
+        Candidacy first, ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads)
     {
         (_first, _server, _clock, _threads) = (first, server, clock, threads);
         // The loop continues inline, so the thread that detects the end of a killed leader also acquires its lease.
@@ -87,7 +88,10 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     /// Hands out the loop's session if its only work is to wait for one lease, or else returns null. With several
     /// queues, the loop keeps its session to acquire leases that are released individually.
     /// </summary>
-    public ILeaseSession? TryLendSession() => _queues.Count == 1 && Held.IsEmpty && _worker.NextDueAt == long.MaxValue ? Interlocked.Exchange(ref _session, null) : null;
+    public ILeaseSession? TryLendSession() =>
+        _queues.Count == 1 && Held.IsEmpty && _worker.NextDueAt == long.MaxValue
+            ? Interlocked.Exchange(ref _session, null)
+            : null;
 
     /// <summary>
     /// Makes the session the loop's session. Returns false if the loop already has one or cannot use it.
@@ -114,7 +118,9 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         await IgnoreErrorsAsync(session.DisposeAsync().AsTask());
     }
 
-    private static async Task IgnoreErrorsAsync(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    private static async Task IgnoreErrorsAsync(Task task) =>
+        await task.ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     private void OnReleased(string election) => Post(() => _queues.RetryNow(election));
 
@@ -167,10 +173,13 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         }
 
         _watches.Reconcile();
-        _closeUnusedAt = _queues.Count > 0 ? long.MaxValue : Math.Min(_closeUnusedAt, _clock.After(UnusedSessionTimeout));
+        _closeUnusedAt = _queues.Count > 0
+            ? long.MaxValue
+            : Math.Min(_closeUnusedAt, _clock.After(UnusedSessionTimeout));
         if (_session is null)
             await WaitForSignalAsync(_worker.NextDueAt);
-        else if (_clock.GetTimestamp() >= _closeUnusedAt || await _session.IdleAsync(_wakeSignal, Math.Min(_closeUnusedAt, _worker.NextDueAt)) is not null)
+        else if (_clock.GetTimestamp() >= _closeUnusedAt ||
+            await _session.IdleAsync(_wakeSignal, Math.Min(_closeUnusedAt, _worker.NextDueAt)) is not null)
             await AbandonSessionAsync();
     }
 

@@ -3,7 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>A candidacy that is waiting for its grant.</summary>
-internal sealed class LeaseWaiter(Candidacy candidacy) : TaskCompletionSource<Grant>(TaskCreationOptions.RunContinuationsAsynchronously)
+internal sealed class LeaseWaiter(Candidacy candidacy)
+    : TaskCompletionSource<Grant>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     public Candidacy Candidacy => candidacy;
 }
@@ -72,7 +73,11 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
                 return _seenFree.Since + (PrioritySlot * outranked.Count).ToTicksOf(clock);
             case AcquireResult.Unexpired unexpired:
                 // Each response is an upper bound for the same lease, so a later attempt must not extend the wait.
-                _awaitedExpiry = (unexpired.Term, Math.Min(clock.After(unexpired.Remaining), _awaitedExpiry.Term == unexpired.Term ? _awaitedExpiry.Until : long.MaxValue));
+                _awaitedExpiry = (
+                    unexpired.Term,
+                    Math.Min(
+                        clock.After(unexpired.Remaining),
+                        _awaitedExpiry.Term == unexpired.Term ? _awaitedExpiry.Until : long.MaxValue));
                 return _awaitedExpiry.Until;
             case AcquireResult.TermLost:
                 return First.OldestAlive(clock).Until;
@@ -85,7 +90,8 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
     /// Returns the time of the next retry, with exponential backoff. The first delays are short, because a terminating
     /// session releases its locks one at a time.
     /// </summary>
-    public long BackOff() => clock.After(_backoff = _backoff * 1.5 < First.RetryPeriod ? _backoff * 1.5 : First.RetryPeriod);
+    public long BackOff() =>
+        clock.After(_backoff = _backoff * 1.5 < First.RetryPeriod ? _backoff * 1.5 : First.RetryPeriod);
 
     /// <summary>Resets the backoff after the lease has become free.</summary>
     public void ResetBackoff() => (_backoff, _busySince) = (InitialBackoff, null);

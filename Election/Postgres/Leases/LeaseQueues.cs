@@ -39,7 +39,8 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
         // A new campaign by the same incarnation implies that it has abandoned its earlier term.
         if (queue.Lease?.Term.Candidate == candidacy.Id)
             _ = held.Release(queue.Lease, isReleasedByLeader: false);
-        var ahead = queue.Waiters.Count(w => Rank.Compare(w.Candidacy.Priority, w.Candidacy.Id, candidacy.Priority, candidacy.Id) <= 0);
+        var ahead = queue.Waiters.Count(w =>
+            Rank.Compare(w.Candidacy.Priority, w.Candidacy.Id, candidacy.Priority, candidacy.Id) <= 0);
         queue.Waiters.Insert(ahead, waiter);
         outbox.Add(candidacy, isWaiting: true);
         if (ahead == 0)
@@ -65,11 +66,15 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
     public void Grant(LeaseQueue queue, AcquireResult.Acquired acquired, long anchor)
     {
         var waiter = queue.Waiters[0];
-        held.Add(queue.Lease = new HeldLease(queue.First, acquired.Token, anchor + queue.First.LeaseDuration.ToTicksOf(clock)));
+        held.Add(
+            queue.Lease =
+                new HeldLease(queue.First, acquired.Token, anchor + queue.First.LeaseDuration.ToTicksOf(clock)));
         var grant = new Grant(queue.Lease.Term, anchor)
         {
             PreviousTermReleased = acquired.PreviousTermReleased,
-            SinceSessionEnded = acquired.PreviousTermReleased == false && queue.HolderEndedAt is { } ended ? clock.GetElapsedTime(ended) : default,
+            SinceSessionEnded = acquired.PreviousTermReleased == false && queue.HolderEndedAt is { } ended
+                ? clock.GetElapsedTime(ended)
+                : default,
         };
         queue.HolderEndedAt = null;
         if (!waiter.TrySetResult(grant))
@@ -144,7 +149,8 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
             return;
         if (queue.Waiters.Count == 0)
             _all.Remove(queue.Election);
-        else if (holder != 0 && (ByHolder.ContainsKey(holder) || (ByHolder.Count < MaxWatchedHolders && ByHolder.TryAdd(holder, []))))
+        else if (holder != 0 &&
+            (ByHolder.ContainsKey(holder) || (ByHolder.Count < MaxWatchedHolders && ByHolder.TryAdd(holder, []))))
             ByHolder[queue.Holder = holder].Add(queue);
         else
             _due[queue] = at;

@@ -42,7 +42,8 @@ internal sealed class NotificationOutbox(TimeProvider clock)
     /// Handles a failed flush. Lease notifications are dropped because observers also poll, and waiter changes are
     /// retried later.
     /// </summary>
-    public void Postpone() => (_changedElections, NextDueAt) = ([], HasWaiterChanges ? clock.After(RetryDelay) : long.MaxValue);
+    public void Postpone() =>
+        (_changedElections, NextDueAt) = ([], HasWaiterChanges ? clock.After(RetryDelay) : long.MaxValue);
 
     public void Clear() => (_waiters, _changedElections, NextDueAt) = ([], [], long.MaxValue);
 

@@ -3,7 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>Manages the leases of one store. Elections with the same lease duration share their sessions.</summary>
-internal sealed class PostgresLeases(ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
+internal sealed class PostgresLeases(
+    ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<TimeSpan, LeaseKeeper> _keepers = [];
@@ -17,7 +18,8 @@ internal sealed class PostgresLeases(ILeaseServer server, PostgresErrors errors,
         {
             ObjectDisposedException.ThrowIf(_closed, typeof(PostgresStore));
             if (!_keepers.TryGetValue(candidacy.LeaseDuration, out keeper))
-                _keepers.Add(candidacy.LeaseDuration, keeper = new LeaseKeeper(candidacy, server, errors, clock, threads));
+                _keepers.Add(
+                    candidacy.LeaseDuration, keeper = new LeaseKeeper(candidacy, server, errors, clock, threads));
         }
 
         return await keeper.AcquireAsync(candidacy, cancellationToken);
@@ -26,7 +28,8 @@ internal sealed class PostgresLeases(ILeaseServer server, PostgresErrors errors,
     /// <summary>
     /// Renews a lease with a heartbeat that is sent after this call and is shared by all pending renewals.
     /// </summary>
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    public async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         if (Find(term) is not var (held, lease))
             return RenewAnswer.Lost;
@@ -47,7 +50,8 @@ internal sealed class PostgresLeases(ILeaseServer server, PostgresErrors errors,
         try
         {
             if (Find(term) is var (held, lease))
-                await threads.Track(held.Release(lease, isReleasedByLeader: true)).WaitAsync(LeaseKeeper.CloseTimeout, clock);
+                await threads.Track(held.Release(lease, isReleasedByLeader: true))
+                    .WaitAsync(LeaseKeeper.CloseTimeout, clock);
         }
         catch (TimeoutException)
         {

@@ -6,7 +6,8 @@ namespace AspireElection.Stores.Postgres;
 /// Performs a session's work in each iteration of the keeper's loop: it renews, releases and acquires leases, and
 /// publishes updates.
 /// </summary>
-internal sealed class SessionWorker(LeaseQueues queues, HeldLeases held, NotificationOutbox outbox, PostgresErrors errors, TimeProvider clock)
+internal sealed class SessionWorker(
+    LeaseQueues queues, HeldLeases held, NotificationOutbox outbox, PostgresErrors errors, TimeProvider clock)
 {
     /// <summary>
     /// The maximum number of leases that one statement acquires, which limits how long renewals are delayed.
@@ -42,12 +43,14 @@ internal sealed class SessionWorker(LeaseQueues queues, HeldLeases held, Notific
         outbox.Postpone();
     }
 
-    private async Task HeartbeatAsync(ILeaseSession session, TaskCompletionSource<RenewAnswer> completion, TimeSpan leaseDuration)
+    private async Task HeartbeatAsync(
+        ILeaseSession session, TaskCompletionSource<RenewAnswer> completion, TimeSpan leaseDuration)
     {
         try
         {
             if (!await session.HeartbeatAsync(leaseDuration))
-                throw new InvalidOperationException("The heartbeat ran on a different server backend, which holds no lease.");
+                throw new InvalidOperationException(
+                    "The heartbeat ran on a different server backend, which holds no lease.");
             completion.TrySetResult(RenewAnswer.Renewed);
         }
         catch (Exception exception) when (session.IsOpen && PostgresErrors.IsServerError(exception))
@@ -103,7 +106,8 @@ internal sealed class SessionWorker(LeaseQueues queues, HeldLeases held, Notific
             // A session-level lock outlives the statement that acquired it, even if that statement failed.
             await session.ReleaseAsync(due.ConvertAll(queue => new HeldLease(queue.First, 0, 0)), isLast: false);
             due.ForEach(queue => queues.ScheduleRetry(queue, new AcquireResult.Busy()));
-            due.FindAll(queue => queue.IsStuck || !PostgresErrors.IsTransient(exception)).ForEach(queue => queues.Fail(queue, errors.Translate(exception)));
+            due.FindAll(queue => queue.IsStuck || !PostgresErrors.IsTransient(exception))
+                .ForEach(queue => queues.Fail(queue, errors.Translate(exception)));
             return;
         }
 
@@ -120,6 +124,10 @@ internal sealed class SessionWorker(LeaseQueues queues, HeldLeases held, Notific
     {
         queues.ScheduleRetry(queue, result);
         if (queue.IsStuck)
-            queues.Fail(queue, errors.CreateException($"another session holds the row lock or the advisory lock of election '{queue.Election}' but does not lead in this schema; end that transaction or session (pg_locks)"));
+            queues.Fail(
+                queue,
+                errors.CreateException(
+                    $"another session holds the row lock or the advisory lock of election '{queue.Election}' but " +
+                    $"does not lead in this schema; end that transaction or session (pg_locks)"));
     }
 }

@@ -25,13 +25,17 @@ internal sealed class PiggybackedHeartbeats(TimeProvider clock)
         // A member with a short heartbeat interval may also be removed as stale soon, so it cannot wait for the next
         // wait statement.
         var interval = clock.GetElapsedTime(previous.RecordedAt, now);
-        return interval >= WaitStatement.MaxDuration / 1.5 && clock.GetElapsedTime(response.ReceivedAt, now) < interval * 1.5 ? new CachedMembers(response.Members) : null;
+        return interval >= WaitStatement.MaxDuration / 1.5 &&
+            clock.GetElapsedTime(response.ReceivedAt, now) < interval * 1.5
+            ? new CachedMembers(response.Members)
+            : null;
     }
 
     /// <summary>
     /// Returns the heartbeat to send with a candidate's next wait, or null if none has been recorded yet.
     /// </summary>
-    public Member? GetPending(Candidacy candidacy) => _entries.GetValueOrDefault((candidacy.Election, candidacy.Id))?.Self;
+    public Member? GetPending(Candidacy candidacy) =>
+        _entries.GetValueOrDefault((candidacy.Election, candidacy.Id))?.Self;
 
     /// <summary>
     /// Records that a heartbeat was sent with a wait, together with the member list that the server returned.
@@ -40,7 +44,10 @@ internal sealed class PiggybackedHeartbeats(TimeProvider clock)
     {
         // If the member is recording a different heartbeat concurrently, that heartbeat is sent separately.
         if (_entries.TryGetValue((sent.Election, sent.Id), out var previous))
-            _entries.TryUpdate((sent.Election, sent.Id), previous with { LastResponse = new Response(sent, clock.GetTimestamp(), members) }, previous);
+            _entries.TryUpdate(
+                (sent.Election, sent.Id),
+                previous with { LastResponse = new Response(sent, clock.GetTimestamp(), members) },
+                previous);
     }
 
     public void Forget(string election, CandidateId id) => _entries.TryRemove((election, id), out _);

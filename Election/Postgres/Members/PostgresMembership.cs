@@ -57,7 +57,9 @@ internal sealed class PostgresMembership(PooledStatements pool, PiggybackedHeart
         FROM past WHERE (n.election, n.id, n.instance_id) = (past.election, past.id, past.instance_id)
         """;
 
-    private const string SelectMembers = "SELECT election, id, instance_id, status, priority, address, term, created_at, last_heartbeat FROM node_records WHERE election = ANY ($1)";
+    private const string SelectMembers =
+        "SELECT election, id, instance_id, status, priority, address, term, created_at, " +
+        "last_heartbeat FROM node_records WHERE election = ANY ($1)";
 
     private const string DeleteMember = "DELETE FROM node_records WHERE election = $1 AND id = $2 AND instance_id = $3";
 
@@ -72,10 +74,14 @@ internal sealed class PostgresMembership(PooledStatements pool, PiggybackedHeart
     private readonly SharedRequest<Member, Member> _heartbeats = new(pool, CreateHeartbeatBatch, Read, m => m.Election);
 
     private readonly SharedRequest<(string Election, TimeSpan NodeTimeout), string> _removals = new(
-        pool, all => [Sql.Command(DeleteStale, all.Column(a => a.Election), all.Column(a => a.NodeTimeout.TotalSeconds))], row => row.GetString(0), election => election);
+        pool,
+        all => [Sql.Command(DeleteStale, all.Column(a => a.Election), all.Column(a => a.NodeTimeout.TotalSeconds))],
+        row => row.GetString(0),
+        election => election);
 
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
-        piggybacked.RecordHeartbeat(self) ?? (await _heartbeats.QueryAsync(self, cancellationToken))[self.Election].Ranked();
+        piggybacked.RecordHeartbeat(self)
+        ?? (await _heartbeats.QueryAsync(self, cancellationToken))[self.Election].Ranked();
 
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
         (await pool.QueryAsync(() => [CreateListCommand([election])], Read, cancellationToken)).Ranked();
@@ -86,32 +92,45 @@ internal sealed class PostgresMembership(PooledStatements pool, PiggybackedHeart
         await pool.RunAsync(() => [Sql.Command(DeleteMember, election, id.NodeId, id.Incarnation)], cancellationToken);
     }
 
-    public async ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
+    public async ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
         (await _removals.QueryAsync((election, nodeTimeout), cancellationToken))[election].Count();
 
     /// <summary>
     /// Creates the statements that are sent ahead of a wait: the member's heartbeat and the query for all members.
     /// </summary>
-    public static NpgsqlBatchCommand[] CreateCommandsBeforeWait(Member self) => [CreateMemberCommand(UpdateHeartbeat, [self]), CreateListCommand([self.Election])];
+    public static NpgsqlBatchCommand[] CreateCommandsBeforeWait(Member self) =>
+        [CreateMemberCommand(UpdateHeartbeat, [self]), CreateListCommand([self.Election])];
 
     public static Member Read(NpgsqlDataReader row) => new(
-        row.GetString(0), new CandidateId(row.GetString(1), row.GetString(2)), Roles.GetValueOrDefault(row.GetString(3), Role.Stopped), row.GetInt32(4),
+        row.GetString(0), new CandidateId(row.GetString(1), row.GetString(2)),
+        Roles.GetValueOrDefault(row.GetString(3), Role.Stopped), row.GetInt32(4),
         row[5] as string, row.GetInt64(6), TimeOf(row, 7), TimeOf(row, 8));
 
     private static NpgsqlBatchCommand[] CreateHeartbeatBatch(IEnumerable<Member> all)
     {
         // A statement can update a row only once, so only the latest heartbeat of each member is kept.
         Member[] reported = [.. all.Reverse().DistinctBy(m => (m.Election, m.Id))];
-        NpgsqlBatchCommand[] demote = reported.Any(m => m.Role == Role.Leader) ? [CreateMemberCommand(DemotePredecessors, reported)] : [];
+        NpgsqlBatchCommand[] demote = reported.Any(m => m.Role == Role.Leader)
+            ? [CreateMemberCommand(DemotePredecessors, reported)]
+            : [];
         // Heartbeats are rewritten constantly, and must not make a new leader's commit wait for the disk twice.
-        return [CreateMemberCommand(UpsertHeartbeats, reported), .. demote, CreateListCommand(reported.Select(m => m.Election)), new($"SELECT {Sql.AsynchronousCommit}")];
+        return
+        [
+            CreateMemberCommand(UpsertHeartbeats, reported),
+            .. demote,
+            CreateListCommand(reported.Select(m => m.Election)),
+            new($"SELECT {Sql.AsynchronousCommit}"),
+        ];
     }
 
     private static NpgsqlBatchCommand CreateMemberCommand(string text, Member[] all) => Sql.Command(
-        text, all.Column(m => m.Election), all.Column(m => m.Id.NodeId), all.Column(m => m.Id.Incarnation), all.Column(m => StatusOf(m.Role)),
+        text, all.Column(m => m.Election), all.Column(m => m.Id.NodeId), all.Column(m => m.Id.Incarnation),
+        all.Column(m => StatusOf(m.Role)),
         all.Column(m => m.Term), all.Column(m => m.Priority), all.Column(m => m.Address));
 
-    private static NpgsqlBatchCommand CreateListCommand(IEnumerable<string> elections) => Sql.Command(SelectMembers, elections.Column(e => e));
+    private static NpgsqlBatchCommand CreateListCommand(IEnumerable<string> elections) =>
+        Sql.Command(SelectMembers, elections.Column(e => e));
 
     /// <summary>
     /// Reads a timestamp. Other clients may write to the table, and one value that .NET cannot represent must not fail
@@ -123,7 +142,8 @@ internal sealed class PostgresMembership(PooledStatements pool, PiggybackedHeart
         {
             return reader.GetFieldValue<DateTimeOffset>(column);
         }
-        catch (Exception exception) when (exception is InvalidCastException or OverflowException or ArgumentOutOfRangeException)
+        catch (Exception exception)
+            when (exception is InvalidCastException or OverflowException or ArgumentOutOfRangeException)
         {
             return default;
         }

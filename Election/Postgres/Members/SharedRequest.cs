@@ -7,7 +7,10 @@ namespace AspireElection.Stores.Postgres;
 /// request for as long as that request is waiting for a connection.
 /// </summary>
 internal sealed class SharedRequest<TItem, TRow>(
-    PooledStatements pool, Func<List<TItem>, NpgsqlBatchCommand[]> statements, Func<NpgsqlDataReader, TRow> readRow, Func<TRow, string> electionOf)
+    PooledStatements pool,
+    Func<List<TItem>, NpgsqlBatchCommand[]> statements,
+    Func<NpgsqlDataReader, TRow> readRow,
+    Func<TRow, string> electionOf)
 {
     private readonly Lock _gate = new();
     private Request? _pending;
@@ -41,7 +44,8 @@ internal sealed class SharedRequest<TItem, TRow>(
     {
         try
         {
-            return (await pool.QueryAsync(() => statements(Close(request)), readRow, request.Abandoned.Token)).ToLookup(electionOf);
+            return (await pool.QueryAsync(() => statements(Close(request)), readRow, request.Abandoned.Token))
+                .ToLookup(electionOf);
         }
         finally
         {

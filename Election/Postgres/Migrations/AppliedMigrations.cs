@@ -12,14 +12,21 @@ internal static class AppliedMigrations
             applied timestamptz NOT NULL DEFAULT now())
         """;
 
-    private const string Insert = "INSERT INTO applied_migrations (file, checksum, term, node_id) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING RETURNING true";
+    private const string Insert =
+        "INSERT INTO applied_migrations (file, checksum, term, node_id) VALUES ($1, $2, $3, $4) ON CONFLICT DO " +
+        "NOTHING RETURNING true";
 
     /// <summary>Returns the checksum of each applied file, keyed by file name.</summary>
-    public static async Task<Dictionary<string, string>> ReadAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
+    public static async Task<Dictionary<string, string>> ReadAsync(
+        NpgsqlDataSource database, CancellationToken cancellationToken)
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
         return await ExistsAsync(connection, cancellationToken)
-            ? (await connection.QueryAsync([new("SELECT file, checksum FROM applied_migrations")], row => (row.GetString(0), row.GetString(1)), cancellationToken)).ToDictionary()
+            ? (await connection.QueryAsync(
+                [new("SELECT file, checksum FROM applied_migrations")],
+                row => (row.GetString(0), row.GetString(1)),
+                cancellationToken))
+                .ToDictionary()
             : [];
     }
 
@@ -28,16 +35,21 @@ internal static class AppliedMigrations
     /// its outcome.
     /// </summary>
     /// <returns>False if the name is already recorded.</returns>
-    public static async Task<bool> TryAddAsync(NpgsqlConnection connection, string name, string checksum, Term term, CancellationToken cancellationToken)
+    public static async Task<bool> TryAddAsync(
+        NpgsqlConnection connection, string name, string checksum, Term term, CancellationToken cancellationToken)
     {
         if (!await ExistsAsync(connection, cancellationToken))
             await connection.RunAsync([new(Create)], cancellationToken);
-        return await connection.RunAsync([Sql.Command(Insert, name, checksum, term.Token, term.Candidate.NodeId)], cancellationToken) is true;
+        return await connection.RunAsync(
+            [Sql.Command(Insert, name, checksum, term.Token, term.Candidate.NodeId)], cancellationToken) is true;
     }
 
-    public static Task RemoveAllAsync(NpgsqlConnection connection, string prefix, CancellationToken cancellationToken) =>
-        connection.RunAsync([Sql.Command("DELETE FROM applied_migrations WHERE starts_with(file, $1)", prefix)], cancellationToken);
+    public static Task RemoveAllAsync(
+        NpgsqlConnection connection, string prefix, CancellationToken cancellationToken) =>
+        connection.RunAsync(
+            [Sql.Command("DELETE FROM applied_migrations WHERE starts_with(file, $1)", prefix)], cancellationToken);
 
     private static async Task<bool> ExistsAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        await connection.RunAsync([new("SELECT to_regclass('applied_migrations') IS NOT NULL")], cancellationToken) is true;
+        await connection.RunAsync([new("SELECT to_regclass('applied_migrations') IS NOT NULL")], cancellationToken)
+            is true;
 }

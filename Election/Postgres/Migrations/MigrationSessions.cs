@@ -22,10 +22,14 @@ internal static class MigrationSessions
     /// <param name="term">The term of the migration lease.</param>
     /// <param name="isLocal">Whether the label ends with the transaction.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
-    public static Task LabelAsync(NpgsqlConnection connection, Term term, bool isLocal, CancellationToken cancellationToken) =>
-        connection.RunAsync([Sql.Command("SELECT set_config('application_name', $1 || $2, $3)", PrefixOf(term), term.Token, isLocal)], cancellationToken);
+    public static Task LabelAsync(
+        NpgsqlConnection connection, Term term, bool isLocal, CancellationToken cancellationToken) =>
+        connection.RunAsync(
+            [Sql.Command("SELECT set_config('application_name', $1 || $2, $3)", PrefixOf(term), term.Token, isLocal)],
+            cancellationToken);
 
-    public static async Task TerminateOlderAsync(NpgsqlDataSource database, Term term, CancellationToken cancellationToken)
+    public static async Task TerminateOlderAsync(
+        NpgsqlDataSource database, Term term, CancellationToken cancellationToken)
     {
         try
         {
@@ -39,5 +43,7 @@ internal static class MigrationSessions
     }
 
     /// <summary>The election's name is hashed, because the server keeps only 63 bytes of a label.</summary>
-    private static string PrefixOf(Term term) => $"AspireElection migration {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(term.Election)), 0, 6)} ";
+    private static string PrefixOf(Term term) =>
+        "AspireElection migration " +
+        $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(term.Election)), 0, 6)} ";
 }

@@ -11,7 +11,8 @@ namespace AspireElection.Jobs;
 /// statement or an explicit transaction in the file) is recorded when it succeeds, and a retry resumes after the last
 /// recorded step.
 /// </summary>
-internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDataSource database, Term term, TimeSpan leaseDuration)
+internal sealed partial class NonTransactionalScript(
+    SqlScript script, NpgsqlDataSource database, Term term, TimeSpan leaseDuration)
 {
     // A blocking wait for the lock would hold a snapshot, and CREATE INDEX CONCURRENTLY in the other session would wait
     // for that snapshot.
@@ -21,7 +22,8 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
         """;
 
     private const string Timeouts =
-        "SELECT pg_catalog.set_config('idle_session_timeout', $1, false), pg_catalog.set_config('idle_in_transaction_session_timeout', $1, false)";
+        "SELECT pg_catalog.set_config('idle_session_timeout', $1, false), " +
+        "pg_catalog.set_config('idle_in_transaction_session_timeout', $1, false)";
 
     private const string FindInvalidIndex = """
         SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid
@@ -38,21 +40,27 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
     {
         // The file's lock and settings last as long as the session, so no other client may get that session.
         var errors = new PostgresErrors(database.ConnectionString);
-        using var connections = new StoreConnections(database, errors, BootClock.Instance) { BehindSessionPooler = true };
+        using var connections =
+            new StoreConnections(database, errors, BootClock.Instance) { BehindSessionPooler = true };
         await using var session = await connections.OpenSessionAsync(leaseDuration, CommandTimeout, cancellationToken);
         var connection = session.Connection;
         if (await new PoolerCheck(connections, errors).FindExclusiveBackendAsync(connection, cancellationToken) is null)
-            throw new InvalidOperationException($"{File} runs outside a transaction and needs one server session, but the pooler shares sessions between clients. Connect to the server directly, or through a pool in session mode.");
+            throw new InvalidOperationException(
+                $"{File} runs outside a transaction and needs one server session, but the pooler shares sessions " +
+                "between clients. Connect to the server directly, or through a pool in session mode.");
         await SetIdleTimeoutsAsync(connection, cancellationToken);
         await MigrationSessions.LabelAsync(connection, term, isLocal: false, cancellationToken);
         if (await connection.RunAsync([Sql.Command(Lock, File)], cancellationToken) is not true)
-            throw new InvalidOperationException($"{File}: an earlier attempt is still running in the database. The file is retried when that has ended; no action is needed.");
+            throw new InvalidOperationException(
+                $"{File}: an earlier attempt is still running in the database. " +
+                "The file is retried when that has ended; no action is needed.");
         var applied = await AppliedMigrations.ReadAsync(database, cancellationToken);
         if (!applied.ContainsKey(File))
             await RunStepsAsync(connection, applied, cancellationToken);
     }
 
-    private async Task RunStepsAsync(NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)
+    private async Task RunStepsAsync(
+        NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)
     {
         var session = new ScriptSession(connection, leaseDuration);
         Dictionary<string, int> occurrences = [];
@@ -61,8 +69,10 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
         foreach (var step in Steps())
         {
             // Steps are named by their text, so that fixing or inserting one does not repeat the others.
-            var checksum = new SqlMigration(File, string.Join(';', step.Select(statement => statement.Text + statement.CopyData))).Checksum;
-            var name = FormattableString.Invariant($"{StepPrefix}{checksum[..12]}-{occurrences[checksum] = occurrences.GetValueOrDefault(checksum) + 1})");
+            var checksum = new SqlMigration(
+                File, string.Join(';', step.Select(statement => statement.Text + statement.CopyData))).Checksum;
+            var name = FormattableString.Invariant(
+                $"{StepPrefix}{checksum[..12]}-{occurrences[checksum] = occurrences.GetValueOrDefault(checksum) + 1})");
             if (applied.ContainsKey(name) && !ChangesSettings(step[0]))
                 continue;
             await DropInvalidIndexAsync(connection, session, step[0], cancellationToken);
@@ -70,7 +80,8 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
                 await session.RunAloneAsync(statement, cancellationToken);
             // The step has taken effect, so it is recorded even during a shutdown.
             using var limit = new CancellationTokenSource(leaseDuration, BootClock.Instance);
-            await FencedAsync(fenced => AppliedMigrations.TryAddAsync(fenced, name, checksum, term, limit.Token), limit.Token);
+            await FencedAsync(
+                fenced => AppliedMigrations.TryAddAsync(fenced, name, checksum, term, limit.Token), limit.Token);
             await SetIdleTimeoutsAsync(connection, cancellationToken);
         }
 
@@ -83,15 +94,19 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
             cancellationToken);
     }
 
-    private static bool ChangesSettings(SqlStatement statement) => statement.Is("SET") || statement.Is("RESET") || SetConfig().IsMatch(statement.Text);
+    private static bool ChangesSettings(SqlStatement statement) =>
+        statement.Is("SET") || statement.Is("RESET") || SetConfig().IsMatch(statement.Text);
 
     /// <summary>
     /// A failed concurrent build leaves an invalid index, which IF NOT EXISTS would accept as a success.
     /// </summary>
-    private static async Task DropInvalidIndexAsync(NpgsqlConnection connection, ScriptSession session, SqlStatement statement, CancellationToken cancellationToken)
+    private static async Task DropInvalidIndexAsync(
+        NpgsqlConnection connection, ScriptSession session, SqlStatement statement, CancellationToken cancellationToken)
     {
         if (ConcurrentIndex().Match(statement.Text) is { Success: true, Groups: var names }
-            && await connection.RunAsync([Sql.Command(FindInvalidIndex, names["index"].Value, names["table"].Value)], cancellationToken) is string invalid)
+            && await connection.RunAsync(
+                [Sql.Command(FindInvalidIndex, names["index"].Value, names["table"].Value)],
+                cancellationToken) is string invalid)
             await session.SendAsync([new($"DROP INDEX CONCURRENTLY {invalid}")], cancellationToken);
     }
 
@@ -120,12 +135,14 @@ internal sealed partial class NonTransactionalScript(SqlScript script, NpgsqlDat
     /// <summary>Runs a fenced write on a second connection, which the file's settings do not affect.</summary>
     private async Task FencedAsync(Func<NpgsqlConnection, Task> write, CancellationToken cancellationToken)
     {
-        await using var fenced = await PostgresFencedTransaction.BeginAsync(database, term, leaseDuration, cancellationToken);
+        await using var fenced =
+            await PostgresFencedTransaction.BeginAsync(database, term, leaseDuration, cancellationToken);
         await write(fenced.Connection);
         await fenced.CommitAsync(cancellationToken);
     }
 
-    [GeneratedRegex(@"\ASELECT\s+(pg_catalog\.)?set_config\s*\(", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"\ASELECT\s+(pg_catalog\.)?set_config\s*\(", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex SetConfig();
 
     [GeneratedRegex(

@@ -31,7 +31,10 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
         async Task FlushAsync()
         {
             // pg_dump output disables this timeout, without which a frozen process would hold its locks forever.
-            batch.Add(Sql.Command("SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', $1, true)", Sql.Milliseconds(leaseDuration)));
+            batch.Add(
+                Sql.Command(
+                    "SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', $1, true)",
+                    Sql.Milliseconds(leaseDuration)));
             await SendAsync([.. batch], cancellationToken);
             batch.Clear();
         }
@@ -39,7 +42,9 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
 
     /// <summary>Runs one statement by itself, so that the server does not wrap it in a transaction block.</summary>
     public Task RunAloneAsync(SqlStatement statement, CancellationToken cancellationToken) =>
-        statement.CopyData is null ? SendAsync([statement.ToCommand()], cancellationToken) : CopyAsync(statement, cancellationToken);
+        statement.CopyData is null
+            ? SendAsync([statement.ToCommand()], cancellationToken)
+            : CopyAsync(statement, cancellationToken);
 
     /// <summary>Sends commands without a timeout: a migration may take as long as its lease is renewed.</summary>
     public async Task SendAsync(NpgsqlBatchCommand[] commands, CancellationToken cancellationToken)
@@ -53,8 +58,10 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
     {
         // Npgsql 10 changed this method's return type, so a direct call would bind to only one of the supported
         // versions.
-        var begin = typeof(NpgsqlConnection).GetMethod(nameof(NpgsqlConnection.BeginTextImportAsync), [typeof(string), typeof(CancellationToken)])!;
-        var started = begin.CreateDelegate<Func<string, CancellationToken, Task>>(connection)(statement.Text, cancellationToken);
+        var begin = typeof(NpgsqlConnection).GetMethod(
+            nameof(NpgsqlConnection.BeginTextImportAsync), [typeof(string), typeof(CancellationToken)])!;
+        var started =
+            begin.CreateDelegate<Func<string, CancellationToken, Task>>(connection)(statement.Text, cancellationToken);
         await started;
         await using var rows = (TextWriter)begin.ReturnType.GetProperty(nameof(Task<>.Result))!.GetValue(started)!;
         // Disposing completes the COPY, so the rows must not be cut short.

@@ -18,7 +18,10 @@ public sealed partial record SqlMigration(string File, string Sql)
     /// some databases have already applied.
     /// </summary>
     internal string Checksum =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal))));
+        Convert.ToHexStringLower(
+            SHA256.HashData(
+                Encoding.UTF8.GetBytes(
+                    Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal))));
 
     /// <summary>
     /// Whether invalid bytes were replaced during decoding. Such a file is rejected only if it is pending, because an
@@ -37,10 +40,15 @@ public sealed partial record SqlMigration(string File, string Sql)
     {
         var path = Path.Combine(AppContext.BaseDirectory, folder);
         if (!Directory.Exists(path))
-            throw new DirectoryNotFoundException($"The migrations folder {path} does not exist. Copy the .sql files to the build output (CopyToOutputDirectory), or pass another folder.");
+            throw new DirectoryNotFoundException(
+                $"The migrations folder {path} does not exist. " +
+                "Copy the .sql files to the build output (CopyToOutputDirectory), or pass another folder.");
         var files = Find(SearchOption.TopDirectoryOnly).ToList();
-        if (files.Count == 0 && Find(SearchOption.AllDirectories).Order(StringComparer.Ordinal).FirstOrDefault() is { } nested)
-            throw new InvalidOperationException($"The migrations folder {path} has SQL files only in subfolders, such as {nested}. Move them into the folder, or pass the subfolder.");
+        if (files.Count == 0 &&
+            Find(SearchOption.AllDirectories).Order(StringComparer.Ordinal).FirstOrDefault() is { } nested)
+            throw new InvalidOperationException(
+                $"The migrations folder {path} has SQL files only in subfolders, such as {nested}. " +
+                "Move them into the folder, or pass the subfolder.");
         return InOrder(files.Select(file => Decode(file, System.IO.File.ReadAllBytes(Path.Combine(path, file)))));
 
         // Editors, macOS archives and Kubernetes volumes leave copies under names that begin with a dot.
@@ -60,19 +68,23 @@ public sealed partial record SqlMigration(string File, string Sql)
     {
         ArgumentNullException.ThrowIfNull(assembly);
         ArgumentNullException.ThrowIfNull(prefix);
-        return InOrder(assembly.GetManifestResourceNames().Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && IsSql(name)).Select(name =>
-        {
-            using var resource = assembly.GetManifestResourceStream(name)!;
-            var bytes = new byte[resource.Length];
-            resource.ReadExactly(bytes);
-            return Decode(name[prefix.Length..], bytes);
-        }));
+        return InOrder(
+            assembly.GetManifestResourceNames()
+                .Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && IsSql(name))
+                .Select(name =>
+                {
+                    using var resource = assembly.GetManifestResourceStream(name)!;
+                    var bytes = new byte[resource.Length];
+                    resource.ReadExactly(bytes);
+                    return Decode(name[prefix.Length..], bytes);
+                }));
     }
 
     /// <summary>Returns a version that consists of the last file's name and a hash of all files.</summary>
     internal static string VersionOf(IReadOnlyList<SqlMigration> migrations)
     {
-        var content = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', migrations.Select(m => m.File + m.Checksum))));
+        var content =
+            SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', migrations.Select(m => m.File + m.Checksum))));
         return $"{(migrations.Count == 0 ? "none" : migrations[^1].File)}-{Convert.ToHexStringLower(content)[..12]}";
     }
 
@@ -80,15 +92,23 @@ public sealed partial record SqlMigration(string File, string Sql)
 
     private static SqlMigration Decode(string file, byte[] bytes)
     {
-        using var reader = new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
+        using var reader =
+            new StreamReader(new MemoryStream(bytes), Encoding.UTF8, detectEncodingFromByteOrderMarks: true);
         var text = reader.ReadToEnd();
-        return new SqlMigration(file, text) { HasInvalidBytes = reader.CurrentEncoding is UTF8Encoding && !System.Text.Unicode.Utf8.IsValid(bytes) };
+        return new SqlMigration(file, text)
+        {
+            HasInvalidBytes = reader.CurrentEncoding is UTF8Encoding && !System.Text.Unicode.Utf8.IsValid(bytes),
+        };
     }
 
     /// <summary>Flyway's separator <c>__</c> sorts first, so that <c>V1__a</c> precedes <c>V1.1__b</c>.</summary>
     private static List<SqlMigration> InOrder(IEnumerable<SqlMigration> files) =>
     [
-        .. files.OrderBy(m => Number().Replace(m.File, n => n.Value.PadLeft(NumberWidth, '0')).Replace("__", "\0", StringComparison.Ordinal), StringComparer.Ordinal)
+        .. files.OrderBy(
+            m =>
+                Number().Replace(m.File, n => n.Value.PadLeft(NumberWidth, '0'))
+                    .Replace("__", "\0", StringComparison.Ordinal),
+            StringComparer.Ordinal)
             .ThenBy(m => m.File, StringComparer.Ordinal),
     ];
 

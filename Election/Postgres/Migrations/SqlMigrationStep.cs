@@ -13,7 +13,12 @@ namespace AspireElection.Jobs;
 /// <param name="files">The files, in the order in which they are applied.</param>
 /// <param name="leaseDuration">The election's lease duration.</param>
 /// <param name="logger">The election's logger.</param>
-internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? findDatabase, IReadOnlyList<SqlMigration> files, TimeSpan leaseDuration, ILogger logger) : IMigrationStep
+internal sealed class SqlMigrationStep(
+    string election,
+    Func<NpgsqlDataSource>? findDatabase,
+    IReadOnlyList<SqlMigration> files,
+    TimeSpan leaseDuration,
+    ILogger logger) : IMigrationStep
 {
     private const string UnsafeNewEnumValue = "55P04";
 
@@ -26,7 +31,9 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
     private IReadOnlyList<SqlMigration> Files => files;
 
     private NpgsqlDataSource Database =>
-        findDatabase?.Invoke() ?? throw new InvalidOperationException($"The SQL migrations have no database. Register an {nameof(NpgsqlDataSource)} with the host.");
+        findDatabase?.Invoke()
+        ?? throw new InvalidOperationException(
+            $"The SQL migrations have no database. Register an {nameof(NpgsqlDataSource)} with the host.");
 
     public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
     {
@@ -61,12 +68,17 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
             {
                 await (script.IsTransactional
                     ? ApplyAsync(script, context.Term, cancellationToken)
-                    : new NonTransactionalScript(script, Database, context.Term, leaseDuration).ApplyAsync(cancellationToken));
+                    : new NonTransactionalScript(script, Database, context.Term, leaseDuration)
+                        .ApplyAsync(cancellationToken));
             }
             catch (PostgresException refused)
             {
-                var advice = refused.SqlState is PostgresErrorCodes.ActiveSqlTransaction or UnsafeNewEnumValue && script.IsTransactional ? $". {SqlScript.MarkerAdvice}." : null;
-                throw new InvalidOperationException($"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){advice}", refused);
+                var advice = refused.SqlState is PostgresErrorCodes.ActiveSqlTransaction or UnsafeNewEnumValue &&
+                    script.IsTransactional
+                    ? $". {SqlScript.MarkerAdvice}."
+                    : null;
+                throw new InvalidOperationException(
+                    $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){advice}", refused);
             }
 
             JobLog.SqlFileApplied(logger, election, script.Migration.File);
@@ -79,8 +91,11 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
     /// </summary>
     private static void ThrowIfAmbiguous(IEnumerable<SqlMigration> all)
     {
-        if (all.DistinctBy(file => (file.File, file.Checksum)).CountBy(file => file.File).FirstOrDefault(name => name.Value > 1).Key is { } duplicate)
-            throw new InvalidOperationException($"{duplicate} is the name of two different migrations. Rename the one that has not been applied. No file was applied.");
+        if (all.DistinctBy(file => (file.File, file.Checksum)).CountBy(file => file.File)
+            .FirstOrDefault(name => name.Value > 1).Key is { } duplicate)
+            throw new InvalidOperationException(
+                $"{duplicate} is the name of two different migrations. Rename the one that has not been applied. " +
+                "No file was applied.");
     }
 
     private async Task<Dictionary<string, string>> ReadAppliedAsync(CancellationToken cancellationToken)
@@ -101,24 +116,31 @@ internal sealed class SqlMigrationStep(string election, Func<NpgsqlDataSource>? 
     private List<SqlScript> ParsePending(Dictionary<string, string> applied)
     {
         ThrowIfAmbiguous(files);
-        if (files.FirstOrDefault(file => applied.TryGetValue(file.File, out var checksum) && checksum != file.Checksum) is { } changed)
-            throw new InvalidOperationException($"{changed.File} was changed after it had been applied. Restore it, and put the change into a new file.");
+        if (files.FirstOrDefault(file => applied.TryGetValue(file.File, out var checksum) && checksum != file.Checksum)
+            is { } changed)
+            throw new InvalidOperationException(
+                $"{changed.File} was changed after it had been applied. Restore it, " +
+                "and put the change into a new file.");
         return [.. files.Where(file => !applied.ContainsKey(file.File)).Select(SqlScript.Parse)];
     }
 
     private async Task ApplyAsync(SqlScript script, Term term, CancellationToken cancellationToken)
     {
-        await using var fenced = await PostgresFencedTransaction.BeginAsync(Database, term, leaseDuration, cancellationToken);
+        await using var fenced =
+            await PostgresFencedTransaction.BeginAsync(Database, term, leaseDuration, cancellationToken);
         await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
         // The row is inserted first, before the file can change the search path or the role. Its primary key also
         // excludes a leader of an earlier release, which migrates under a different lease.
-        if (!await AppliedMigrations.TryAddAsync(fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
+        if (!await AppliedMigrations.TryAddAsync(
+            fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
             return;
-        await new ScriptSession(fenced.Connection, leaseDuration).RunInTransactionAsync(script.Statements, cancellationToken);
+        await new ScriptSession(fenced.Connection, leaseDuration)
+            .RunInTransactionAsync(script.Statements, cancellationToken);
         await fenced.CommitAsync(cancellationToken);
         // A pool that does not reset connections keeps temporary tables, and relies on settings from its connection
         // initializer, which were just reset.
-        if (new NpgsqlConnectionStringBuilder(Database.ConnectionString) is { NoResetOnClose: true } or { Multiplexing: true })
+        if (new NpgsqlConnectionStringBuilder(Database.ConnectionString)
+            is { NoResetOnClose: true } or { Multiplexing: true })
             Database.Clear();
     }
 }

@@ -32,20 +32,26 @@ public static class SqlMigrationsExtensions
     /// <param name="election">The election, which may use any store.</param>
     /// <param name="files">Called once, when the election is created.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
-    public static ElectionBuilder AddSqlMigrations(this ElectionBuilder election, Func<IServiceProvider, IReadOnlyList<SqlMigration>> files)
+    public static ElectionBuilder AddSqlMigrations(
+        this ElectionBuilder election, Func<IServiceProvider, IReadOnlyList<SqlMigration>> files)
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(files);
         var name = election.Election;
         return election.AddMigrationStep(services => new SqlMigrationStep(
-            name, FindDatabase(services, name), files(services), CandidateFactory.GetOptions(services, name).LeaseDuration, CandidateFactory.CreateLogger(services)));
+            name,
+            FindDatabase(services, name),
+            files(services),
+            CandidateFactory.GetOptions(services, name).LeaseDuration,
+            CandidateFactory.CreateLogger(services)));
     }
 
     /// <summary>
     /// The data source is resolved only for a run, so that an invalid connection string fails the job and not the host.
     /// </summary>
     private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election) =>
-        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource)) ? services.GetRequiredService<NpgsqlDataSource>
+        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource))
+            ? services.GetRequiredService<NpgsqlDataSource>
         : services.GetKeyedService<ElectionDatabase>(election) is { } database ? () => database.Find(services)
         : null;
 }

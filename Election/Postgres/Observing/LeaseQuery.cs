@@ -21,7 +21,8 @@ internal static class LeaseQuery
         FROM unnest($1::text[]) AS e (election) LEFT JOIN election_terms USING (election)
         """;
 
-    public static NpgsqlBatchCommand Create(IEnumerable<string> elections) => Sql.Command(Text, elections.Column(e => e));
+    public static NpgsqlBatchCommand Create(IEnumerable<string> elections) =>
+        Sql.Command(Text, elections.Column(e => e));
 
     public static LeaseSnapshot Read(NpgsqlDataReader row, TimeProvider clock)
     {
@@ -29,9 +30,15 @@ internal static class LeaseQuery
             return new LeaseSnapshot(row.GetString(0), new Sighting(null, clock.GetTimestamp()), null);
         var (leaseDuration, released) = (TimeSpan.FromMilliseconds(row.GetInt64(6)), row.GetBoolean(7));
         var leader = row.GetBoolean(8) && !released
-            ? new Leader(row.GetString(2), row.GetString(3), row[4] as string, row.GetInt64(1), row.GetFieldValue<DateTimeOffset>(5))
+            ? new Leader(
+                row.GetString(2),
+                row.GetString(3),
+                row[4] as string,
+                row.GetInt64(1),
+                row.GetFieldValue<DateTimeOffset>(5))
             : null;
         // Only the server knows the time of the last heartbeat, so assume that the full lease duration remains.
-        return new LeaseSnapshot(row.GetString(0), new Sighting(leader, clock.After(leaseDuration), released), leaseDuration);
+        return new LeaseSnapshot(
+            row.GetString(0), new Sighting(leader, clock.After(leaseDuration), released), leaseDuration);
     }
 }

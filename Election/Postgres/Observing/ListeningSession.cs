@@ -18,7 +18,8 @@ internal interface IListeningSession : IAsyncDisposable
     Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until);
 }
 
-internal sealed class ListeningSession(StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, TimeProvider clock)
+internal sealed class ListeningSession(
+    StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, TimeProvider clock)
     : IListeningSession
 {
     /// <summary>Notifies all observers that the leases of the given elections have changed.</summary>
@@ -27,7 +28,8 @@ internal sealed class ListeningSession(StoreConnections connections, PoolerCheck
     /// <summary>
     /// Notifies waiting candidates that the given leases were released, for when no lock release wakes them.
     /// </summary>
-    public const string NotifyReleased = $"SELECT count(pg_notify('{ReleasedChannel}', e)::text) FROM unnest($1::text[]) AS e";
+    public const string NotifyReleased =
+        $"SELECT count(pg_notify('{ReleasedChannel}', e)::text) FROM unnest($1::text[]) AS e";
 
     private const string Channel = "aspire_election";
     private const string ReleasedChannel = "aspire_election_free";
@@ -35,7 +37,11 @@ internal sealed class ListeningSession(StoreConnections connections, PoolerCheck
     private DedicatedSession? _session;
 
     /// <summary>Sends <see cref="NotifyChanged"/> or <see cref="NotifyReleased"/>.</summary>
-    public static async Task NotifyAsync(NpgsqlConnection connection, string statement, IEnumerable<string> elections, CancellationToken cancellationToken)
+    public static async Task NotifyAsync(
+        NpgsqlConnection connection,
+        string statement,
+        IEnumerable<string> elections,
+        CancellationToken cancellationToken)
     {
         try
         {
@@ -47,15 +53,23 @@ internal sealed class ListeningSession(StoreConnections connections, PoolerCheck
         }
     }
 
-    public async Task OpenAsync(Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken)
+    public async Task OpenAsync(
+        Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken)
     {
         _session = await connections.OpenSessionAsync(WaitStatement.MaxDuration, RequestTimeout.Max, cancellationToken);
         _session.Connection.Notification += (_, e) => (e.Channel == Channel ? onChanged : onReleased)(e.Payload);
-        await _session.RunAsync(() => ListenAsync(_session.Connection, cancellationToken), expected: PrimaryLocator.DefaultProbeDelay);
+        await _session.RunAsync(
+            () => ListenAsync(_session.Connection, cancellationToken), expected: PrimaryLocator.DefaultProbeDelay);
     }
 
-    public Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken) => _session!.QueryAsync(
-        () => schema.QueryAsync(_session.Connection, [LeaseQuery.Create(elections)], row => LeaseQuery.Read(row, clock), cancellationToken));
+    public Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken) =>
+        _session!.QueryAsync(
+            () =>
+                schema.QueryAsync(
+                    _session.Connection,
+                    [LeaseQuery.Create(elections)],
+                    row => LeaseQuery.Read(row, clock),
+                    cancellationToken));
 
     public Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until) => _session!.IdleAsync(wakeSignal, until);
 
@@ -68,7 +82,12 @@ internal sealed class ListeningSession(StoreConnections connections, PoolerCheck
         {
             await TableLocation.ApplyAsync(connection, connections, cancellationToken);
             await connection.RunAsync(
-                [new($"SET application_name = '{SessionSettings.Name} observer'"), new("SET idle_session_timeout = 0"), new($"LISTEN {Channel}"), new($"LISTEN {ReleasedChannel}")],
+                [
+                    new($"SET application_name = '{SessionSettings.Name} observer'"),
+                    new("SET idle_session_timeout = 0"),
+                    new($"LISTEN {Channel}"),
+                    new($"LISTEN {ReleasedChannel}"),
+                ],
                 cancellationToken);
         }
 

@@ -7,7 +7,9 @@ namespace AspireElection.Stores.Postgres;
 /// Shares one listening session among all observers of a store. Lease changes arrive through NOTIFY. A fallback poll
 /// detects a leader whose session ended without a successor.
 /// </summary>
-internal sealed class PostgresObservation(Func<IListeningSession> createSession, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
+internal sealed class PostgresObservation(
+    Func<IListeningSession> createSession, PostgresErrors errors, TimeProvider clock, ElectionThreads threads)
+    : IAsyncDisposable
 {
     private static readonly TimeSpan MaxPollInterval = WaitStatement.MaxDuration;
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(50);
@@ -27,7 +29,8 @@ internal sealed class PostgresObservation(Func<IListeningSession> createSession,
     /// </summary>
     public void Report(LeaseSnapshot snapshot)
     {
-        if (snapshot.Sighting.Leader is null || snapshot.LeaseDuration < MaxPollInterval || !_watches.TryGetValue(snapshot.Election, out var watch))
+        if (snapshot.Sighting.Leader is null || snapshot.LeaseDuration < MaxPollInterval ||
+            !_watches.TryGetValue(snapshot.Election, out var watch))
             return;
         watch.SkipPollUntil = clock.After(MaxPollInterval * 1.2);
         watch.Update(snapshot.Sighting);
@@ -37,7 +40,8 @@ internal sealed class PostgresObservation(Func<IListeningSession> createSession,
     /// Registers <paramref name="onReleased"/> to be called with each election whose lease is
     /// released. Notifications can be lost.
     /// </summary>
-    public void Listen(Action<string> onReleased) => UpdateAndListen(() => _onReleased = _onReleased - onReleased + onReleased);
+    public void Listen(Action<string> onReleased) =>
+        UpdateAndListen(() => _onReleased = _onReleased - onReleased + onReleased);
 
     public async ValueTask DisposeAsync()
     {
@@ -45,7 +49,8 @@ internal sealed class PostgresObservation(Func<IListeningSession> createSession,
         // response from the server, which may be unresponsive.
         _ = _closing.CancelAsync();
         _wakeSignal.Set();
-        await (_listening ?? Task.CompletedTask).WaitAsync(LeaseKeeper.CloseTimeout, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_listening ?? Task.CompletedTask).WaitAsync(LeaseKeeper.CloseTimeout, clock)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         EndAll(new ObjectDisposedException(nameof(PostgresStore)));
     }
 
@@ -77,7 +82,10 @@ internal sealed class PostgresObservation(Func<IListeningSession> createSession,
         }
         catch (Exception exception)
         {
-            EndAll(closing.IsCancellationRequested ? new ObjectDisposedException(nameof(PostgresStore)) : errors.Translate(exception));
+            EndAll(
+                closing.IsCancellationRequested
+                    ? new ObjectDisposedException(nameof(PostgresStore))
+                    : errors.Translate(exception));
         }
     }
 
@@ -104,7 +112,8 @@ internal sealed class PostgresObservation(Func<IListeningSession> createSession,
             if (pollAt <= now)
             {
                 _pendingReads.UnionWith(_watches.Where(w => w.Value.SkipPollUntil <= now).Select(w => w.Key));
-                pollAt = _watches.Select(w => w.Value.SkipPollUntil).Where(until => until > now).Append(long.MaxValue).Min();
+                pollAt =
+                    _watches.Select(w => w.Value.SkipPollUntil).Where(until => until > now).Append(long.MaxValue).Min();
             }
 
             List<string> due = [.. _pendingReads.Where(_watches.ContainsKey)];
@@ -118,7 +127,11 @@ internal sealed class PostgresObservation(Func<IListeningSession> createSession,
     {
         foreach (var snapshot in snapshots)
             _watches.GetValueOrDefault(snapshot.Election)?.Update(snapshot.Sighting);
-        return TimeSpan.FromTicks(Math.Clamp(snapshots.Min(s => s.LeaseDuration / 2 ?? MaxPollInterval).Ticks, MinPollInterval.Ticks, MaxPollInterval.Ticks));
+        return TimeSpan.FromTicks(
+            Math.Clamp(
+                snapshots.Min(s => s.LeaseDuration / 2 ?? MaxPollInterval).Ticks,
+                MinPollInterval.Ticks,
+                MaxPollInterval.Ticks));
     }
 
     private void EndAll(Exception reason)

@@ -7,7 +7,8 @@ namespace AspireElection.Stores.Postgres;
 /// advisory lock guarantees that only one term is active, even if the tables were truncated. See
 /// <c>docs/postgres.md</c> for the full design.
 /// </summary>
-internal sealed class AcquireStatement(NpgsqlConnection connection, int backend, AdvisoryLockKeys keys, string serverStart, TimeSpan leaseDuration)
+internal sealed class AcquireStatement(
+    NpgsqlConnection connection, int backend, AdvisoryLockKeys keys, string serverStart, TimeSpan leaseDuration)
 {
     // If a shared lock cannot be acquired, its owner is alive. A token is at least the server's time in microseconds.
     // server_epoch has the form start/timeline/marker.
@@ -105,21 +106,32 @@ internal sealed class AcquireStatement(NpgsqlConnection connection, int backend,
     /// Returns the result of each request, in order. The release of the lock <paramref name="holder"/> later signals to
     /// other sessions that the acquired leases are free.
     /// </summary>
-    public async Task<AcquireResult[]> RunAsync(IReadOnlyList<AcquireRequest> requests, long holder, TimeSpan maxLeaseDuration, CancellationToken cancellationToken)
+    public async Task<AcquireResult[]> RunAsync(
+        IReadOnlyList<AcquireRequest> requests,
+        long holder,
+        TimeSpan maxLeaseDuration,
+        CancellationToken cancellationToken)
     {
         var candidacies = requests.Select(w => w.Candidacy).ToArray();
         _batch.BatchCommands[0].WithParameters(
-            candidacies.Column(c => c.Election), candidacies.Column(c => keys.For(c).Lease), candidacies.Column(c => keys.For(c).Legacy), candidacies.Column(c => c.Id.NodeId),
-            candidacies.Column(c => c.Id.Incarnation), candidacies.Column(c => c.Address), candidacies.Column(c => c.Priority), candidacies.Column(c => c.HighestToken),
-            requests.Column(w => w.OldestTrustedTerm), requests.Column(w => w.ExpiredTerm), requests.Column(w => w.LastTerm), requests.Column(w => w.ElapsedSlots),
-            holder, (long)Math.Ceiling(leaseDuration.TotalMilliseconds), serverStart, Sql.Milliseconds(maxLeaseDuration),
+            candidacies.Column(c => c.Election), candidacies.Column(c => keys.For(c).Lease),
+            candidacies.Column(c => keys.For(c).Legacy), candidacies.Column(c => c.Id.NodeId),
+            candidacies.Column(c => c.Id.Incarnation), candidacies.Column(c => c.Address),
+            candidacies.Column(c => c.Priority), candidacies.Column(c => c.HighestToken),
+            requests.Column(w => w.OldestTrustedTerm), requests.Column(w => w.ExpiredTerm),
+            requests.Column(w => w.LastTerm), requests.Column(w => w.ElapsedSlots),
+            holder, (long)Math.Ceiling(leaseDuration.TotalMilliseconds), serverStart,
+            Sql.Milliseconds(maxLeaseDuration),
             candidacies.Column(c => c.WaitsForExpiry), backend);
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         var results = new AcquireResult[requests.Count];
         await using var reader = await _batch.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
             results[reader.GetInt64(0) - 1] = ReadResult(reader);
-        return results is [null, ..] ? throw new InvalidOperationException("The statement ran on a different server backend, which holds no lease.") : results;
+        return results is [null, ..]
+            ? throw new InvalidOperationException(
+                "The statement ran on a different server backend, which holds no lease.")
+            : results;
     }
 
     private static AcquireResult ReadResult(NpgsqlDataReader row) => row.GetString(1) switch
@@ -127,7 +139,8 @@ internal sealed class AcquireStatement(NpgsqlConnection connection, int backend,
         "taken" => new AcquireResult.Acquired(row.GetInt64(2), row.IsDBNull(3) ? null : row.GetBoolean(3)),
         "held" => new AcquireResult.Held(row.GetInt64(4)),
         "better" => new AcquireResult.Outranked((int)row.GetInt64(5), row.GetInt64(2)),
-        "outlast" or "unexpired" => new AcquireResult.Unexpired($"{row.GetInt64(2)} {row.GetString(7)}", TimeSpan.FromMilliseconds(Math.Ceiling(row.GetDouble(6)))),
+        "outlast" or "unexpired" => new AcquireResult.Unexpired(
+            $"{row.GetInt64(2)} {row.GetString(7)}", TimeSpan.FromMilliseconds(Math.Ceiling(row.GetDouble(6)))),
         "forgotten" => new AcquireResult.TermLost(),
         _ => new AcquireResult.Busy(),
     };

@@ -33,9 +33,12 @@ internal sealed class AdvisoryLockKeys(string schema)
     /// </summary>
     public static long LegacyKeyFor(string election) => Hash("AspireElection:" + election);
 
-    public Keys For(Candidacy candidacy) => _cache.GetOrAdd(candidacy, static (c, schema) => new Keys(For(c.Election, schema), LegacyKeyFor(c.Election)), schema);
+    public Keys For(Candidacy candidacy) =>
+        _cache.GetOrAdd(
+            candidacy, static (c, schema) => new Keys(For(c.Election, schema), LegacyKeyFor(c.Election)), schema);
 
-    private static long Hash(string text) => BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    private static long Hash(string text) =>
+        BinaryPrimitives.ReadInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
     public sealed record Keys(long Lease, long Legacy);
 }

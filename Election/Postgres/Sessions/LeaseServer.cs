@@ -2,8 +2,14 @@ namespace AspireElection.Stores.Postgres;
 
 /// <summary>Implements the lease operations on a real PostgreSQL server.</summary>
 internal sealed class LeaseServer(
-    StoreConnections connections, PoolerCheck pooler, PostgresSchema schema, PooledStatements pool, PostgresObservation observation,
-    PiggybackedHeartbeats piggybacked, PostgresErrors errors, TimeProvider clock) : ILeaseServer
+    StoreConnections connections,
+    PoolerCheck pooler,
+    PostgresSchema schema,
+    PooledStatements pool,
+    PostgresObservation observation,
+    PiggybackedHeartbeats piggybacked,
+    PostgresErrors errors,
+    TimeProvider clock) : ILeaseServer
 {
     // These locks show other nodes that the session is alive. The keys are new each time, because an old key would
     // revive an old row. A pooled backend that already has a presence lock belongs to another node.
@@ -33,7 +39,8 @@ internal sealed class LeaseServer(
         var session = await connections.OpenSessionAsync(leaseDuration, leaseDuration, cancellationToken);
         try
         {
-            return await session.QueryAsync(() => PrepareAsync(session, first, cancellationToken), expected: leaseDuration / 2);
+            return await session.QueryAsync(
+                () => PrepareAsync(session, first, cancellationToken), expected: leaseDuration / 2);
         }
         catch
         {
@@ -44,30 +51,52 @@ internal sealed class LeaseServer(
 
     public void Listen(Action<string> onReleased) => observation.Listen(onReleased);
 
-    public Task ExtendLeaseDurationAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) => pool.RunAsync(
-        () => [Sql.ForTerm(term, UpdateLeaseDuration, (long)leaseDuration.TotalMilliseconds), Sql.Command(ListeningSession.NotifyChanged, (object)new[] { term.Election })], cancellationToken);
+    public Task ExtendLeaseDurationAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
+        pool.RunAsync(
+            () =>
+                [
+                    Sql.ForTerm(term, UpdateLeaseDuration, (long)leaseDuration.TotalMilliseconds),
+                    Sql.Command(ListeningSession.NotifyChanged, (object)new[] { term.Election }),
+                ],
+            cancellationToken);
 
-    private async Task<LeaseSession> PrepareAsync(DedicatedSession dedicated, Candidacy first, CancellationToken cancellationToken)
+    private async Task<LeaseSession> PrepareAsync(
+        DedicatedSession dedicated, Candidacy first, CancellationToken cancellationToken)
     {
         var (connection, leaseDuration) = (dedicated.Connection, first.LeaseDuration);
         ServerCheck.ThrowIfTooOld(connection, errors);
-        var backend = await pooler.FindExclusiveBackendAsync(connection, cancellationToken) ?? throw pooler.CreateException();
+        var backend =
+            await pooler.FindExclusiveBackendAsync(connection, cancellationToken) ?? throw pooler.CreateException();
         var claim = Sql.Command(Claim, WaiterRegistry.LockClass, backend, backend != connection.ProcessID);
-        if (await connection.QueryAsync([claim], row => (row.GetInt32(0), row.GetInt64(1)), cancellationToken) is not [var (presence, holder)])
+        if (await connection.QueryAsync([claim], row => (row.GetInt32(0), row.GetInt64(1)), cancellationToken)
+            is not [var (presence, holder)])
             throw pooler.CreateException();
         await TableLocation.ApplyAsync(connection, connections, cancellationToken);
         var tables = await schema.EnsureAsync(connection, cancellationToken);
-        await connection.RunAsync([SessionSettings.CreateInitial(first), SessionSettings.CreateTcpTimeouts(leaseDuration)], cancellationToken);
+        await connection.RunAsync(
+            [SessionSettings.CreateInitial(first), SessionSettings.CreateTcpTimeouts(leaseDuration)],
+            cancellationToken);
         // Without the shared waiters table there is no queue, but a leader still hands over to a higher priority.
         if (!tables.HasWaitersTable)
-            await connection.RunAsync([new($"CREATE TEMPORARY TABLE {PostgresSchema.WaitersTable}")], cancellationToken);
+            await connection.RunAsync(
+                [new($"CREATE TEMPORARY TABLE {PostgresSchema.WaitersTable}")], cancellationToken);
         await connection.RunAsync([WaiterRegistry.Sweep(), new(InsertMarker)], cancellationToken);
-        var keys = new AdvisoryLockKeys(tables.Schema ?? throw errors.CreateException("the table election_terms was dropped; it is re-created on the next attempt"));
+        var keys = new AdvisoryLockKeys(
+            tables.Schema
+            ?? throw errors.CreateException(
+                "the table election_terms was dropped; it is re-created on the next attempt"));
         // A follower notices an unresponsive primary only when its wait is overdue.
-        var maxWait = connections.HasSeveralHosts && leaseDuration / 2 < WaitStatement.MaxDuration ? leaseDuration / 2 : WaitStatement.MaxDuration;
+        var maxWait = connections.HasSeveralHosts && leaseDuration / 2 < WaitStatement.MaxDuration
+            ? leaseDuration / 2
+            : WaitStatement.MaxDuration;
         var session = new LeaseSession(dedicated, schema, pool, backend, presence, holder, leaseDuration)
         {
-            Acquire = new AcquireStatement(connection, backend, keys, await ServerCheck.StartOfAsync(connection, cancellationToken), leaseDuration),
+            Acquire = new AcquireStatement(
+                connection,
+                backend,
+                keys,
+                await ServerCheck.StartOfAsync(connection, cancellationToken),
+                leaseDuration),
             Release = new ReleaseStatement(connection, backend, keys),
             Wait = new WaitStatement(connection, maxWait, piggybacked, observation, clock),
         };

@@ -5,10 +5,18 @@ namespace AspireElection.Stores.Postgres;
 
 /// <summary>A lease session on a real PostgreSQL server, opened by <see cref="LeaseServer"/>.</summary>
 internal sealed class LeaseSession(
-    DedicatedSession session, PostgresSchema schema, PooledStatements pool, int backend, int presence, long holderKey, TimeSpan idleTimeout) : ILeaseSession
+    DedicatedSession session,
+    PostgresSchema schema,
+    PooledStatements pool,
+    int backend,
+    int presence,
+    long holderKey,
+    TimeSpan idleTimeout) : ILeaseSession
 {
     // If a pooler was switched to transaction mode, another client's backend may run this, and must stay unchanged.
-    private const string Heartbeat = "SELECT pg_backend_pid(), CASE WHEN pg_backend_pid() = $2 THEN set_config('idle_session_timeout', $1, false) END";
+    private const string Heartbeat =
+        "SELECT pg_backend_pid(), CASE WHEN pg_backend_pid() = $2 THEN " +
+        "set_config('idle_session_timeout', $1, false) END";
 
     private readonly CancellationTokenSource _abort = new();
     private readonly NpgsqlConnection _connection = session.Connection;
@@ -41,7 +49,8 @@ internal sealed class LeaseSession(
         finally
         {
             if (IsOpen)
-                await _legacyLock.EndAsync(holdsLease: results.Any(result => result is AcquireResult.Acquired), _abort.Token);
+                await _legacyLock.EndAsync(
+                    holdsLease: results.Any(result => result is AcquireResult.Acquired), _abort.Token);
         }
     });
 
@@ -52,18 +61,21 @@ internal sealed class LeaseSession(
             holderKey++;
     });
 
-    public Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) => session.RunAsync(async () =>
-    {
-        if (elections.Count > 0)
-            await ListeningSession.NotifyAsync(_connection, ListeningSession.NotifyChanged, elections, _abort.Token);
-        if (waiters.Count > 0)
-            await _connection.RunAsync([WaiterRegistry.Change(waiters, presence)], _abort.Token);
-    });
+    public Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) =>
+        session.RunAsync(async () =>
+        {
+            if (elections.Count > 0)
+                await ListeningSession.NotifyAsync(
+                    _connection, ListeningSession.NotifyChanged, elections, _abort.Token);
+            if (waiters.Count > 0)
+                await _connection.RunAsync([WaiterRegistry.Change(waiters, presence)], _abort.Token);
+        });
 
     public Task<bool> HeartbeatAsync(TimeSpan leaseDuration) => session.QueryAsync(async () =>
     {
         var heartbeat = Sql.Command(Heartbeat, Sql.Milliseconds(leaseDuration), backend);
-        await using var batch = _connection.Batch(leaseDuration == idleTimeout ? [heartbeat] : [heartbeat, SessionSettings.CreateTcpTimeouts(leaseDuration)]);
+        await using var batch = _connection.Batch(
+            leaseDuration == idleTimeout ? [heartbeat] : [heartbeat, SessionSettings.CreateTcpTimeouts(leaseDuration)]);
         batch.Timeout = Sql.Seconds(leaseDuration);
         var respondingBackend = (int)(await batch.ExecuteScalarAsync(_abort.Token))!;
         idleTimeout = leaseDuration;
@@ -76,7 +88,8 @@ internal sealed class LeaseSession(
         // held.
         await session.RunAsync(() => _legacyLock.EndAsync(holdsLease: false, _abort.Token));
         return waiting is [var candidacy] && holder == AdvisoryLockKeys.LegacyKeyFor(candidacy.Election)
-            ? await session.QueryAsync(() => _legacyLock.WaitAsync(holder, candidacy, _abort.Token), WaitStatement.MaxDuration)
+            ? await session.QueryAsync(
+                () => _legacyLock.WaitAsync(holder, candidacy, _abort.Token), WaitStatement.MaxDuration)
             : await session.QueryAsync(() => Wait.RunAsync(holder, waiting, _abort.Token), Wait.Limit);
     }
 
@@ -94,10 +107,12 @@ internal sealed class LeaseSession(
     public async Task WarmUpAsync(Candidacy first)
     {
         var warmUp = new Candidacy($"{SessionSettings.Name} rehearsal {backend}", first.Id, first.LeaseDuration);
-        await _connection.RunAsync([new("BEGIN"), new("SET LOCAL idle_in_transaction_session_timeout = '10s'")], _abort.Token);
+        await _connection.RunAsync(
+            [new("BEGIN"), new("SET LOCAL idle_in_transaction_session_timeout = '10s'")], _abort.Token);
         for (var pass = 0; pass < 2; pass++)
         {
-            await Acquire.RunAsync([new AcquireRequest(warmUp, 0, string.Empty, 0, 0)], holderKey, idleTimeout, _abort.Token);
+            await Acquire.RunAsync(
+                [new AcquireRequest(warmUp, 0, string.Empty, 0, 0)], holderKey, idleTimeout, _abort.Token);
             await Release.RunAsync([new HeldLease(warmUp, 0, 0)], holderKey, isLast: false, _abort.Token);
         }
 

@@ -29,7 +29,9 @@ internal sealed class LegacyLockReservation(NpgsqlConnection connection)
 
     // Advisory locks are reentrant. If the lease was acquired meanwhile, the session holds this lock twice and has
     // already set a new idle timeout.
-    private const string End = "SELECT pg_advisory_unlock_shared($1), CASE WHEN NOT $2 THEN set_config('idle_session_timeout', '0', false) END";
+    private const string End =
+        "SELECT pg_advisory_unlock_shared($1), " +
+        "CASE WHEN NOT $2 THEN set_config('idle_session_timeout', '0', false) END";
 
     private long? _reservedKey;
 
@@ -37,7 +39,11 @@ internal sealed class LegacyLockReservation(NpgsqlConnection connection)
     public async Task<bool> WaitAsync(long legacyKey, Candidacy candidacy, CancellationToken cancellationToken)
     {
         var reservationTimeout = Sql.Milliseconds(AcquireWindow.GetReservation(candidacy.LeaseDuration));
-        await using var batch = connection.Batch([Sql.Command(Wait, legacyKey, candidacy.Election, reservationTimeout, Sql.Milliseconds(WaitStatement.MaxDuration))]);
+        await using var batch = connection.Batch(
+        [
+            Sql.Command(
+                Wait, legacyKey, candidacy.Election, reservationTimeout, Sql.Milliseconds(WaitStatement.MaxDuration)),
+        ]);
         batch.Timeout = Sql.Seconds(WaitStatement.MaxDuration * 1.5);
         try
         {

@@ -45,7 +45,8 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
     /// backend then gives it to the other connection, and one that rotates gives this connection a different one.
     /// Other clients can hide both by chance in one round, but not in all of them.
     /// </summary>
-    private async Task<bool> KeepsBackendAsync(NpgsqlConnection connection, int backend, CancellationToken cancellationToken)
+    private async Task<bool> KeepsBackendAsync(
+        NpgsqlConnection connection, int backend, CancellationToken cancellationToken)
     {
         var count = _hasPassed ? RecheckConnections : FirstCheckConnections;
         for (var opened = 0; opened < count; opened++)

@@ -39,10 +39,17 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
     /// Releases the leases. With its last lease, the session also releases the lock <paramref name="holder"/>, which
     /// wakes the waiting sessions, and locks the next key.
     /// </summary>
-    public async Task RunAsync(IReadOnlyList<HeldLease> leases, long holder, bool isLast, CancellationToken cancellationToken)
+    public async Task RunAsync(
+        IReadOnlyList<HeldLease> leases, long holder, bool isLast, CancellationToken cancellationToken)
     {
-        var (leaseKeys, legacyKeys) = (leases.Column(s => keys.For(s.Candidacy).Lease), leases.Column(s => keys.For(s.Candidacy).Legacy));
-        var mark = _batch.BatchCommands[0].WithParameters(leases.Column(s => s.Term.Election), leases.Column(s => s.Term.Token), leases.Column(s => s.IsReleasedByLeader), legacyKeys, holder);
+        var (leaseKeys, legacyKeys) =
+            (leases.Column(s => keys.For(s.Candidacy).Lease), leases.Column(s => keys.For(s.Candidacy).Legacy));
+        var mark = _batch.BatchCommands[0].WithParameters(
+            leases.Column(s => s.Term.Election),
+            leases.Column(s => s.Term.Token),
+            leases.Column(s => s.IsReleasedByLeader),
+            legacyKeys,
+            holder);
         _batch.BatchCommands[1].WithParameters(leaseKeys, legacyKeys, holder, isLast, backend);
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         try
@@ -51,11 +58,13 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
         }
         catch (PostgresException refused) when (refused.BatchCommand == mark)
         {
-            await connection.RunAsync([Sql.Command(Unlock, leaseKeys, legacyKeys, holder, isLast, backend)], cancellationToken);
+            await connection.RunAsync(
+                [Sql.Command(Unlock, leaseKeys, legacyKeys, holder, isLast, backend)], cancellationToken);
         }
 
         // A lease without a term was never visible to other nodes, so it needs no notification.
         if (!isLast && leases[0].Term.Token > 0)
-            await ListeningSession.NotifyAsync(connection, ListeningSession.NotifyReleased, leases.Select(s => s.Term.Election), cancellationToken);
+            await ListeningSession.NotifyAsync(
+                connection, ListeningSession.NotifyReleased, leases.Select(s => s.Term.Election), cancellationToken);
     }
 }

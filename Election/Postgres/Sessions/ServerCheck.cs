@@ -14,13 +14,15 @@ internal static class ServerCheck
     public static void ThrowIfTooOld(NpgsqlConnection connection, PostgresErrors errors)
     {
         if (connection.PostgreSqlVersion.Major < MinServerVersion)
-            throw errors.Unsuitable($"it is version {connection.PostgreSqlVersion}; upgrade to version {MinServerVersion} or later");
+            throw errors.Unsuitable(
+                $"it is version {connection.PostgreSqlVersion}; upgrade to version {MinServerVersion} or later");
     }
 
     /// <summary>Returns the server's start time and timeline, which change with a restart or a promotion.</summary>
     public static async Task<string> StartOfAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var start = await connection.RunAsync([new("SELECT extract(epoch FROM pg_postmaster_start_time())::text")], cancellationToken);
+        var start = await connection.RunAsync(
+            [new("SELECT extract(epoch FROM pg_postmaster_start_time())::text")], cancellationToken);
         return $"{start}/{await TimelineOfAsync(connection, cancellationToken)}/";
     }
 
@@ -32,7 +34,8 @@ internal static class ServerCheck
     {
         try
         {
-            return (string)(await connection.RunAsync([new("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")], cancellationToken))!;
+            return (string)(await connection.RunAsync(
+                [new("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")], cancellationToken))!;
         }
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {

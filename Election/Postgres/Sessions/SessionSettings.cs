@@ -28,7 +28,10 @@ internal static class SessionSettings
         ("application_name", string.Create(CultureInfo.InvariantCulture, $"{Name} {first.Priority} {first.Id.NodeId}")),
         ("idle_session_timeout", "0"),
         // Lock waits must be short, because the session cannot renew any lease while a statement is blocked.
-        ("lock_timeout", Sql.Milliseconds(TimeSpan.FromMilliseconds(Math.Clamp(first.LeaseDuration.TotalMilliseconds / 8, 10, 250)))),
+        (
+            "lock_timeout",
+            Sql.Milliseconds(
+                TimeSpan.FromMilliseconds(Math.Clamp(first.LeaseDuration.TotalMilliseconds / 8, 10, 250)))),
         ("statement_timeout", "0"),
         ("transaction_timeout", "0"),
         // This lets the server detect a disconnected client while its statement is blocked.
@@ -54,5 +57,6 @@ internal static class SessionSettings
         ("tcp_keepalives_interval", $"{Sql.Seconds(leaseDuration)}"),
         ("tcp_user_timeout", Sql.Milliseconds(leaseDuration + TimeSpan.FromSeconds(1))));
 
-    private static NpgsqlBatchCommand Set(params (string Name, string Value)[] all) => Sql.Command(Text, all.Column(s => s.Name), all.Column(s => s.Value));
+    private static NpgsqlBatchCommand Set(params (string Name, string Value)[] all) =>
+        Sql.Command(Text, all.Column(s => s.Name), all.Column(s => s.Value));
 }

@@ -16,14 +16,17 @@ internal static class TableLocation
     /// releases that did not run the initializer use the tables of the login role, and using different tables alongside
     /// them would cause split brain. The login role's tables therefore take precedence if they are in use.
     /// </summary>
-    public static async Task ApplyAsync(NpgsqlConnection connection, StoreConnections connections, CancellationToken cancellationToken)
+    public static async Task ApplyAsync(
+        NpgsqlConnection connection, StoreConnections connections, CancellationToken cancellationToken)
     {
         if (connections.Schema is { } schema)
             await connection.RunAsync([PostgresSchema.SearchPath(schema, isLocal: false)], cancellationToken);
         if (!connections.HasInitializer)
             return;
         var initializerTable = await connection.RunAsync([new(InUse)], cancellationToken) as long?;
-        NpgsqlBatchCommand[] reset = connections.Schema is null ? [new("RESET ROLE"), new("RESET search_path")] : [new("RESET ROLE")];
+        NpgsqlBatchCommand[] reset = connections.Schema is null
+            ? [new("RESET ROLE"), new("RESET search_path")]
+            : [new("RESET ROLE")];
         var loginTable = await connection.RunAsync([new("BEGIN"), .. reset, new(InUse)], cancellationToken) as long?;
         if (loginTable is not null && initializerTable is not null && loginTable != initializerTable)
         {
@@ -33,6 +36,7 @@ internal static class TableLocation
         }
 
         // Rolling back restores what the initializer set.
-        await connection.RunAsync([new(loginTable is not null && initializerTable is null ? "COMMIT" : "ROLLBACK")], cancellationToken);
+        await connection.RunAsync(
+            [new(loginTable is not null && initializerTable is null ? "COMMIT" : "ROLLBACK")], cancellationToken);
     }
 }

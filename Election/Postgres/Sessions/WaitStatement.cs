@@ -8,7 +8,11 @@ namespace AspireElection.Stores.Postgres;
 /// lease query are sent in the same batch, so an idle follower needs no other round trip.
 /// </summary>
 internal sealed class WaitStatement(
-    NpgsqlConnection connection, TimeSpan limit, PiggybackedHeartbeats piggybacked, PostgresObservation observation, TimeProvider clock)
+    NpgsqlConnection connection,
+    TimeSpan limit,
+    PiggybackedHeartbeats piggybacked,
+    PostgresObservation observation,
+    TimeProvider clock)
 {
     /// <summary>The maximum duration of one wait, because a blocked statement holds back vacuum.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
@@ -30,10 +34,16 @@ internal sealed class WaitStatement(
     {
         var wait = Sql.Command(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit));
         // With a shorter lease duration, the waits are too far apart to carry the heartbeats.
-        var self = !_piggybackFailed && waiting is [var candidacy] && candidacy.LeaseDuration >= MaxDuration ? piggybacked.GetPending(candidacy) : null;
+        var self = !_piggybackFailed && waiting is [var candidacy] && candidacy.LeaseDuration >= MaxDuration
+            ? piggybacked.GetPending(candidacy)
+            : null;
         _piggybackFailed = false;
         // The statements run in separate transactions, so that no row stays locked during the wait.
-        await using var batch = connection.Batch(self is null ? [wait] : [.. PostgresMembership.CreateCommandsBeforeWait(self), LeaseQuery.Create([self.Election]), wait], separateTransactions: true);
+        await using var batch = connection.Batch(
+            self is null
+                ? [wait]
+                : [.. PostgresMembership.CreateCommandsBeforeWait(self), LeaseQuery.Create([self.Election]), wait],
+            separateTransactions: true);
         batch.Timeout = Sql.Seconds(limit + MaxDuration / 2);
         try
         {
@@ -44,11 +54,13 @@ internal sealed class WaitStatement(
             if (batch.BatchCommands[0].RecordsAffected > 0)
                 piggybacked.RecordResponse(self, all.Ranked());
             await reader.NextResultAsync(cancellationToken);
-            (await reader.ReadRowsAsync(row => LeaseQuery.Read(row, clock), cancellationToken)).ForEach(observation.Report);
+            (await reader.ReadRowsAsync(row => LeaseQuery.Read(row, clock), cancellationToken))
+                .ForEach(observation.Report);
             await reader.NextResultAsync(cancellationToken);
             return true;
         }
-        catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.LockNotAvailable && exception.BatchCommand == wait)
+        catch (PostgresException exception)
+            when (exception.SqlState == PostgresErrorCodes.LockNotAvailable && exception.BatchCommand == wait)
         {
             return false;
         }

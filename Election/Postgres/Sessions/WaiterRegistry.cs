@@ -10,7 +10,8 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal static class WaiterRegistry
 {
-    public static readonly int LockClass = BinaryPrimitives.ReadInt32BigEndian(SHA256.HashData("AspireElection presence"u8)) & int.MaxValue;
+    public static readonly int LockClass =
+        BinaryPrimitives.ReadInt32BigEndian(SHA256.HashData("AspireElection presence"u8)) & int.MaxValue;
 
     /// <summary>Deletes the rows of sessions that have ended.</summary>
     public static NpgsqlBatchCommand Sweep() => Sql.Command("""
@@ -29,5 +30,7 @@ internal static class WaiterRegistry
         SELECT election, node_id, incarnation, priority, pg_backend_pid(), $6 FROM changed WHERE waits
         ON CONFLICT (election, node_id, incarnation) DO UPDATE
             SET priority = excluded.priority, backend_pid = excluded.backend_pid, presence = $6
-        """, changes.Column(c => c.Candidacy.Election), changes.Column(c => c.Candidacy.Id.NodeId), changes.Column(c => c.Candidacy.Id.Incarnation), changes.Column(c => c.Candidacy.Priority), changes.Column(c => c.IsWaiting), presence);
+        """, changes.Column(c => c.Candidacy.Election), changes.Column(c => c.Candidacy.Id.NodeId),
+        changes.Column(c => c.Candidacy.Id.Incarnation), changes.Column(c => c.Candidacy.Priority),
+        changes.Column(c => c.IsWaiting), presence);
 }

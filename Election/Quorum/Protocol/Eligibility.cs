@@ -27,7 +27,10 @@ internal sealed class Eligibility
     public void OnAppended(LogEntry entry)
     {
         if (entry.Kind == EntryKind.Eligible)
-            _changes.Add((entry.Index, new SortedSet<string>(Current, StringComparer.Ordinal) { Encoding.UTF8.GetString(entry.Data) }));
+            _changes.Add(
+                (
+                    entry.Index,
+                    new SortedSet<string>(Current, StringComparer.Ordinal) { Encoding.UTF8.GetString(entry.Data) }));
     }
 
     public void TruncateFrom(long index)

@@ -39,7 +39,8 @@ internal sealed class Outbox
         // A new peer has nothing to persist, so no file is created for an election without candidates.
         var changed = _stored is null ? hardState != new HardState(0, null, TimeSpan.Zero) : hardState != _stored;
         var truncateFrom = log.UnstableFrom;
-        if (!changed && _snapshot is null && truncateFrom is null && Messages.Count + _committed.Count + Events.Count == 0)
+        if (!changed && _snapshot is null && truncateFrom is null &&
+            Messages.Count + _committed.Count + Events.Count == 0)
             return null;
         var ready = new Ready
         {

@@ -81,7 +81,8 @@ internal sealed partial class RaftState
         var granted = canVote && _log.IsUpToDate(request.LastIndex, request.LastTerm);
         if (canVote && !granted)
             CampaignAsInterim(now);
-        Send(new PreVoteResponse(_settings.Self, request.From, granted ? request.Term : Term, request.Campaign, granted));
+        Send(new PreVoteResponse(
+            _settings.Self, request.From, granted ? request.Term : Term, request.Campaign, granted));
     }
 
     private void HandlePreVoteResponse(TimeSpan now, PreVoteResponse response)
@@ -93,7 +94,8 @@ internal sealed partial class RaftState
             return;
         }
 
-        if (Role == RaftRole.PreCandidate && response.Campaign == _campaign!.Number && _campaign.RecordVote(response.From, response.Granted))
+        if (Role == RaftRole.PreCandidate && response.Campaign == _campaign!.Number &&
+            _campaign.RecordVote(response.From, response.Granted))
         {
             _reachability.Update(_campaign.ResponseCount, Eligible.Count);
             StartVote(now);

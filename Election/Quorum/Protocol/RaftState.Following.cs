@@ -26,7 +26,8 @@ internal sealed partial class RaftState
             HasLostState = false;
         var match = Math.Max(append.PrevIndex + append.Entries.Count, Commit);
         Send(new AppendEntriesResponse(
-            _settings.Self, append.From, Term, matched, matched ? match : 0, append.PrevIndex, matched ? 0 : FindRejectHint(append), round));
+            _settings.Self, append.From, Term, matched, matched ? match : 0, append.PrevIndex,
+            matched ? 0 : FindRejectHint(append), round));
     }
 
     /// <summary>
@@ -71,7 +72,9 @@ internal sealed partial class RaftState
     private void Truncate(long index)
     {
         if (index <= Commit)
-            throw new InvalidOperationException($"Entry {index} is committed and conflicts with the log of the leader of term {Term}: a peer lost what it had stored, or the data folders of two clusters were mixed.");
+            throw new InvalidOperationException(
+                $"Entry {index} is committed and conflicts with the log of the leader of term {Term}: " +
+                "a peer lost what it had stored, or the data folders of two clusters were mixed.");
         _log.Truncate(index);
         _eligibility.TruncateFrom(index);
     }

@@ -100,7 +100,8 @@ internal sealed partial class RaftState
 
     private void ConfirmRound(TimeSpan now, LeaderState leadership, long number, string from)
     {
-        if (leadership.Rounds.Confirm(number, from) is not { } round || round.ConfirmedBy.Count(_eligibility.Contains) < _eligibility.Majority)
+        if (leadership.Rounds.Confirm(number, from) is not { } round ||
+            round.ConfirmedBy.Count(_eligibility.Contains) < _eligibility.Majority)
             return;
         leadership.Rounds.Complete(round);
         _outbox.Events.Add(new RoundConfirmed(Term, round.Number, round.SentAt, round.LeaseDuration));
@@ -116,7 +117,8 @@ internal sealed partial class RaftState
     /// </summary>
     private void AnnounceIfReady(TimeSpan now, LeaderState leadership)
     {
-        if (leadership.IsAnnounced || leadership.IsReleasing || Commit < leadership.FirstIndex || leadership.ConfirmedAt is not { } anchor)
+        if (leadership.IsAnnounced || leadership.IsReleasing || Commit < leadership.FirstIndex ||
+            leadership.ConfirmedAt is not { } anchor)
             return;
         // Bringing the followers' logs up to date may have consumed most of the first lease.
         if (now - anchor > leadership.Bid.LeaseDuration / 2 && !leadership.IsRefreshed)

@@ -21,7 +21,8 @@ internal sealed partial class RaftState
         // This also applies to the lease, which is guaranteed by a majority of the configuration that confirmed it.
         if (_eligibility.ChangedAt > Commit || leadership.CurrentConfigLeaseEnd < leadership.TrustEnd)
             return Refusal.ChangePending;
-        if (!leadership.IsRecentlyActive(peer, now) || leadership.Followers[peer].Match + _settings.MaxEntriesPerMessage < Commit)
+        if (!leadership.IsRecentlyActive(peer, now) ||
+            leadership.Followers[peer].Match + _settings.MaxEntriesPerMessage < Commit)
             return Refusal.Behind;
         var proposal = Propose(now, term, EntryKind.Eligible, Encoding.UTF8.GetBytes(peer));
         if (proposal.IsAccepted)

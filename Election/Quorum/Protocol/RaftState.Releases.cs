@@ -84,6 +84,8 @@ internal sealed partial class RaftState
             return;
         BroadcastRelease();
         _resendReleaseDelay = _resendReleaseDelay * 2 < MaxResendDelay ? _resendReleaseDelay * 2 : MaxResendDelay;
-        _resendReleaseAt = now + _resendReleaseDelay > _resendReleaseUntil ? TimeSpan.MaxValue : now + _resendReleaseDelay;
+        _resendReleaseAt = now + _resendReleaseDelay > _resendReleaseUntil
+            ? TimeSpan.MaxValue
+            : now + _resendReleaseDelay;
     }
 }

@@ -66,7 +66,8 @@ internal sealed partial class RaftState
         if (entries.Count > 0)
             ScheduleResend(leadership, now + _settings.ResendInterval);
         var waitQueue = leaseDuration > TimeSpan.Zero ? WaitQueue : [];
-        Send(new AppendEntries(_settings.Self, peer, Term, previous, previousTerm, entries, Commit, round, leaseDuration, waitQueue));
+        Send(new AppendEntries(
+            _settings.Self, peer, Term, previous, previousTerm, entries, Commit, round, leaseDuration, waitQueue));
     }
 
     private void HandleAppendResponse(TimeSpan now, AppendEntriesResponse response)
@@ -157,5 +158,6 @@ internal sealed partial class RaftState
         }
     }
 
-    private static void ScheduleResend(LeaderState leadership, TimeSpan at) => leadership.ResendAt = at < leadership.ResendAt ? at : leadership.ResendAt;
+    private static void ScheduleResend(LeaderState leadership, TimeSpan at) =>
+        leadership.ResendAt = at < leadership.ResendAt ? at : leadership.ResendAt;
 }

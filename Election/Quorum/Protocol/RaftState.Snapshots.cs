@@ -15,7 +15,10 @@ internal sealed partial class RaftState
     public void Compact(long index, byte[] data)
     {
         if (index > _outbox.AppliedIndex)
-            throw new ArgumentOutOfRangeException(nameof(index), index, $"Only entries up to {_outbox.AppliedIndex} have been applied to the state machine.");
+            throw new ArgumentOutOfRangeException(
+                nameof(index),
+                index,
+                $"Only entries up to {_outbox.AppliedIndex} have been applied to the state machine.");
         if (index <= _log.SnapshotIndex)
             return;
         var snapshot = new Snapshot(index, _log[index].Term, _eligibility.At(index), data);

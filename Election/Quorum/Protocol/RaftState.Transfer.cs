@@ -34,7 +34,8 @@ internal sealed partial class RaftState
     private void TryCompleteTransfer(TimeSpan now, LeaderState leadership)
     {
         // Responses carry each peer's candidacy, so one still in flight may reveal a better successor.
-        if (now < leadership.ChooseSuccessorAt && Others(_settings.Peers).Any(p => leadership.IsRecentlyActive(p, now) && !IsUpToDate(leadership, p)))
+        if (now < leadership.ChooseSuccessorAt &&
+            Others(_settings.Peers).Any(p => leadership.IsRecentlyActive(p, now) && !IsUpToDate(leadership, p)))
             return;
         var successor = BestSuccessor(now, leadership, upToDate: false);
         if (successor is null ? Commit == LastIndex : IsUpToDate(leadership, successor))
@@ -43,9 +44,11 @@ internal sealed partial class RaftState
 
     private string? BestSuccessor(TimeSpan now, LeaderState leadership, bool upToDate) => WaitQueue
         .Select(s => s.Id)
-        .FirstOrDefault(p => (p == _settings.Self || leadership.IsRecentlyActive(p, now)) && (!upToDate || IsUpToDate(leadership, p)));
+        .FirstOrDefault(p =>
+            (p == _settings.Self || leadership.IsRecentlyActive(p, now)) && (!upToDate || IsUpToDate(leadership, p)));
 
-    private bool IsUpToDate(LeaderState leadership, string peer) => peer == _settings.Self || leadership.Followers[peer].Match == LastIndex;
+    private bool IsUpToDate(LeaderState leadership, string peer) =>
+        peer == _settings.Self || leadership.Followers[peer].Match == LastIndex;
 
     private void CompleteTransfer(TimeSpan now, LeaderState leadership, string? successor)
     {

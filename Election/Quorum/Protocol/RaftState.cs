@@ -197,7 +197,8 @@ internal sealed partial class RaftState
             Send(new CandidacyChanged(_settings.Self, leader, Term));
     }
 
-    private void BecomeFollower(TimeSpan now, long term, string? leader, StepDownReason reason = StepDownReason.HigherTerm)
+    private void BecomeFollower(
+        TimeSpan now, long term, string? leader, StepDownReason reason = StepDownReason.HigherTerm)
     {
         if (term > Term)
         {

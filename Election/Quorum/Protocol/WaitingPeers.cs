@@ -58,5 +58,6 @@ internal sealed class WaitingPeers(string self)
     }
 
     private static bool IsBetter(WaitingPeer one, WaitingPeer other) =>
-        (Rank.Compare(one.Priority, one.Name, other.Priority, other.Name) ?? string.CompareOrdinal(one.Id, other.Id)) < 0;
+        (Rank.Compare(one.Priority, one.Name, other.Priority, other.Name)
+            ?? string.CompareOrdinal(one.Id, other.Id)) < 0;
 }

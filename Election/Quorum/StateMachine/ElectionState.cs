@@ -25,7 +25,8 @@ internal sealed class ElectionState
     public bool Released { get; private set; }
 
     public static ElectionState Load(byte[] bytes) => Bytes.TryRead(bytes, Read)
-        ?? throw new StoreUnavailableException("quorum: the leader's snapshot cannot be read; run the same version on all peers");
+        ?? throw new StoreUnavailableException(
+            "quorum: the leader's snapshot cannot be read; run the same version on all peers");
 
     public byte[] Save() => Bytes.Write(w =>
     {
@@ -86,7 +87,8 @@ internal sealed class ElectionState
         };
         foreach (var (key, value) in reader.ReadList(() => (reader.ReadString(), reader.ReadString())))
             state.Set(key, value);
-        foreach (var (name, entries) in reader.ReadList(() => (reader.ReadString(), reader.ReadList(reader.ReadString))))
+        foreach (var (name, entries) in reader.ReadList(() =>
+            (reader.ReadString(), reader.ReadList(reader.ReadString))))
         {
             foreach (var entry in entries)
                 state.Append(name, entry, int.MaxValue);

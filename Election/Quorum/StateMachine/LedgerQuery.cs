@@ -32,7 +32,11 @@ internal sealed record LedgerQuery(bool IsLog, string Name)
     });
 
     public static IReadOnlyDictionary<string, string>? ParseValues(byte[] result) => Bytes.TryRead(
-        result, r => r.ReadList(() => (Key: r.ReadString(), Value: r.ReadString())).ToDictionary(v => v.Key, v => v.Value, StringComparer.Ordinal));
+        result,
+        r =>
+            r.ReadList(() => (Key: r.ReadString(), Value: r.ReadString()))
+                .ToDictionary(v => v.Key, v => v.Value, StringComparer.Ordinal));
 
-    public static IReadOnlyList<string>? ParseLog(byte[] result) => Bytes.TryRead(result, r => r.ReadList(r.ReadString));
+    public static IReadOnlyList<string>? ParseLog(byte[] result) =>
+        Bytes.TryRead(result, r => r.ReadList(r.ReadString));
 }

@@ -37,7 +37,8 @@ internal sealed record LedgerResponse(LedgerOutcome Outcome, string? Leader, byt
 
     public static LedgerResponse Read(byte[] result) => new(LedgerOutcome.Done, null, result, Refusal.None);
 
-    public static LedgerResponse Refused(Refusal reason) => reason == Refusal.NotLeader ? Redirect(null) : new(LedgerOutcome.Refused, null, null, reason);
+    public static LedgerResponse Refused(Refusal reason) =>
+        reason == Refusal.NotLeader ? Redirect(null) : new(LedgerOutcome.Refused, null, null, reason);
 
     public static LedgerResponse? Parse(ReadOnlyMemory<byte> bytes) => Bytes.TryRead(bytes, r => new LedgerResponse(
         (LedgerOutcome)r.ReadByte(), r.ReadOptional(), r.ReadOptionalBlock(), (Refusal)r.ReadByte()));

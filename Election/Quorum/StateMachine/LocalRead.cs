@@ -12,7 +12,9 @@ namespace AspireElection.Stores.Quorum.StateMachine;
 internal sealed record LocalRead(long LastTerm, long LastIndex, IReadOnlyList<string> Eligible, byte[]? Result)
 {
     /// <summary>The error message to use when <see cref="Resolve"/> cannot determine a result.</summary>
-    public const string UndeterminedMessage = "quorum: there is no leader, and it is unknown whether the last write is committed; retry after a leader is elected";
+    public const string UndeterminedMessage =
+        "quorum: there is no leader, and it is unknown whether the last write is committed; " +
+        "retry after a leader is elected";
 
     /// <summary>
     /// Determines the result from the responses of a majority. As in an election, the most up-to-date log of a majority
@@ -23,7 +25,9 @@ internal sealed record LocalRead(long LastTerm, long LastIndex, IReadOnlyList<st
     {
         // Logs with the same last entry are identical, so one peer that knows it to be committed is enough.
         var mostUpToDate = known.Values.MaxBy(k => (k.LastTerm, k.LastIndex, k.Result is not null))!;
-        return mostUpToDate.Eligible.Count(known.ContainsKey) > mostUpToDate.Eligible.Count / 2 ? mostUpToDate.Result : null;
+        return mostUpToDate.Eligible.Count(known.ContainsKey) > mostUpToDate.Eligible.Count / 2
+            ? mostUpToDate.Result
+            : null;
     }
 
     public static LocalRead? Parse(ReadOnlyMemory<byte> bytes) => Bytes.TryRead(bytes, r => new LocalRead(

@@ -35,7 +35,8 @@ internal sealed class FrameFile : IDisposable
     /// </exception>
     public static FrameFile Open(string path, out IReadOnlyList<byte[]> frames, out long truncatedBytes)
     {
-        var stream = SharedFile.Retry(() => new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0));
+        var stream = SharedFile.Retry(() =>
+            new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0));
         try
         {
             var bytes = new byte[stream.Length];
@@ -79,7 +80,8 @@ internal sealed class FrameFile : IDisposable
     public static void Replace(string path, IEnumerable<byte[]> frames)
     {
         var temporary = path + ".new";
-        using (var stream = SharedFile.Retry(() => new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.None)))
+        using (var stream =
+            SharedFile.Retry(() => new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.None)))
         {
             foreach (var content in frames)
                 stream.Write(Frame(content));

@@ -98,9 +98,11 @@ internal sealed class GroupLog : IDisposable
             log.Dispose();
             log.WriteMarker();
             throw new StoreUnavailableException(
-                $"quorum: the log '{path}' cannot be used: {damaged.Message}. Make sure that all other peers are running and one of them is the leader, then move this file away "
+                $"quorum: the log '{path}' cannot be used: {damaged.Message}. Make sure that all other peers are "
+                + "running and one of them is the leader, then move this file away "
                 + "and restart this node: it will recover its state from them and will not vote until it has. "
-                + $"Only if no peer has a log left, also delete the file '{Path.GetFileName(log.MarkerPath)}' next to it",
+                + "Only if no peer has a log left, also delete the "
+                + $"file '{Path.GetFileName(log.MarkerPath)}' next to it",
                 damaged);
         }
         catch
@@ -114,7 +116,8 @@ internal sealed class GroupLog : IDisposable
     public void Store(Ready ready)
     {
         ApplyInMemory(ready);
-        if (ready.Snapshot is not null || _file is null || (_file.Length > RewriteThreshold && _file.Length > _liveBytes * 4))
+        if (ready.Snapshot is not null || _file is null ||
+            (_file.Length > RewriteThreshold && _file.Length > _liveBytes * 4))
         {
             Rewrite();
             return;

@@ -20,7 +20,9 @@ internal sealed class PeerFolder : IDisposable
         try
         {
             FolderSync.Create(Root);
-            _lock = SharedFile.Retry(() => new FileStream(Path.Combine(Root, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            _lock = SharedFile.Retry(() =>
+                new FileStream(
+                    Path.Combine(Root, "lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
         }
         catch (IOException failure) when (IsLocked(failure))
         {

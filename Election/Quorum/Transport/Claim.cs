@@ -16,7 +16,8 @@ internal sealed record Claim(string From, string To, byte[] Fingerprint, byte[] 
     /// <summary>Parses a claim. Returns null if the bytes are malformed.</summary>
     public static Claim? Parse(byte[] bytes) => Bytes.TryRead(bytes, r =>
     {
-        var claim = new Claim(r.ReadString(), r.ReadString(), r.ReadBytes(SHA256.HashSizeInBytes), r.ReadBytes(Handshake.NonceSize));
+        var claim = new Claim(
+            r.ReadString(), r.ReadString(), r.ReadBytes(SHA256.HashSizeInBytes), r.ReadBytes(Handshake.NonceSize));
         return claim.Nonce.Length == Handshake.NonceSize ? claim : null;
     });
 

@@ -6,7 +6,13 @@ namespace AspireElection.Stores.Quorum.Transport;
 /// <summary>
 /// One end of an authenticated connection. It sends queued messages and passes received ones to a callback.
 /// </summary>
-internal sealed class Connection(WebSocket socket, Claim claim, bool isDialer, (byte[] FromDialer, byte[] FromAcceptor) keys, SendQueue queue, TimeProvider clock)
+internal sealed class Connection(
+    WebSocket socket,
+    Claim claim,
+    bool isDialer,
+    (byte[] FromDialer, byte[] FromAcceptor) keys,
+    SendQueue queue,
+    TimeProvider clock)
 {
     /// <summary>
     /// A frozen peer accepts bytes until the buffers fill up. The connection is closed if a send then blocks for this
@@ -60,13 +66,16 @@ internal sealed class Connection(WebSocket socket, Claim claim, bool isDialer, (
         while (true)
         {
             var content = await queue.NextAsync(cancellationToken);
-            await socket.SendAsync(_sending.Seal(content), cancellationToken).WithTimeout(SendTimeout, clock, cancellationToken);
+            await socket.SendAsync(_sending.Seal(content), cancellationToken)
+                .WithTimeout(SendTimeout, clock, cancellationToken);
         }
     }
 
-    private async Task ReceiveAsync(Action<Connection, ReadOnlyMemory<byte>> onMessage, CancellationToken cancellationToken)
+    private async Task ReceiveAsync(
+        Action<Connection, ReadOnlyMemory<byte>> onMessage, CancellationToken cancellationToken)
     {
-        while (await socket.ReceiveAsync(Frames.MaxMessageSize, cancellationToken) is { } frame && _receiving.Open(frame) is { } content)
+        while (await socket.ReceiveAsync(Frames.MaxMessageSize, cancellationToken) is { } frame &&
+            _receiving.Open(frame) is { } content)
             onMessage(this, content);
     }
 
@@ -76,7 +85,9 @@ internal sealed class Connection(WebSocket socket, Claim claim, bool isDialer, (
         {
             await loop;
         }
-        catch (Exception exception) when (exception is WebSocketException or IOException or OperationCanceledException or TimeoutException or ObjectDisposedException)
+        catch (Exception exception)
+            when (exception is WebSocketException or IOException or OperationCanceledException or TimeoutException
+                or ObjectDisposedException)
         {
             // The connection has ended; the cause does not matter because the dialing side reconnects.
         }

@@ -10,13 +10,15 @@ internal static class Frames
 
     private const int InitialBufferSize = 4096;
 
-    public static ValueTask SendAsync(this WebSocket socket, ReadOnlyMemory<byte> message, CancellationToken cancellationToken) =>
+    public static ValueTask SendAsync(
+        this WebSocket socket, ReadOnlyMemory<byte> message, CancellationToken cancellationToken) =>
         socket.SendAsync(message, WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);
 
     /// <summary>
     /// Receives the next message. Returns null if the other side closed the connection or the message is too large.
     /// </summary>
-    public static async ValueTask<byte[]?> ReceiveAsync(this WebSocket socket, int maxSize, CancellationToken cancellationToken)
+    public static async ValueTask<byte[]?> ReceiveAsync(
+        this WebSocket socket, int maxSize, CancellationToken cancellationToken)
     {
         var buffer = new byte[Math.Min(InitialBufferSize, maxSize)];
         var length = 0;

@@ -50,24 +50,28 @@ internal static class Handshake
     }
 
     /// <summary>Verifies the dialer's message and returns its claim and the reason to refuse it, if any.</summary>
-    public static (Claim? Claim, ConnectionRefusal Refusal) VerifyClaim(byte[] message, byte[] acceptorNonce, ClusterKey key, PeerList peers)
+    public static (Claim? Claim, ConnectionRefusal Refusal) VerifyClaim(
+        byte[] message, byte[] acceptorNonce, ClusterKey key, PeerList peers)
     {
         if (message.Length <= ClusterKey.Size)
             return (null, ConnectionRefusal.Key);
         var text = message[..^ClusterKey.Size];
-        if (!key.Verify(SigningInput("claim", text, acceptorNonce), message.AsSpan(^ClusterKey.Size..)) || Claim.Parse(text) is not { } claim)
+        if (!key.Verify(SigningInput("claim", text, acceptorNonce), message.AsSpan(^ClusterKey.Size..)) ||
+            Claim.Parse(text) is not { } claim)
             return (null, ConnectionRefusal.Key);
         return (claim, claim.To != peers.Self || claim.From == peers.Self ? ConnectionRefusal.Receiver
-            : !(claim.IsClient || peers.Others.ContainsKey(claim.From)) || !claim.Fingerprint.AsSpan().SequenceEqual(peers.Fingerprint) ? ConnectionRefusal.List
+            : !(claim.IsClient || peers.Others.ContainsKey(claim.From)) ||
+                !claim.Fingerprint.AsSpan().SequenceEqual(peers.Fingerprint) ? ConnectionRefusal.List
             : ConnectionRefusal.None);
     }
 
     /// <summary>
     /// Creates the acceptor's verdict. An unauthenticated dialer receives nothing signed with the cluster key.
     /// </summary>
-    public static byte[] Verdict(ConnectionRefusal refusal, Claim? claim, byte[] acceptorNonce, ClusterKey key) => claim is null
-        ? [(byte)ConnectionRefusal.Key]
-        : [(byte)refusal, .. key.Sign(SigningInput($"verdict {(int)refusal}", claim.ToBytes(), acceptorNonce))];
+    public static byte[] Verdict(ConnectionRefusal refusal, Claim? claim, byte[] acceptorNonce, ClusterKey key) =>
+        claim is null
+            ? [(byte)ConnectionRefusal.Key]
+            : [(byte)refusal, .. key.Sign(SigningInput($"verdict {(int)refusal}", claim.ToBytes(), acceptorNonce))];
 
     /// <summary>
     /// Reads the acceptor's verdict. Returns <see cref="ConnectionRefusal.Key"/> if it is not correctly signed.
@@ -77,12 +81,17 @@ internal static class Handshake
         if (verdict.Length != 1 + ClusterKey.Size || verdict[0] > (byte)ConnectionRefusal.Receiver)
             return ConnectionRefusal.Key;
         var refusal = (ConnectionRefusal)verdict[0];
-        return key.Verify(SigningInput($"verdict {(int)refusal}", claim.ToBytes(), acceptorNonce), verdict.AsSpan(1)) ? refusal : ConnectionRefusal.Key;
+        return key.Verify(SigningInput($"verdict {(int)refusal}", claim.ToBytes(), acceptorNonce), verdict.AsSpan(1))
+            ? refusal
+            : ConnectionRefusal.Key;
     }
 
     /// <summary>Derives the connection's signing keys, one for each direction.</summary>
-    public static (byte[] FromDialer, byte[] FromAcceptor) ConnectionKeys(Claim claim, byte[] acceptorNonce, ClusterKey key) =>
-        (key.Sign(SigningInput("forth", claim.ToBytes(), acceptorNonce)), key.Sign(SigningInput("back", claim.ToBytes(), acceptorNonce)));
+    public static (byte[] FromDialer, byte[] FromAcceptor) ConnectionKeys(
+        Claim claim, byte[] acceptorNonce, ClusterKey key) =>
+        (
+            key.Sign(SigningInput("forth", claim.ToBytes(), acceptorNonce)),
+            key.Sign(SigningInput("back", claim.ToBytes(), acceptorNonce)));
 
     private static byte[] SigningInput(string label, byte[] text, byte[] acceptorNonce) =>
         [.. Encoding.ASCII.GetBytes($"aspire-election quorum {Version} {label}\n"), .. acceptorNonce, .. text];

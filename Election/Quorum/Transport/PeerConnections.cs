@@ -56,7 +56,10 @@ internal sealed class PeerConnections : IAsyncDisposable
         _isIsolated = isIsolated;
         _onMessage = onMessage;
         _reporter = reporter;
-        _dialers = peers.Others.Keys.ToDictionary(peer => peer, peer => new PeerDialer(peer, peers, key, _http, clock, reporter, OnMessage), StringComparer.Ordinal);
+        _dialers = peers.Others.Keys.ToDictionary(
+            peer => peer,
+            peer => new PeerDialer(peer, peers, key, _http, clock, reporter, OnMessage),
+            StringComparer.Ordinal);
     }
 
     /// <summary>Sends a message to a peer. It is dropped if no connection is available within one second.</summary>
@@ -83,7 +86,8 @@ internal sealed class PeerConnections : IAsyncDisposable
             else
                 await ServePeerAsync(connection, lifetime);
         }
-        catch (Exception exception) when (exception is WebSocketException or IOException or OperationCanceledException or TimeoutException)
+        catch (Exception exception)
+            when (exception is WebSocketException or IOException or OperationCanceledException or TimeoutException)
         {
             // The connection failed during the handshake.
         }
@@ -150,7 +154,13 @@ internal sealed class PeerConnections : IAsyncDisposable
             var (claim, refusal) = Handshake.VerifyClaim(message, nonce, _key, _peers);
             await socket.SendAsync(Handshake.Verdict(refusal, claim, nonce, _key), linked.Token);
             if (refusal == ConnectionRefusal.None)
-                return new Connection(socket, claim!, isDialer: false, Handshake.ConnectionKeys(claim!, nonce, _key), new SendQueue(_clock), _clock);
+                return new Connection(
+                    socket,
+                    claim!,
+                    isDialer: false,
+                    Handshake.ConnectionKeys(claim!, nonce, _key),
+                    new SendQueue(_clock),
+                    _clock);
             _reporter.Refused(claim?.From, refusal);
             return null;
         }

@@ -105,7 +105,9 @@ internal sealed class PeerDialer : IAsyncDisposable
                     await connection.RunAsync(_onMessage, _closing.Token);
                 }
             }
-            catch (Exception exception) when (exception is WebSocketException or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
+            catch (Exception exception)
+                when (exception is WebSocketException or HttpRequestException or IOException
+                    or OperationCanceledException or TimeoutException)
             {
                 // An unreachable peer is normal, so the cause is only reported by a call that lacks a majority.
                 _lastFailure = exception is OperationCanceledException or TimeoutException
@@ -134,7 +136,9 @@ internal sealed class PeerDialer : IAsyncDisposable
         using var timeout = new CancellationTokenSource(DialTimeout, _clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _closing.Token);
         await socket.ConnectAsync(_address, _http, linked.Token);
-        var acceptorNonce = await socket.ReceiveAsync(Handshake.MaxMessageSize, linked.Token) is { } greeting ? Handshake.ReadGreeting(greeting) : null;
+        var acceptorNonce = await socket.ReceiveAsync(Handshake.MaxMessageSize, linked.Token) is { } greeting
+            ? Handshake.ReadGreeting(greeting)
+            : null;
         if (acceptorNonce is null)
             throw new IOException("The server is not a quorum peer of a compatible version.");
         var claim = new Claim(_peers.Self, _peer, _peers.Fingerprint, Handshake.CreateNonce());
@@ -151,6 +155,7 @@ internal sealed class PeerDialer : IAsyncDisposable
         }
 
         _backoff.Reset();
-        return new Connection(socket, claim, isDialer: true, Handshake.ConnectionKeys(claim, acceptorNonce, _key), _queue, _clock);
+        return new Connection(
+            socket, claim, isDialer: true, Handshake.ConnectionKeys(claim, acceptorNonce, _key), _queue, _clock);
     }
 }

@@ -20,7 +20,9 @@ internal static class Bytes
             using var reader = new BinaryReader(new MemoryStream(bytes.ToArray(), writable: false));
             return read(reader) is { } value && reader.BaseStream.Position == bytes.Length ? value : null;
         }
-        catch (Exception damaged) when (damaged is EndOfStreamException or FormatException or ArgumentException or OverflowException or IOException)
+        catch (Exception damaged)
+            when (damaged is EndOfStreamException or FormatException or ArgumentException or OverflowException
+                or IOException)
         {
             // The data may come from another version. Unreadable data is treated as not received.
             return null;
@@ -57,7 +59,8 @@ internal static class Bytes
             writer.WriteBlock(block);
     }
 
-    public static byte[]? ReadOptionalBlock(this BinaryReader reader) => reader.ReadBoolean() ? reader.ReadBlock() : null;
+    public static byte[]? ReadOptionalBlock(this BinaryReader reader) =>
+        reader.ReadBoolean() ? reader.ReadBlock() : null;
 
     public static void WriteList<T>(this BinaryWriter writer, IReadOnlyCollection<T> items, Action<T> write)
     {

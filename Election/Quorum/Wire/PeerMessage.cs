@@ -13,13 +13,15 @@ internal abstract record PeerMessage
     }
 
     /// <summary>Parses a message. Returns null if it is malformed or of an unknown type.</summary>
-    public static PeerMessage? Parse(ReadOnlyMemory<byte> bytes, string from, string to) => Bytes.TryRead<PeerMessage>(bytes, r => (Kind)r.ReadByte() switch
-    {
-        Kind.Raft when (r.ReadString(), r.ReadMessage(from, to)) is (var election, { } message) => new Raft(election, message),
-        Kind.Request => new Request(r.ReadString(), r.ReadInt64(), (RequestKind)r.ReadByte(), r.ReadBlock()),
-        Kind.Response => new Response(r.ReadInt64(), r.ReadOptionalBlock()),
-        _ => null,
-    });
+    public static PeerMessage? Parse(ReadOnlyMemory<byte> bytes, string from, string to) =>
+        Bytes.TryRead<PeerMessage>(bytes, r => (Kind)r.ReadByte() switch
+        {
+            Kind.Raft when (r.ReadString(), r.ReadMessage(from, to)) is (var election, { } message) =>
+                new Raft(election, message),
+            Kind.Request => new Request(r.ReadString(), r.ReadInt64(), (RequestKind)r.ReadByte(), r.ReadBlock()),
+            Kind.Response => new Response(r.ReadInt64(), r.ReadOptionalBlock()),
+            _ => null,
+        });
 
     public byte[] ToBytes() => Bytes.Write(Write);
 

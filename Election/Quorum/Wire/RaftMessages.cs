@@ -75,13 +75,16 @@ internal static class RaftMessages
         var name = reader.ReadString();
         RaftMessage? message = kind switch
         {
-            Kind.PreVoteRequest => new PreVoteRequest(from, to, term, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
+            Kind.PreVoteRequest =>
+                new PreVoteRequest(from, to, term, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
             Kind.PreVoteResponse => new PreVoteResponse(from, to, term, reader.ReadInt64(), reader.ReadBoolean()),
-            Kind.VoteRequest => new VoteRequest(from, to, term, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
+            Kind.VoteRequest =>
+                new VoteRequest(from, to, term, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
             Kind.VoteResponse => new VoteResponse(from, to, term, reader.ReadBoolean()),
             Kind.AppendEntries => ReadAppend(reader, from, to, term),
             Kind.AppendEntriesResponse => new AppendEntriesResponse(
-                from, to, term, reader.ReadBoolean(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64()),
+                from, to, term, reader.ReadBoolean(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(),
+                reader.ReadInt64()),
             Kind.InstallSnapshot => new InstallSnapshot(from, to, term, reader.ReadSnapshot()),
             Kind.TimeoutNow => new TimeoutNow(from, to, term),
             Kind.LeaseReleased => new LeaseReleased(from, to, term),

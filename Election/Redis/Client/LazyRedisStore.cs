@@ -10,7 +10,9 @@ namespace AspireElection.Stores.Redis;
 /// <param name="connect">Creates the client. It is called again after it throws.</param>
 /// <param name="createStore">Creates the store for the client.</param>
 /// <param name="confirmByReplicas">See <see cref="RedisStore"/>.</param>
-internal sealed class LazyRedisStore(Func<IConnectionMultiplexer> connect, Func<IConnectionMultiplexer, RedisStore> createStore, int confirmByReplicas) : DelegatingStore("redis")
+internal sealed class LazyRedisStore(
+    Func<IConnectionMultiplexer> connect, Func<IConnectionMultiplexer, RedisStore> createStore, int confirmByReplicas)
+    : DelegatingStore("redis")
 {
     private readonly Lock _lock = new();
     private Task<IElectionStore>? _store;

@@ -97,14 +97,16 @@ internal static class RedisErrors
         var options = connection.CopyOptions();
         // A disconnected client queues requests, so they time out instead of failing.
         if (exception is RedisConnectionException || (exception is TimeoutException && !connection.IsConnected))
-            return DescribeRejection(exception, options) ?? diagnosis.Latest() ?? DescribeUnreachable(exception, options);
+            return DescribeRejection(exception, options) ?? diagnosis.Latest()
+                ?? DescribeUnreachable(exception, options);
         var limit = exception is RedisTimeoutException
             ? "the client's asyncTimeout"
             : string.Create(CultureInfo.InvariantCulture, $"{timeout.TotalMilliseconds:0} ms");
         return exception switch
         {
             RedisServerException => DescribeErrorResponse(exception.Message, options),
-            TimeoutException => $"did not respond within {limit}; check whether it is overloaded, stopped or unreachable",
+            TimeoutException =>
+                $"did not respond within {limit}; check whether it is overloaded, stopped or unreachable",
             _ => $"cannot be used ({Quote(exception.Message, options)}); check the client's configuration",
         };
     }
@@ -116,7 +118,8 @@ internal static class RedisErrors
             return TlsFailed(tls, options);
         // The client can keep the NOAUTH of a later command instead of the response to a wrong password.
         return Causes(exception).OfType<RedisServerException>().FirstOrDefault() is { } serverError
-            && (options is { Password: null or "" } || !serverError.Message.Contains("NOAUTH", StringComparison.Ordinal))
+            && (options is { Password: null or "" }
+                || !serverError.Message.Contains("NOAUTH", StringComparison.Ordinal))
             ? DescribeErrorResponse(serverError.Message, options)
             : null;
     }

@@ -9,9 +9,12 @@ internal sealed class ServerClock(TimeProvider clock)
     private long _offset;
 
     /// <summary>Records the time that the server reported for a request that was sent at the given timestamp.</summary>
-    public void Update(long microseconds, long sentAt) => Volatile.Write(ref _offset, microseconds - (long)clock.GetElapsedTime(0, sentAt).TotalMicroseconds);
+    public void Update(long microseconds, long sentAt) =>
+        Volatile.Write(ref _offset, microseconds - (long)clock.GetElapsedTime(0, sentAt).TotalMicroseconds);
 
     /// <summary>Returns the server time at an interval after a local timestamp, or 0 if it is not yet known.</summary>
     public long At(long timestamp, TimeSpan after) =>
-        Volatile.Read(ref _offset) is not 0 and var offset ? offset + (long)(clock.GetElapsedTime(0, timestamp) + after).TotalMicroseconds : 0;
+        Volatile.Read(ref _offset) is not 0 and var offset
+            ? offset + (long)(clock.GetElapsedTime(0, timestamp) + after).TotalMicroseconds
+            : 0;
 }

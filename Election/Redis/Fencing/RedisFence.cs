@@ -66,7 +66,10 @@ public static class RedisFence
         RedisKey[] keys = [RedisKeys.Fence(term.Election), .. entries.Select(static e => e.Key)];
         RedisValue[] values =
         [
-            term.Token, term.Candidate.ToString(), (long)(expiry?.TotalMilliseconds ?? 0), .. entries.Select(static e => e.Value),
+            term.Token,
+            term.Candidate.ToString(),
+            (long)(expiry?.TotalMilliseconds ?? 0),
+            .. entries.Select(static e => e.Value),
         ];
         var result = await database.EvaluateAsync(RedisScript.FencedSet, keys, values).WaitAsync(cancellationToken);
         if ((int)result == 0)

@@ -62,7 +62,11 @@ internal sealed class GarnetCheck
                 _probes.Clear();
             probe = _probes[runId] = AtomicityProbe.RunAsync(_connection, key, _clock);
             // Observe the exception, because every caller may have been canceled by the time the probe fails.
-            _ = probe.ContinueWith(static failed => failed.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            _ = probe.ContinueWith(
+                static failed => failed.Exception,
+                CancellationToken.None,
+                TaskContinuationOptions.OnlyOnFaulted,
+                TaskScheduler.Default);
             return probe;
         }
     }

@@ -98,7 +98,8 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
-            var retries = Math.Clamp(candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, MinKeepAliveRetries, MaxKeepAliveRetries);
+            var retries = Math.Clamp(
+                candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, MinKeepAliveRetries, MaxKeepAliveRetries);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, (int)retries);
             // This must be a full fence. Dispose sets the flag and then reads the socket, so at least one thread sees
             // the other's write.
@@ -136,7 +137,8 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
         if (!options.Ssl)
             return plain;
         var secure = new SslStream(plain);
-        secure.AuthenticateAsClient(options.SslHost ?? (server as DnsEndPoint)?.Host ?? (server as IPEndPoint)?.Address.ToString() ?? "");
+        secure.AuthenticateAsClient(
+            options.SslHost ?? (server as DnsEndPoint)?.Host ?? (server as IPEndPoint)?.Address.ToString() ?? "");
         return secure;
     }
 

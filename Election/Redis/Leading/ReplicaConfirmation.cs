@@ -24,8 +24,10 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
     private volatile string? _replicationId;
 
     /// <summary>Returns the instance that all stores of a client share. Each election has a separate store.</summary>
-    public static ReplicaConfirmation For(IConnectionMultiplexer connection, RedisCalls calls, TimeProvider clock, int replicas) =>
-        Shared.GetValue(connection, static _ => new()).GetOrAdd(replicas, n => new ReplicaConfirmation(calls, clock, n));
+    public static ReplicaConfirmation For(
+        IConnectionMultiplexer connection, RedisCalls calls, TimeProvider clock, int replicas) =>
+        Shared.GetValue(connection, static _ => new())
+            .GetOrAdd(replicas, n => new ReplicaConfirmation(calls, clock, n));
 
     /// <summary>
     /// Returns the replication ID that a subsequent write belongs to, unless the server is replaced first.
@@ -48,7 +50,10 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
         catch (TimeoutException exception)
         {
             throw calls.UnconfirmedError(
-                string.Create(CultureInfo.InvariantCulture, $"did not report the offsets of its replicas within {timeout.TotalMilliseconds:0} ms"), exception);
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"did not report the offsets of its replicas within {timeout.TotalMilliseconds:0} ms"),
+                exception);
         }
 
         var (before, after) = result;
@@ -138,7 +143,8 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
 
     private sealed class Round
     {
-        public TaskCompletionSource<RoundResult> Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<RoundResult> Completion { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TimeSpan? Timeout { get; set; }
     }

@@ -7,7 +7,8 @@ namespace AspireElection.Stores.Redis;
 /// <param name="ReplicationId">The replication ID of its data set. A promotion or a restart creates a new one.</param>
 /// <param name="Offset">The server's own replication offset.</param>
 /// <param name="ReplicaOffsets">The offset of each replica, excluding replicas that are still synchronizing.</param>
-internal sealed record ReplicationState(bool IsPrimary, string ReplicationId, long Offset, IReadOnlyList<long> ReplicaOffsets)
+internal sealed record ReplicationState(
+    bool IsPrimary, string ReplicationId, long Offset, IReadOnlyList<long> ReplicaOffsets)
 {
     public static ReplicationState Parse(string info)
     {
@@ -23,7 +24,8 @@ internal sealed record ReplicationState(bool IsPrimary, string ReplicationId, lo
                 replicationId = value;
             else if (name == "master_repl_offset")
                 offset = ParseInt64(value);
-            else if (name.StartsWith("slave", StringComparison.Ordinal) && OffsetOf(value.Split(',')) is { } replicaOffset)
+            else if (name.StartsWith("slave", StringComparison.Ordinal) &&
+                OffsetOf(value.Split(',')) is { } replicaOffset)
                 replicas.Add(replicaOffset);
         }
 

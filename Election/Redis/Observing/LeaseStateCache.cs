@@ -35,7 +35,8 @@ internal sealed class LeaseStateCache(TimeProvider clock)
                 return false;
             // Joining the queue publishes no message, so a response that overtook this message has the more recent
             // queue.
-            if (requestedAt == long.MinValue && _state is { } cached && (state.Token, state.Sequence) == (cached.Token, cached.Sequence))
+            if (requestedAt == long.MinValue && _state is { } cached &&
+                (state.Token, state.Sequence) == (cached.Token, cached.Sequence))
                 state = state with { QueueLength = cached.QueueLength, QueueHead = cached.QueueHead };
             (_state, _updatedAt, _endsAt) = (state, now, now + state.Remaining.ToTicksOf(clock));
             return true;

@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Redis;
 /// successor. It keeps running while this process leads: if the server loses its data and grants another term, the
 /// watch sees that long before the next renewal is rejected.
 /// </remarks>
-internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed) : LeaseWatch(observed, calls.Clock), IConnectionListener
+internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
+    : LeaseWatch(observed, calls.Clock), IConnectionListener
 {
     private static readonly TimeSpan IdlePollInterval = TimeSpan.FromSeconds(10);
 
@@ -24,7 +25,8 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed) 
     private volatile bool _hasUpdate;
     private volatile bool _isDisconnected;
 
-    public override Sighting? Newest => _cache.Latest is { State: { } state, EndsAt: var endsAt } ? state.ToSighting(endsAt) : null;
+    public override Sighting? Newest =>
+        _cache.Latest is { State: { } state, EndsAt: var endsAt } ? state.ToSighting(endsAt) : null;
 
     private RedisChannel StateChannel => RedisKeys.StateChannel(calls.ChannelPrefix(Observed.Election));
 
@@ -43,7 +45,8 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed) 
     protected override async ValueTask<long> RefreshAsync(bool woken)
     {
         if (!_isSubscribed)
-            await RunInterruptibleAsync(interruption => calls.SubscribeAsync(StateChannel, OnStateMessage, RequestTimeout.Max, interruption));
+            await RunInterruptibleAsync(interruption =>
+                calls.SubscribeAsync(StateChannel, OnStateMessage, RequestTimeout.Max, interruption));
         _isSubscribed = true;
         if (!woken)
             await RunInterruptibleAsync(ReadStateAsync);
@@ -56,7 +59,8 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed) 
 
     private long NextPollAt() => _cache.Latest switch
     {
-        { State: { Status: not LeaseStatus.Free }, EndsAt: var endsAt } => endsAt + FailoverGrace.ToTicksOf(calls.Clock),
+        { State: { Status: not LeaseStatus.Free }, EndsAt: var endsAt } =>
+            endsAt + FailoverGrace.ToTicksOf(calls.Clock),
         { State: { LeaseDuration.Ticks: > 0 and var leaseTicks } } => calls.Clock.After(TimeSpan.FromTicks(leaseTicks)),
         _ => calls.Clock.After(IdlePollInterval),
     };
@@ -88,14 +92,16 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed) 
         // A process that only observes learns the lease duration from the store.
         if (state.LeaseDuration > TimeSpan.Zero)
             calls.DeadConnectionTimeout?.Register(state.LeaseDuration);
-        var unchanged = state.Status == LeaseStatus.Free && before?.Status == LeaseStatus.Free && state.Token == before.Token;
+        var unchanged =
+            state.Status == LeaseStatus.Free && before?.Status == LeaseStatus.Free && state.Token == before.Token;
         if (_cache.TryUpdate(state, requestedAt) && !unchanged)
             _hasUpdate = true;
     }
 
     private void OnStateMessage(RedisChannel channel, RedisValue message)
     {
-        if (LeaseState.FromMessage(message, _cache.Latest.State) is not { } state || !_cache.TryUpdate(state, long.MinValue))
+        if (LeaseState.FromMessage(message, _cache.Latest.State) is not { } state ||
+            !_cache.TryUpdate(state, long.MinValue))
             return;
         _hasUpdate = true;
         Interrupt();

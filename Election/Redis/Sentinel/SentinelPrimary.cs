@@ -62,11 +62,14 @@ internal sealed class SentinelPrimary
             var newest = Array.FindAll(reports, r => r.Epoch == epoch);
             // An outage of the Sentinels must not end the election. If it outlasts the primary, the client selects one.
             if (newest.Length == 0)
-                return isRecent || (Last is { } last && Find(last) is { IsConnected: true, IsReplica: false }) ? Last : null;
+                return isRecent || (Last is { } last && Find(last) is { IsConnected: true, IsReplica: false })
+                    ? Last
+                    : null;
             if (Array.Exists(newest, r => r.IsPromoting))
                 throw Unavailable("is being replaced in a Sentinel failover");
             // Sentinels with the same epoch can name one server differently, by host name or by address.
-            (_last, _lastAt) = (Array.Find(newest, r => Find(r.Primary) is not null) ?? newest[0], _clock.GetTimestamp());
+            (_last, _lastAt) =
+                (Array.Find(newest, r => Find(r.Primary) is not null) ?? newest[0], _clock.GetTimestamp());
             return Last;
         }
     }

@@ -55,7 +55,8 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
         }
     }
 
-    private TimeSpan Slot => TimeSpan.FromMilliseconds(Math.Clamp(candidacy.LeaseDuration.TotalMilliseconds / 50, 2, 5));
+    private TimeSpan Slot =>
+        TimeSpan.FromMilliseconds(Math.Clamp(candidacy.LeaseDuration.TotalMilliseconds / 50, 2, 5));
 
     /// <summary>Starts an attempt, which consumes the notifications received so far.</summary>
     /// <returns>
@@ -97,7 +98,9 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
             TryApply(state, requestedAt, state switch
             {
                 { Status: LeaseStatus.Free } => Rejection.Free,
-                _ when state.Holder == _candidateId && (state.Status == LeaseStatus.Reserved || state.Token == orphan) => Rejection.Own,
+                _
+                    when state.Holder == _candidateId &&
+                        (state.Status == LeaseStatus.Reserved || state.Token == orphan) => Rejection.Own,
                 _ => Rejection.None,
             });
         }

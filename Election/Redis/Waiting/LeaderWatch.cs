@@ -41,7 +41,8 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Le
             while (true)
             {
                 await Task.Delay(_closed ? ConfirmationDelay : PollInterval, calls.Clock, stop);
-                if (getState() is { Status: LeaseStatus.Held, QueueHead: [var first, ..] } held && first == _candidateId)
+                if (getState() is { Status: LeaseStatus.Held, QueueHead: [var first, ..] } held &&
+                    first == _candidateId)
                     await PollAsync(held, stop);
                 else
                     _closed = false;
@@ -64,7 +65,9 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Le
         RedisValue[] values = [_token, _runId, LeaseState.ToMilliseconds(candidacy.LeaseDuration), _closed ? 1 : 0];
         try
         {
-            var result = (string?)await calls.RunLeaseScriptAsync(RedisScript.Disconnected, candidacy.Election, held.Holder, values, _timeout, stop) ?? "";
+            var result = (string?)await calls.RunLeaseScriptAsync(
+                RedisScript.Disconnected, candidacy.Election, held.Holder, values, _timeout, stop)
+                ?? "";
             _closed = result == "closed";
             if (!_closed && result.Length > 1)
                 _runId = result;

@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Redis;
 /// reservation for it or the lease's new expiry. It tries again only when it is notified, when the last reported expiry
 /// passes, or when its connection is restored.
 /// </summary>
-internal sealed class RedisQueueEntry(RedisCalls calls, TimeProvider clock, ReplicaConfirmation? confirmation, Candidacy candidacy)
+internal sealed class RedisQueueEntry(
+    RedisCalls calls, TimeProvider clock, ReplicaConfirmation? confirmation, Candidacy candidacy)
     : IQueueEntry, IConnectionListener
 {
     private readonly AcquireSchedule _schedule = new(clock, candidacy);
@@ -26,7 +27,8 @@ internal sealed class RedisQueueEntry(RedisCalls calls, TimeProvider clock, Repl
 
     private RedisChannel StateChannel => RedisKeys.StateChannel(calls.ChannelPrefix(candidacy.Election));
 
-    private RedisChannel ReservationChannel => RedisKeys.ReservationChannel(calls.ChannelPrefix(candidacy.Election), candidacy.Id);
+    private RedisChannel ReservationChannel =>
+        RedisKeys.ReservationChannel(calls.ChannelPrefix(candidacy.Election), candidacy.Id);
 
     public async ValueTask EnterAsync(CancellationToken cancellationToken)
     {
@@ -44,17 +46,23 @@ internal sealed class RedisQueueEntry(RedisCalls calls, TimeProvider clock, Repl
     {
         if (_reconnected)
             await ResubscribeAsync(cancellationToken);
-        var replicationId = confirmation is null ? null : await confirmation.GetReplicationIdAsync(_timeout, cancellationToken);
+        var replicationId = confirmation is null
+            ? null
+            : await confirmation.GetReplicationIdAsync(_timeout, cancellationToken);
         var (known, orphan) = _schedule.StartAttempt();
         var sentAt = clock.GetTimestamp();
         RedisValue[] values =
         [
-            candidacy.Priority, LeaseState.ToMilliseconds(candidacy.LeaseDuration), candidacy.HighestToken, string.Join(',', known),
+            candidacy.Priority,
+            LeaseState.ToMilliseconds(candidacy.LeaseDuration),
+            candidacy.HighestToken,
+            string.Join(',', known),
             orphan, candidacy.Address ?? string.Empty, _wasLate ? 0 : calls.ServerClock.At(sentAt, _timeout),
             calls.Garnet.Verified,
         ];
         var response = (string[])(await calls.RunLeaseScriptAsync(
-            RedisScript.Acquire, candidacy.Election, _candidateId, values, _timeout, cancellationToken, ReleaseLateGrant))!;
+            RedisScript.Acquire, candidacy.Election, _candidateId, values, _timeout, cancellationToken,
+            ReleaseLateGrant))!;
         _wasLate = response is ["late"];
         if (_wasLate)
         {
@@ -186,7 +194,12 @@ internal sealed class RedisQueueEntry(RedisCalls calls, TimeProvider clock, Repl
         try
         {
             await calls.RunLeaseScriptAsync(
-                script, candidacy.Election, _candidateId, values, _timeout < RequestTimeout.Cleanup ? _timeout : RequestTimeout.Cleanup, CancellationToken.None);
+                script,
+                candidacy.Election,
+                _candidateId,
+                values,
+                _timeout < RequestTimeout.Cleanup ? _timeout : RequestTimeout.Cleanup,
+                CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {

@@ -12,7 +12,8 @@ internal sealed class BareLockContender(NpgsqlConnection session, string lockNam
 
     protected override async Task AcquireAsync()
     {
-        await ExecuteAsync($"SELECT count(pg_advisory_lock(hashtext('{lockName}'), i)) FROM generate_series(1, {lockCount}) i");
+        await ExecuteAsync(
+            $"SELECT count(pg_advisory_lock(hashtext('{lockName}'), i)) FROM generate_series(1, {lockCount}) i");
         ContenderEvents.ReportLeading();
     }
 

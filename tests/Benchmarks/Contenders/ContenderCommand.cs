@@ -41,7 +41,8 @@ internal static class ContenderCommand
     /// <summary>
     /// Runs on the main thread, so that waiting for commands does not occupy one of the few pool threads.
     /// </summary>
-    public static void Run(string[] arguments) => RunCommandLoop(CreateContendersAsync(arguments).GetAwaiter().GetResult());
+    public static void Run(string[] arguments) =>
+        RunCommandLoop(CreateContendersAsync(arguments).GetAwaiter().GetResult());
 
     private static async Task<List<IContender>> CreateContendersAsync(string[] arguments)
     {
@@ -50,8 +51,16 @@ internal static class ContenderCommand
         var connection = Environment.GetEnvironmentVariable(ConnectionVariable)
             ?? throw new ArgumentException($"{ConnectionVariable} is not set; set it to the store's connection string");
         List<IContender> contenders = kind == "bare-lock"
-            ? [new BareLockContender(await NpgsqlDataSource.Create(connection).OpenConnectionAsync(), name, ParseInt(count))]
-            : [.. Enumerable.Range(0, ParseInt(count)).Select(i => $"{name}-{i}").Select(await ConnectAsync(kind, store, connection, node, Elector.LeaseDuration))];
+            ?
+            [
+                new BareLockContender(
+                    await NpgsqlDataSource.Create(connection).OpenConnectionAsync(), name, ParseInt(count)),
+            ]
+            :
+            [
+                .. Enumerable.Range(0, ParseInt(count)).Select(i => $"{name}-{i}")
+                    .Select(await ConnectAsync(kind, store, connection, node, Elector.LeaseDuration)),
+            ];
         ContenderEvents.ContenderCount = contenders.Count;
         return contenders;
     }
@@ -71,11 +80,16 @@ internal static class ContenderCommand
                     Console.WriteLine(Campaigning);
                     break;
                 case "resign":
-                    ContenderEvents.ResignAsync(() => Task.WhenAll(contenders.Select(c => c.ResignAsync()))).GetAwaiter().GetResult();
+                    ContenderEvents.ResignAsync(() => Task.WhenAll(contenders.Select(c => c.ResignAsync())))
+                        .GetAwaiter()
+                        .GetResult();
                     Console.WriteLine(Resigned);
                     break;
                 case "collect":
-                    Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Collected} {GC.GetTotalMemory(forceFullCollection: true)}"));
+                    Console.WriteLine(
+                        string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"{Collected} {GC.GetTotalMemory(forceFullCollection: true)}"));
                     break;
             }
         }
@@ -88,7 +102,8 @@ internal static class ContenderCommand
     /// Returns a factory that creates the contender for an election. All elections share one connection if that is the
     /// library's normal usage.
     /// </summary>
-    private static async Task<Func<string, IContender>> ConnectAsync(string kind, string store, string connection, string node, TimeSpan leaseDuration)
+    private static async Task<Func<string, IContender>> ConnectAsync(
+        string kind, string store, string connection, string node, TimeSpan leaseDuration)
     {
         switch (kind, store)
         {
@@ -97,7 +112,12 @@ internal static class ContenderCommand
                 return electionName => new Voter(quorumStore, electionName, leaseDuration);
             case ("election" or "neighbour" or "connected", _):
                 var electionStore = await OpenAsync(store, connection, node);
-                return electionName => new ElectionContender(electionStore, electionName, node, leaseDuration) { FailoverOnProcessExit = kind == "neighbour", FailoverOnDisconnect = kind == "connected" };
+                return electionName =>
+                    new ElectionContender(electionStore, electionName, node, leaseDuration)
+                    {
+                        FailoverOnProcessExit = kind == "neighbour",
+                        FailoverOnDisconnect = kind == "connected",
+                    };
             case ("leader-elector", Names.Kubernetes):
                 var settings = k8s.KubernetesClientConfiguration.BuildConfigFromConfigFile(connection);
                 // HTTP/2 control frames would be counted as additional requests.
@@ -105,22 +125,34 @@ internal static class ContenderCommand
                 var client = new k8s.Kubernetes(settings);
                 return electionName => new KubernetesClientContender(client, electionName, node, leaseDuration);
             case ("lock", Names.Postgres):
-                return electionName => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(electionName, allowHashing: true), connection), monitorsLoss: false);
+                return electionName =>
+                    new DistributedLockContender(
+                        new PostgresDistributedLock(
+                            new PostgresAdvisoryLockKey(electionName, allowHashing: true), connection),
+                        monitorsLoss: false);
             case ("told-lock", Names.Postgres):
                 // The monitored session is always busy. Without this setting, the server would need up to a minute to
                 // notice that the process has exited.
                 var watched = $"{connection};Options=-c client_connection_check_interval=100";
-                return electionName => new DistributedLockContender(new PostgresDistributedLock(new PostgresAdvisoryLockKey(electionName, allowHashing: true), watched), monitorsLoss: true);
+                return electionName =>
+                    new DistributedLockContender(
+                        new PostgresDistributedLock(
+                            new PostgresAdvisoryLockKey(electionName, allowHashing: true), watched),
+                        monitorsLoss: true);
             case ("lock", Names.Redis):
                 var database = (await ConnectionMultiplexer.ConnectAsync(connection)).GetDatabase();
-                return electionName => new DistributedLockContender(new RedisDistributedLock(electionName, database, options => options.Expiry(leaseDuration)), monitorsLoss: true);
+                return electionName =>
+                    new DistributedLockContender(
+                        new RedisDistributedLock(electionName, database, options => options.Expiry(leaseDuration)),
+                        monitorsLoss: true);
             case ("redlock", Names.Redis):
                 // Each renewal blocks a pool thread, and the client needs another one to read the response.
                 ThreadPool.SetMinThreads(2 * Names.ElectionCount(store), 1);
                 var locks = RedLockFactory.Create([await ConnectionMultiplexer.ConnectAsync(connection)]);
                 return electionName => new RedLockContender(locks, electionName, leaseDuration);
             case ("job", _):
-                return electionName => new JobContender(NpgsqlDataSource.Create(connection), electionName, leaseDuration);
+                return electionName =>
+                    new JobContender(NpgsqlDataSource.Create(connection), electionName, leaseDuration);
             case ("quartz", _):
                 return electionName => new QuartzContender(connection, leaseDuration);
             case ("hangfire", _):

@@ -47,5 +47,6 @@ internal static class ContenderEvents
         await resigned;
     }
 
-    private static void Write(string eventName, long timestamp) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{eventName} {timestamp}"));
+    private static void Write(string eventName, long timestamp) =>
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{eventName} {timestamp}"));
 }

@@ -5,7 +5,8 @@ namespace AspireElection.Benchmarks.Contenders;
 /// A candidate that resigned does not campaign for one lease duration. To avoid that wait, each round creates a new
 /// candidate, as if the service had restarted.
 /// </remarks>
-internal sealed class ElectionContender(IElectionStore store, string electionName, string node, TimeSpan leaseDuration) : IContender
+internal sealed class ElectionContender(IElectionStore store, string electionName, string node, TimeSpan leaseDuration)
+    : IContender
 {
     private Candidate? _candidate;
 

@@ -14,7 +14,10 @@ internal static class EmptyWebApplication
 
     public static void Run()
     {
-        using var client = Environment.GetEnvironmentVariable(ContenderCommand.ConnectionVariable) is { Length: > 0 } redis ? ConnectionMultiplexer.Connect(redis) : null;
+        using var client = Environment.GetEnvironmentVariable(ContenderCommand.ConnectionVariable)
+            is { Length: > 0 } redis
+            ? ConnectionMultiplexer.Connect(redis)
+            : null;
         var web = WebApplication.CreateBuilder().Build();
         web.MapGet("/", () => "Hello World!");
         _ = web.RunAsync(Address);

@@ -5,7 +5,8 @@ using k8s.LeaderElection.ResourceLock;
 namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>KubernetesClient's leader elector, configured with the same lease duration as this library.</summary>
-internal sealed class KubernetesClientContender(IKubernetes client, string electionName, string node, TimeSpan leaseDuration) : IContender
+internal sealed class KubernetesClientContender(
+    IKubernetes client, string electionName, string node, TimeSpan leaseDuration) : IContender
 {
     private const int MaxAttempts = 10;
 
@@ -16,12 +17,13 @@ internal sealed class KubernetesClientContender(IKubernetes client, string elect
     {
         await _running;
         _campaignCancellation = new CancellationTokenSource();
-        var elector = new LeaderElector(new LeaderElectionConfig(new LeaseLock(client, "default", electionName, $"{node}-{Guid.NewGuid():N}"))
-        {
-            LeaseDuration = leaseDuration,
-            RenewDeadline = leaseDuration * 0.75,
-            RetryPeriod = leaseDuration / 5,
-        });
+        var elector = new LeaderElector(
+            new LeaderElectionConfig(new LeaseLock(client, "default", electionName, $"{node}-{Guid.NewGuid():N}"))
+            {
+                LeaseDuration = leaseDuration,
+                RenewDeadline = leaseDuration * 0.75,
+                RetryPeriod = leaseDuration / 5,
+            });
         elector.OnStartedLeading += ContenderEvents.ReportLeading;
         _running = RunAsync(elector, _campaignCancellation.Token);
         while (elector.GetLeader() is null)

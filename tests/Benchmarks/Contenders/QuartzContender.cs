@@ -30,11 +30,15 @@ internal sealed class QuartzContender(string connection, TimeSpan leaseDuration)
             {
                 store.UsePostgres(connection);
                 store.ProvisionSchema();
-                store.UseClustering(cluster => (cluster.CheckinInterval, cluster.CheckinMisfireThreshold) = (s_checkInInterval, leaseDuration - s_checkInInterval));
+                store.UseClustering(cluster =>
+                    (cluster.CheckinInterval, cluster.CheckinMisfireThreshold) =
+                        (s_checkInInterval, leaseDuration - s_checkInInterval));
                 store.ConfigureStore(options => options.RecoverFiringsCancelledByShutdown = true);
             })).BuildScheduler();
         if (!await _scheduler.Exists(s_job))
-            await _scheduler.ScheduleJob(JobBuilder.Create<LeaderJob>().WithIdentity(s_job).RequestRecovery().Build(), TriggerBuilder.Create().StartNow().Build());
+            await _scheduler.ScheduleJob(
+                JobBuilder.Create<LeaderJob>().WithIdentity(s_job).RequestRecovery().Build(),
+                TriggerBuilder.Create().StartNow().Build());
         await _scheduler.Start();
     }
 

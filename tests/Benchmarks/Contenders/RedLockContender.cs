@@ -6,7 +6,8 @@ namespace AspireElection.Benchmarks.Contenders;
 /// A contender that leads while it holds a RedLock.net lock. Followers retry every second, as in that library's
 /// documentation.
 /// </summary>
-internal sealed class RedLockContender(IDistributedLockFactory locks, string electionName, TimeSpan leaseDuration) : WaitingContender
+internal sealed class RedLockContender(IDistributedLockFactory locks, string electionName, TimeSpan leaseDuration)
+    : WaitingContender
 {
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
 

@@ -20,7 +20,8 @@ internal static class VotingPeer
         var parts = connection.Split(';');
         var peers = parts[1..].Select(p => p.Split('=', 2)).ToDictionary(p => p[0], p => new Uri(p[1]));
         var store = new QuorumStore(
-            new QuorumOptions { NodeId = node, Peers = peers, DataDirectory = parts[0], ClusterKey = Key }, BootClock.Instance);
+            new QuorumOptions { NodeId = node, Peers = peers, DataDirectory = parts[0], ClusterKey = Key },
+            BootClock.Instance);
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls(peers[node].GetLeftPart(UriPartial.Authority));

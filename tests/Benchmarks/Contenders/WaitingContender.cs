@@ -12,7 +12,10 @@ internal abstract class WaitingContender : IContender
     /// A process with many locks acquires only free ones, so it waits for each to finish. Attempts that piled up would
     /// each use a connection.
     /// </summary>
-    public Task CampaignAsync() => ContenderEvents.ContenderCount > 1 ? AcquireOrExitAsync() : Task.WhenAny(AcquireOrExitAsync(), Task.Delay(s_enqueueDelay));
+    public Task CampaignAsync() =>
+        ContenderEvents.ContenderCount > 1
+            ? AcquireOrExitAsync()
+            : Task.WhenAny(AcquireOrExitAsync(), Task.Delay(s_enqueueDelay));
 
     public abstract Task ResignAsync();
 

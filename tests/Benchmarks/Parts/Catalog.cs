@@ -26,7 +26,11 @@ internal static class Catalog
     {
         var run = new Run(options.Quick, options.Rounds, new Servers());
         foreach (var part in All)
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{part.Name,-22} {(part.IsQuick ? "quick" : string.Empty),-6} about {part.Estimate(run).TotalSeconds:0} s"));
+            Console.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{part.Name,-22} {(part.IsQuick ? "quick" : string.Empty),-6} about " +
+                    $"{part.Estimate(run).TotalSeconds:0} s"));
         return 0;
     }
 }

@@ -17,7 +17,10 @@ internal sealed class Handovers : IPart
 
     public async Task MeasureAsync(Run run)
     {
-        var (redis, postgres, etcd) = (await Elector.OnRedisAsync(run.Servers), await Elector.OnPostgresAsync(run.Servers), await Elector.OnEtcdAsync(run.Servers));
+        var (redis, postgres, etcd) = (
+            await Elector.OnRedisAsync(run.Servers),
+            await Elector.OnPostgresAsync(run.Servers),
+            await Elector.OnEtcdAsync(run.Servers));
         var notifiedContest = new Contest(run, TimeSpan.FromSeconds(50)) { WarmUpRounds = WarmUp };
         if (run.Quick)
         {
@@ -27,13 +30,23 @@ internal sealed class Handovers : IPart
 
         // Measure one store at a time, because dozens of idle processes would distort millisecond timings.
         await notifiedContest.RunInterleavedAsync(Pairs([.. postgres, await Elector.BareLockAsync(run.Servers)]));
-        await new Contest(run, TimeSpan.FromSeconds(50)) { WarmUpRounds = WarmUp, Period = TimeSpan.FromSeconds(1) }.RunInterleavedAsync(Pairs(redis));
-        await new Contest(run, TimeSpan.FromSeconds(15)) { WarmUpRounds = WarmUp }.RunInterleavedAsync(Pairs(etcd, Elector.OnQuorum(run.Servers), Elector.OnFiles(run.Servers)));
-        await CreateSlowContest(TimeSpan.FromSeconds(55)).RunInterleavedAsync(Pairs(await Elector.ForJobsAsync(run.Servers)));
-        await CreateSlowContest(TimeSpan.FromSeconds(130)).RunInterleavedAsync(Pairs(await Elector.OnKubernetesAsync(run)));
+        await new Contest(run, TimeSpan.FromSeconds(50)) { WarmUpRounds = WarmUp, Period = TimeSpan.FromSeconds(1) }
+            .RunInterleavedAsync(Pairs(redis));
+        await new Contest(run, TimeSpan.FromSeconds(15)) { WarmUpRounds = WarmUp }
+            .RunInterleavedAsync(Pairs(etcd, Elector.OnQuorum(run.Servers), Elector.OnFiles(run.Servers)));
+        await CreateSlowContest(TimeSpan.FromSeconds(55))
+            .RunInterleavedAsync(Pairs(await Elector.ForJobsAsync(run.Servers)));
+        await CreateSlowContest(TimeSpan.FromSeconds(130))
+            .RunInterleavedAsync(Pairs(await Elector.OnKubernetesAsync(run)));
 
-        Contest CreateSlowContest(TimeSpan timeLimit) => new(run, timeLimit) { WarmUpRounds = 1, SettlingTime = TimeSpan.FromSeconds(1), Period = TimeSpan.FromSeconds(2) };
+        Contest CreateSlowContest(TimeSpan timeLimit) => new(run, timeLimit)
+        {
+            WarmUpRounds = 1,
+            SettlingTime = TimeSpan.FromSeconds(1),
+            Period = TimeSpan.FromSeconds(2),
+        };
     }
 
-    private static IEnumerable<Pair> Pairs(params Elector[] electors) => electors.Select(e => new Pair(e, Names.Resigned));
+    private static IEnumerable<Pair> Pairs(params Elector[] electors) =>
+        electors.Select(e => new Pair(e, Names.Resigned));
 }

@@ -17,7 +17,12 @@ internal sealed class IdleFollowers : IPart
 
     public async Task MeasureAsync(Run run)
     {
-        Elector[] all = [.. await Elector.OnRedisAsync(run.Servers), .. await Elector.OnPostgresAsync(run.Servers), .. await Elector.OnKubernetesAsync(run)];
+        Elector[] all =
+        [
+            .. await Elector.OnRedisAsync(run.Servers),
+            .. await Elector.OnPostgresAsync(run.Servers),
+            .. await Elector.OnKubernetesAsync(run),
+        ];
         await Task.WhenAll(all.Select(e => run.TryAsync(e.FigureName(Names.Requests), () => MeasureAsync(run, e))));
     }
 
@@ -36,7 +41,8 @@ internal sealed class IdleFollowers : IPart
             .Replace($"Port={port}", $"Port={proxy.Port}", StringComparison.Ordinal);
         await using var leader = new ContenderProcess(elector, "leader");
         await leader.BecomeLeaderAsync();
-        await using var follower = new ContenderProcess(elector with { Connection = counted }, ContenderCommand.CountedNode);
+        await using var follower =
+            new ContenderProcess(elector with { Connection = counted }, ContenderCommand.CountedNode);
         await follower.CampaignAsync();
         // Wait longer than one lease duration, so that the follower has announced itself before the count starts.
         await Task.Delay(Elector.LeaseDuration * 1.2, run.Stop);

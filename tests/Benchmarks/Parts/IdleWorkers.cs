@@ -19,29 +19,46 @@ internal sealed class IdleWorkers : IPart
 
     public async Task MeasureAsync(Run run)
     {
-        var (redis, etcd) = ((await run.Servers.RedisAsync()).ConnectionString, (await run.Servers.EtcdAsync()).ConnectionString);
+        var (redis, etcd) =
+            ((await run.Servers.RedisAsync()).ConnectionString, (await run.Servers.EtcdAsync()).ConnectionString);
         var peers = Ports(3);
         var list = string.Join(',', peers.Select(port => $"{NodeAt(port)}=http://127.0.0.1:{port}"));
         await Task.WhenAll(
             WorkersAsync(run, Names.Worker, Ports(2), ["--store", "redis"], "ConnectionStrings__redis", redis),
             WorkersAsync(run, Names.Etcd, Ports(2), ["--store", "etcd"], "ConnectionStrings__etcd", etcd),
             WorkersAsync(run, Names.Files, Ports(2), ["--store", "file"], "LOCK_DIR", run.Servers.NewFolder()),
-            WorkersAsync(run, Names.Quorum, peers, ["--store", "quorum", "--peers", list, "--data-dir", run.Servers.NewFolder()], "ELECTION_CLUSTER_KEY", $"{Guid.NewGuid()}"),
+            WorkersAsync(
+                run,
+                Names.Quorum,
+                peers,
+                ["--store", "quorum", "--peers", list, "--data-dir", run.Servers.NewFolder()],
+                "ELECTION_CLUSTER_KEY",
+                $"{Guid.NewGuid()}"),
             WebAsync(run, Names.EmptyWeb, string.Empty),
             WebAsync(run, Names.WebWithClient, redis));
     }
 
-    private static async Task WorkersAsync(Run run, string store, int[] ports, string[] flags, string variable, string connection)
+    private static async Task WorkersAsync(
+        Run run, string store, int[] ports, string[] flags, string variable, string connection)
     {
         string[] commonArguments = ["Workers.dll", "--lock-name", $"idle-{Guid.NewGuid():N}", .. flags];
-        var workers = Array.ConvertAll(ports, port => new MeasuredProcess("worker", [.. commonArguments, "--node-id", NodeAt(port), "--port", $"{port}"], variable, connection));
+        var workers = Array.ConvertAll(
+            ports,
+            port =>
+                new MeasuredProcess(
+                    "worker",
+                    [.. commonArguments, "--node-id", NodeAt(port), "--port", $"{port}"],
+                    variable,
+                    connection));
         try
         {
             var costs = await Task.WhenAll(workers.Select(worker => CostsAsync(worker, run.Stop)));
             // Query the roles afterward, so that the requests are not included in the cost.
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-            var responses = await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));
-            var byRole = costs.Zip(responses).ToLookup(worker => worker.Second.IsSuccessStatusCode, worker => worker.First);
+            var responses =
+                await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));
+            var byRole =
+                costs.Zip(responses).ToLookup(worker => worker.Second.IsSuccessStatusCode, worker => worker.First);
             Add(run, store, Names.Own, Role.Leader, byRole[true].Single());
             Add(run, store, Names.Own, Role.Follower, byRole[false].First());
         }
@@ -59,7 +76,13 @@ internal sealed class IdleWorkers : IPart
     private static async Task WebAsync(Run run, string subject, string redis)
     {
         await using var web = new MeasuredProcess(
-            "web application", ["exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks, EmptyWebApplication.CommandName], ContenderCommand.ConnectionVariable, redis);
+            "web application",
+            [
+                "exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks,
+                EmptyWebApplication.CommandName,
+            ],
+            ContenderCommand.ConnectionVariable,
+            redis);
         var costs = await CostsAsync(web, run.Stop);
         Add(run, Names.Worker, subject, Role.Leader, costs);
         Add(run, Names.Worker, subject, Role.Follower, costs);
@@ -76,8 +99,12 @@ internal sealed class IdleWorkers : IPart
 
     private static void Add(Run run, string store, string subject, Role role, Costs costs)
     {
-        run.Add(new Figure(Names.Of(store, subject, Names.IdleProcessor(role)), "% of a core", costs.ConvertAll(c => c.Percent)));
-        run.Add(new Figure(Names.Of(store, subject, Names.WakeUps(role)), string.Empty, costs.ConvertAll(c => Math.Round(c.WakeUps, 1))));
+        run.Add(new Figure(
+            Names.Of(store, subject, Names.IdleProcessor(role)), "% of a core", costs.ConvertAll(c => c.Percent)));
+        run.Add(new Figure(
+            Names.Of(store, subject, Names.WakeUps(role)),
+            string.Empty,
+            costs.ConvertAll(c => Math.Round(c.WakeUps, 1))));
     }
 
     private static int[] Ports(int count) => [.. Enumerable.Range(0, count).Select(_ => FreePorts.Next())];

@@ -25,12 +25,14 @@ internal sealed class IsLeaderCost : IPart
         var clock = BootClock.Instance;
         await using var store = new InProcessStore(clock);
         // A long lease duration keeps the candidate idle during the measurement.
-        await using var candidate = new Candidate("bench", store, new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromMinutes(10) });
+        await using var candidate = new Candidate(
+            "bench", store, new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromMinutes(10) });
         await candidate.UntilLeadingAsync();
         var (isLeaderTimes, clockReadTimes) = (new List<double>(), new List<double>());
         for (var round = -Rounds; round < Rounds; round++)
         {
-            var (isLeaderTime, clockReadTime) = (MeasureNanoseconds(() => candidate.IsLeader ? 1 : 0), MeasureNanoseconds(() => clock.GetTimestamp()));
+            var (isLeaderTime, clockReadTime) =
+                (MeasureNanoseconds(() => candidate.IsLeader ? 1 : 0), MeasureNanoseconds(() => clock.GetTimestamp()));
             // Negative rounds are warm-up rounds, during which tiered compilation optimizes the hot code.
             if (round < 0)
                 continue;

@@ -18,6 +18,7 @@ internal sealed class KilledLeaderOfMany : IPart
         Elector[] both = [(await Elector.OnPostgresAsync(run.Servers))[0], await Elector.BareLockAsync(run.Servers)];
         // Settle for longer than one retry period, within which each new follower announces its role.
         await new Contest(run, TimeSpan.FromSeconds(50)) { SettlingTime = TimeSpan.FromSeconds(3) }
-            .RunInterleavedAsync(both.Select(e => new Pair(e with { ElectionCount = 2_000 }, Names.KilledWithManyElections)));
+            .RunInterleavedAsync(
+                both.Select(e => new Pair(e with { ElectionCount = 2_000 }, Names.KilledWithManyElections)));
     }
 }

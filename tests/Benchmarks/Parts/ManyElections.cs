@@ -17,14 +17,21 @@ internal sealed class ManyElections : IPart
 
     public async Task MeasureAsync(Run run)
     {
-        Elector[] all = [.. await Elector.OnRedisAsync(run.Servers), .. await Elector.OnPostgresAsync(run.Servers), .. await Elector.OnKubernetesAsync(run)];
+        Elector[] all =
+        [
+            .. await Elector.OnRedisAsync(run.Servers),
+            .. await Elector.OnPostgresAsync(run.Servers),
+            .. await Elector.OnKubernetesAsync(run),
+        ];
         var many = all.Select(e => e with { ElectionCount = Names.ElectionCount(e.Store) });
-        await Task.WhenAll(many.Select(e => run.TryAsync(e.FigureName(Names.Processor(e.Store)), () => MeasureAsync(run, e))));
+        await Task.WhenAll(
+            many.Select(e => run.TryAsync(e.FigureName(Names.Processor(e.Store)), () => MeasureAsync(run, e))));
     }
 
     private static async Task MeasureAsync(Run run, Elector elector)
     {
-        await using var one = new ContenderProcess(elector.WithNewElections() with { ElectionCount = 1 }, "leader-of-one");
+        await using var one =
+            new ContenderProcess(elector.WithNewElections() with { ElectionCount = 1 }, "leader-of-one");
         await one.BecomeLeaderAsync();
         await using var many = new ContenderProcess(elector, "leader-of-many");
         await many.BecomeLeaderAsync();
@@ -35,6 +42,9 @@ internal sealed class ManyElections : IPart
             percents.Add((await many.MeasureCostAsync(Elector.LeaseDuration, run.Stop)).Percent);
         run.Add(new Figure(elector.FigureName(Names.Processor(elector.Store)), "% of a core", percents));
         // Subtract the process with one election to exclude the fixed cost of the runtime and the client library.
-        run.Add(new Figure(elector.FigureName(Names.Memory(elector.Store)), "MB", [await many.MeasureMemoryAsync() - await one.MeasureMemoryAsync()]));
+        run.Add(new Figure(
+            elector.FigureName(Names.Memory(elector.Store)),
+            "MB",
+            [await many.MeasureMemoryAsync() - await one.MeasureMemoryAsync()]));
     }
 }

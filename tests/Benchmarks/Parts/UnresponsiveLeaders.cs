@@ -18,10 +18,16 @@ internal sealed class UnresponsiveLeaders : IPart
     {
         Elector[] all =
         [
-            .. await Elector.OnRedisAsync(run.Servers), .. await Elector.ForJobsAsync(run.Servers), .. await Elector.OnKubernetesAsync(run),
+            .. await Elector.OnRedisAsync(run.Servers),
+            .. await Elector.ForJobsAsync(run.Servers),
+            .. await Elector.OnKubernetesAsync(run),
             await Elector.OnEtcdAsync(run.Servers), Elector.OnQuorum(run.Servers),
         ];
-        await new Contest(run, TimeSpan.FromSeconds(160)) { SettlingTime = TimeSpan.FromSeconds(1), Period = Elector.LeaseDuration }
+        await new Contest(run, TimeSpan.FromSeconds(160))
+        {
+            SettlingTime = TimeSpan.FromSeconds(1),
+            Period = Elector.LeaseDuration,
+        }
             .RunConcurrentlyAsync(all.Select(e => new Pair(e, Names.Killed)));
     }
 }

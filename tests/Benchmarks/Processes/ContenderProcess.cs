@@ -6,7 +6,15 @@ namespace AspireElection.Benchmarks.Processes;
 /// <summary>Controls a contender's process by sending commands and reading its events.</summary>
 internal sealed class ContenderProcess(Elector elector, string node) : MeasuredProcess(
     $"{elector.Kind} {node}",
-    [Benchmarks, ContenderCommand.CommandName, elector.Kind, elector.Store, elector.ElectionPrefix, elector.ElectionCount.ToString(CultureInfo.InvariantCulture), node],
+    [
+        Benchmarks,
+        ContenderCommand.CommandName,
+        elector.Kind,
+        elector.Store,
+        elector.ElectionPrefix,
+        elector.ElectionCount.ToString(CultureInfo.InvariantCulture),
+        node,
+    ],
     ContenderCommand.ConnectionVariable,
     elector.Connection)
 {

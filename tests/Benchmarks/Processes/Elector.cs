@@ -21,36 +21,64 @@ internal sealed record Elector(string Store, string Name, string Kind, string Co
     public int ElectionCount { get; init; } = 1;
 
     public static async Task<Elector[]> OnRedisAsync(Servers servers) =>
-        On(Names.Redis, (await servers.RedisAsync()).ConnectionString, (Names.Own, "election"), (Names.Lock, "lock"), (Names.RedLock, "redlock"));
+        On(
+            Names.Redis,
+            (await servers.RedisAsync()).ConnectionString,
+            (Names.Own, "election"),
+            (Names.Lock, "lock"),
+            (Names.RedLock, "redlock"));
 
     public static async Task<Elector[]> OnPostgresAsync(Servers servers) =>
-        On(Names.Postgres, await servers.NewDatabaseAsync(), (Names.Own, "election"), (Names.Lock, "lock"), (Names.MonitoredLock, "told-lock"));
+        On(
+            Names.Postgres,
+            await servers.NewDatabaseAsync(),
+            (Names.Own, "election"),
+            (Names.Lock, "lock"),
+            (Names.MonitoredLock, "told-lock"));
 
-    public static async Task<Elector> BareLockAsync(Servers servers) => new(Names.Postgres, Names.BareLock, "bare-lock", await servers.NewDatabaseAsync());
+    public static async Task<Elector> BareLockAsync(Servers servers) =>
+        new(Names.Postgres, Names.BareLock, "bare-lock", await servers.NewDatabaseAsync());
 
     public static async Task<Elector[]> ForJobsAsync(Servers servers) =>
-        On(Names.Job, await servers.NewDatabaseAsync(), (Names.Own, "job"), (Names.Quartz, "quartz"), (Names.Hangfire, "hangfire"));
+        On(
+            Names.Job,
+            await servers.NewDatabaseAsync(),
+            (Names.Own, "job"),
+            (Names.Quartz, "quartz"),
+            (Names.Hangfire, "hangfire"));
 
-    public static async Task<Elector> OnEtcdAsync(Servers servers) => new(Names.Etcd, Names.Own, "election", (await servers.EtcdAsync()).ConnectionString);
+    public static async Task<Elector> OnEtcdAsync(Servers servers) =>
+        new(Names.Etcd, Names.Own, "election", (await servers.EtcdAsync()).ConnectionString);
 
     /// <summary>Uses the file store. All nodes are on one machine, so they detect each other's process exit.</summary>
     public static Elector OnFiles(Servers servers) => new(Names.Files, Names.Own, "neighbour", servers.NewFolder());
 
     /// <summary>Uses the quorum store with three peers, two of which campaign.</summary>
     public static Elector OnQuorum(Servers servers) => new(
-        Names.Quorum, Names.Own, "election", servers.NewFolder() + string.Concat(((string[])["a", "b", "voter"]).Select(p => $";{p}=http://127.0.0.1:{LoopbackPort.Free()}")));
+        Names.Quorum,
+        Names.Own,
+        "election",
+        servers.NewFolder() +
+        string.Concat(((string[])["a", "b", "voter"]).Select(p => $";{p}=http://127.0.0.1:{LoopbackPort.Free()}")));
 
     /// <summary>Returns the Kubernetes electors, or none if no API server can be started.</summary>
     public static async Task<Elector[]> OnKubernetesAsync(Run run)
     {
         Elector[] all = [];
         if (!KubernetesServer.IsAvailable)
-            run.ReportNotMeasured(Names.Kubernetes, "kube-apiserver is not in PATH, and fetching it requires micromamba, mamba or conda");
+            run.ReportNotMeasured(
+                Names.Kubernetes, "kube-apiserver is not in PATH, and fetching it requires micromamba, mamba or conda");
         else
-            await run.TryAsync(Names.Kubernetes, async () => all = CreateForPort((await run.Servers.KubernetesAsync()).Port));
+            await run.TryAsync(Names.Kubernetes, async () =>
+                all = CreateForPort((await run.Servers.KubernetesAsync()).Port));
         return all;
 
-        Elector[] CreateForPort(int port) => On(Names.Kubernetes, run.Servers.Kubeconfig(port), (Names.Own, "election"), (Names.LeaderElector, "leader-elector"));
+        Elector[] CreateForPort(int port) =>
+            On(
+                Names.Kubernetes,
+                run.Servers.Kubeconfig(port),
+                (Names.Own, "election"),
+                (Names.LeaderElector, "leader-elector"));
     }
 
     /// <summary>

@@ -13,7 +13,13 @@ namespace AspireElection.Benchmarks.Processes;
 /// </param>
 /// <param name="connection">The connection string.</param>
 internal partial class MeasuredProcess(string name, string[] arguments, string variable, string connection)
-    : ControlledProcess(name, new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = AppContext.BaseDirectory, Environment = { [variable] = connection } })
+    : ControlledProcess(
+        name,
+        new ProcessStartInfo("dotnet", arguments)
+        {
+            WorkingDirectory = AppContext.BaseDirectory,
+            Environment = { [variable] = connection },
+        })
 {
     /// <summary>The file name of the benchmark assembly.</summary>
     public const string Benchmarks = "Benchmarks.dll";
@@ -26,7 +32,9 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
         var (startedAt, used, contextSwitches) = (Stopwatch.GetTimestamp(), ReadCpuSeconds(), ReadContextSwitches());
         await Task.Delay(time, stop);
         var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
-        return (100 * (ReadCpuSeconds() - used) / seconds, ReadContextSwitches().Sum(t => t.Value - contextSwitches.GetValueOrDefault(t.Key)) / seconds);
+        return (
+            100 * (ReadCpuSeconds() - used) / seconds,
+            ReadContextSwitches().Sum(t => t.Value - contextSwitches.GetValueOrDefault(t.Key)) / seconds);
     }
 
     /// <summary>
@@ -60,7 +68,8 @@ internal partial class MeasuredProcess(string name, string[] arguments, string v
     }
 
     private static long ReadStatusField(string folder, string field) => long.Parse(
-        File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..], CultureInfo.InvariantCulture);
+        File.ReadLines($"{folder}/status").First(l => l.StartsWith(field, StringComparison.Ordinal))[field.Length..],
+        CultureInfo.InvariantCulture);
 
     [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
     private static partial int GetCpuClock(int process, out int clock);

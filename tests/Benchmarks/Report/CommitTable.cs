@@ -8,12 +8,14 @@ internal static class CommitTable
     /// <param name="remeasuredParts">The parts to take from the last run that used <c>--only</c>.</param>
     public static int Copy(IReadOnlyList<string> remeasuredParts)
     {
-        var (previous, quick) = (Committed.Read(Folders.CommittedFile), Committed.ReadFile<QuickHistory>($"{Folders.Quick}.json"));
+        var (previous, quick) =
+            (Committed.Read(Folders.CommittedFile), Committed.ReadFile<QuickHistory>($"{Folders.Quick}.json"));
         var full = Committed.ReadFile<Findings>($"{Folders.Full}.json") ?? previous.Full;
         if (remeasuredParts.Count > 0)
         {
             var partial = Committed.ReadFile<Findings>($"{Folders.Partial}.json")
-                ?? throw new FormatException($"--only: no partial run was found; first run ./run bench --only {remeasuredParts[0]}");
+                ?? throw new FormatException(
+                    $"--only: no partial run was found; first run ./run bench --only {remeasuredParts[0]}");
             full = full?.With(partial, remeasuredParts) ?? partial;
         }
 
@@ -21,13 +23,21 @@ internal static class CommitTable
             throw new FormatException("No results were found: first run ./run bench and ./run bench --quick");
 
         // Drop the results of parts that no longer exist.
-        full = full is null ? null : full with { Rows = [.. full.Rows.Where(r => Catalog.All.Any(p => p.Name == r.Part))] };
+        full = full is null
+            ? null
+            : full with { Rows = [.. full.Rows.Where(r => Catalog.All.Any(p => p.Name == r.Part))] };
         var committed = Committed.From(full, quick, previous);
         Committed.WriteFile(Folders.CommittedFile, committed);
         if (committed.Full is { } copied)
             File.WriteAllText(Folders.CommittedPage, FiguresPage.Text(copied));
-        Console.WriteLine(full is null ? "No full run was found; the table is unchanged" : $"Full run of {full.Began:u}, commit {full.Machine.Commit}");
-        Console.WriteLine(quick is null ? "No quick run was found; the ratios are unchanged" : $"{quick.Ratios.Count} quick runs, the last at {quick.Last.Began:u}, commit {quick.Commit}");
+        Console.WriteLine(
+            full is null
+                ? "No full run was found; the table is unchanged"
+                : $"Full run of {full.Began:u}, commit {full.Machine.Commit}");
+        Console.WriteLine(
+            quick is null
+                ? "No quick run was found; the ratios are unchanged"
+                : $"{quick.Ratios.Count} quick runs, the last at {quick.Last.Began:u}, commit {quick.Commit}");
         return 0;
     }
 }

@@ -19,14 +19,18 @@ internal sealed record Committed(Findings? Full, QuickRatios? Quick)
     public static Committed Read(string file) => ReadFile<Committed>(file) ?? new Committed(null, null);
 
     public static T? ReadFile<T>(string file)
-        where T : class => File.Exists(file) ? JsonSerializer.Deserialize<T>(File.ReadAllText(file), s_jsonOptions) : null;
+        where T : class =>
+            File.Exists(file) ? JsonSerializer.Deserialize<T>(File.ReadAllText(file), s_jsonOptions) : null;
 
-    public static void WriteFile<T>(string file, T content) => File.WriteAllText(file, JsonSerializer.Serialize(content, s_jsonOptions) + '\n');
+    public static void WriteFile<T>(string file, T content) =>
+        File.WriteAllText(file, JsonSerializer.Serialize(content, s_jsonOptions) + '\n');
 
     /// <summary>
     /// Merges new results into the committed ones. Each ratio is the median of all quick runs, which filters out noise.
     /// </summary>
     public static Committed From(Findings? full, QuickHistory? quick, Committed previous) => new(
         full ?? previous.Full,
-        quick is null ? previous.Quick : new QuickRatios(quick.Commit, quick.Last.Began, quick.Last.Machine, quick.Medians));
+        quick is null
+            ? previous.Quick
+            : new QuickRatios(quick.Commit, quick.Last.Began, quick.Last.Machine, quick.Medians));
 }

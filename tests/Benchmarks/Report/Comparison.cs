@@ -26,7 +26,8 @@ internal sealed record Comparison(string Figure, double? Committed, double? Meas
     };
 
     /// <summary>Compares every ratio that is committed or was measured, using the best of its measurements.</summary>
-    public static IReadOnlyList<Comparison> Of(IReadOnlyDictionary<string, double> committed, IReadOnlyList<IReadOnlyDictionary<string, double>> measured) =>
+    public static IReadOnlyList<Comparison> Of(
+        IReadOnlyDictionary<string, double> committed, IReadOnlyList<IReadOnlyDictionary<string, double>> measured) =>
     [
         .. measured.SelectMany(m => m.Keys).Concat(committed.Keys).Distinct().Select(figure => new Comparison(
             figure,
@@ -35,8 +36,13 @@ internal sealed record Comparison(string Figure, double? Committed, double? Meas
     ];
 
     public static string Table(IEnumerable<Comparison> all) =>
-        TextTable.Of(s_headers, all.Select(c => (IReadOnlyList<string>)[c.Figure, Numbers.Text(c.Committed), Numbers.Text(c.Measured), c.Verdict]));
+        TextTable.Of(
+            s_headers,
+            all.Select(c =>
+                (IReadOnlyList<string>)[c.Figure, Numbers.Text(c.Committed), Numbers.Text(c.Measured), c.Verdict]));
 
     /// <summary>The error message for a regression.</summary>
-    public string RegressionMessage => $"{Figure}: {Numbers.Text(Measured)} times its peer, compared with {Numbers.Text(Committed)} in committed.json: a regression of more than 50%";
+    public string RegressionMessage =>
+        $"{Figure}: {Numbers.Text(Measured)} times its peer, " +
+        $"compared with {Numbers.Text(Committed)} in committed.json: a regression of more than 50%";
 }

@@ -9,9 +9,12 @@ internal static class FiguresPage
     [
         (Names.Lock, "Defaults. On Redis, a waiter polls after up to 0.8 s; a shorter `BusyWaitSleepTime` is faster " +
             "but costs more requests."),
-        (Names.MonitoredLock, "A leader needs this token to learn that it has lost the lock. The token keeps the session " +
-            "busy, so PostgreSQL is set to check the client every 100 ms (`client_connection_check_interval`, off " +
-            "by default)."),
+        (
+            Names.MonitoredLock,
+            "A leader needs this token to learn that it has lost the lock. The token keeps the session " +
+                "busy, so PostgreSQL is set to check the client every " +
+                "100 ms (`client_connection_check_interval`, off " +
+                "by default)."),
         (Names.RedLock, "Retries every second, in addition to its internal retries. Its renewals block threads, so " +
             "the thread pool may grow immediately (`SetMinThreads`)."),
         (Names.Quartz, "Clustered on PostgreSQL. It checks in every second instead of every 7.5 s, and a node " +

@@ -5,9 +5,11 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
 {
     private static readonly string[] s_headers = ["measurement", $"{Names.Own}:", "others:", ":"];
     private static readonly string[] s_otherStores = [Names.Etcd, Names.Quorum, Names.Files];
-    private static readonly string[] s_otherStoreMeasurements = [Names.Resigned, Names.Killed, Names.IdleProcessor(Role.Follower), Names.WakeUps(Role.Follower)];
+    private static readonly string[] s_otherStoreMeasurements =
+        [Names.Resigned, Names.Killed, Names.IdleProcessor(Role.Follower), Names.WakeUps(Role.Follower)];
 
-    public static FiguresTable Of(Findings findings) => new(findings.Rows.DistinctBy(r => r.Figure).ToDictionary(r => r.Figure));
+    public static FiguresTable Of(Findings findings) =>
+        new(findings.Rows.DistinctBy(r => r.Figure).ToDictionary(r => r.Figure));
 
     public string Text => $"""
         {TextTable.Of(s_headers, Group.All.SelectMany(Lines))}
@@ -46,14 +48,23 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
     {
         yield return PadRow([$"**{comparison.Title}**", string.Empty, .. comparison.Others.Select(o => $"**{o}**")]);
         foreach (var (measurement, explanation) in comparison.Rows)
-            yield return PadRow([measurement, Cell(Find(comparison.Store, Names.Own, measurement)), .. comparison.Others.Select(o => explanation is null ? "–" : Cell(Find(comparison.Store, o, measurement)))]);
+            yield return PadRow(
+            [
+                measurement,
+                Cell(Find(comparison.Store, Names.Own, measurement)),
+                .. comparison.Others.Select(o =>
+                    explanation is null ? "–" : Cell(Find(comparison.Store, o, measurement))),
+            ]);
     }
 
-    private string[] OnOtherStores(string measurement) => [measurement, .. s_otherStores.Select(store => Cell(Find(store, Names.Own, measurement)))];
+    private string[] OnOtherStores(string measurement) =>
+        [measurement, .. s_otherStores.Select(store => Cell(Find(store, Names.Own, measurement)))];
 
-    private Row? Find(string store, string library, string measurement) => rows.GetValueOrDefault(Names.Of(store, library, measurement));
+    private Row? Find(string store, string library, string measurement) =>
+        rows.GetValueOrDefault(Names.Of(store, library, measurement));
 
-    private static string[] PadRow(string[] cells) => [.. cells, .. Enumerable.Repeat(string.Empty, s_headers.Length - cells.Length)];
+    private static string[] PadRow(string[] cells) =>
+        [.. cells, .. Enumerable.Repeat(string.Empty, s_headers.Length - cells.Length)];
 
     private static string Cell(Row? row) => row switch
     {

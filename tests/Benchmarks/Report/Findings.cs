@@ -33,23 +33,34 @@ internal sealed record Findings(
     public Findings With(Findings later, IReadOnlyList<string> parts)
     {
         if (parts.FirstOrDefault(p => !later.Rows.Any(r => r.Part == p)) is { } missing)
-            throw new FormatException($"--only {missing}: the last partial run did not measure this part; first run ./run bench --only {missing}");
+            throw new FormatException(
+                $"--only {missing}: the last partial run did not measure this part; " +
+                $"first run ./run bench --only {missing}");
         var rows = Rows.Select(r => r.Part).Concat(parts).Distinct()
             .SelectMany(p => (parts.Contains(p) ? later : this).Rows.Where(r => r.Part == p));
         return later with
         {
             Rows = [.. rows],
-            Machine = later.Machine with { Servers = Machine.Servers.Concat(later.Machine.Servers).DistinctBy(s => s.Key).ToDictionary() },
-            NotMeasured = [.. NotMeasured.Where(n => !parts.Contains(n.Part)), .. later.NotMeasured.Where(n => parts.Contains(n.Part))],
+            Machine = later.Machine with
+            {
+                Servers = Machine.Servers.Concat(later.Machine.Servers).DistinctBy(s => s.Key).ToDictionary(),
+            },
+            NotMeasured =
+            [
+                .. NotMeasured.Where(n => !parts.Contains(n.Part)),
+                .. later.NotMeasured.Where(n => parts.Contains(n.Part)),
+            ],
             Broken = [.. Broken.Where(b => !BelongsTo(parts, b)), .. later.Broken.Where(b => BelongsTo(parts, b))],
             Notes =
             [
                 .. Notes.Where(t => !BelongsTo(parts, t)),
                 .. later.Notes.Where(t => BelongsTo(parts, t)),
-                .. parts.Select(p => $"{p}: measured separately, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
+                .. parts.Select(p =>
+                    $"{p}: measured separately, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
             ],
         };
     }
 
-    private static bool BelongsTo(IReadOnlyList<string> parts, string message) => parts.Any(p => message.StartsWith($"{p}: ", StringComparison.Ordinal));
+    private static bool BelongsTo(IReadOnlyList<string> parts, string message) =>
+        parts.Any(p => message.StartsWith($"{p}: ", StringComparison.Ordinal));
 }

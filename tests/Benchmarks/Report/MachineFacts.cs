@@ -14,7 +14,8 @@ namespace AspireElection.Benchmarks.Report;
 internal static class MachineFacts
 {
     /// <summary>Returns the one-minute load average.</summary>
-    public static double Load() => double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
+    public static double Load() =>
+        double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
 
     public static Machine Of(IReadOnlyDictionary<string, string> servers, double loadBefore) => new(
         Environment.ProcessorCount,
@@ -29,13 +30,24 @@ internal static class MachineFacts
 
     /// <summary>Returns the name and version of each compared library.</summary>
     private static IEnumerable<KeyValuePair<string, string>> Peers() =>
-        from peer in new[] { typeof(PostgresDistributedLock), typeof(RedisDistributedLock), typeof(RedLockFactory), typeof(IScheduler), typeof(BackgroundJobServer), typeof(Hangfire.PostgreSql.PostgreSqlStorage), typeof(IKubernetes) }
+        from peer in new[]
+        {
+            typeof(PostgresDistributedLock),
+            typeof(RedisDistributedLock),
+            typeof(RedLockFactory),
+            typeof(IScheduler),
+            typeof(BackgroundJobServer),
+            typeof(Hangfire.PostgreSql.PostgreSqlStorage),
+            typeof(IKubernetes),
+        }
         let name = peer.Assembly.GetName()
-        let version = peer.Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
+        let version = peer.Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
+            ?.InformationalVersion.Split('+')[0]
         select KeyValuePair.Create(name.Name!, version ?? name.Version!.ToString(3));
 
     private static string System() => File.Exists("/etc/os-release") &&
-        Array.Find(File.ReadAllLines("/etc/os-release"), l => l.StartsWith("PRETTY_NAME=", StringComparison.Ordinal)) is { } line
+        Array.Find(File.ReadAllLines("/etc/os-release"), l => l.StartsWith("PRETTY_NAME=", StringComparison.Ordinal))
+            is { } line
             ? line["PRETTY_NAME=".Length..].Trim('"')
             : "Linux";
 
@@ -46,7 +58,12 @@ internal static class MachineFacts
     private static string Git(string arguments)
     {
         // Git runs through the shell, so that a missing git gives an exit code instead of an exception.
-        var start = new ProcessStartInfo("sh", ["-c", $"git {arguments}"]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = Folders.Root };
+        var start = new ProcessStartInfo("sh", ["-c", $"git {arguments}"])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = Folders.Root,
+        };
         using var git = Process.Start(start)!;
         var output = git.StandardOutput.ReadToEnd().Trim();
         git.WaitForExit();

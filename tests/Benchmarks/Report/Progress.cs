@@ -26,7 +26,8 @@ internal static class Progress
     {
         lock (s_gate)
         {
-            (s_part, s_partEstimate, s_laterPartsEstimate, s_partStartedAt, s_shownAt) = (part, estimate, laterPartsEstimate, Stopwatch.GetTimestamp(), 0);
+            (s_part, s_partEstimate, s_laterPartsEstimate, s_partStartedAt, s_shownAt) =
+                (part, estimate, laterPartsEstimate, Stopwatch.GetTimestamp(), 0);
             Write(string.Empty);
         }
     }
@@ -55,12 +56,17 @@ internal static class Progress
 
     private static void Write(string text)
     {
-        if (s_shownAt != 0 && Stopwatch.GetElapsedTime(s_shownAt) < (Console.IsErrorRedirected ? s_redirectedInterval : s_terminalInterval))
+        if (s_shownAt != 0 &&
+            Stopwatch.GetElapsedTime(s_shownAt) < (Console.IsErrorRedirected
+                ? s_redirectedInterval
+                : s_terminalInterval))
             return;
         s_shownAt = Stopwatch.GetTimestamp();
         var rest = s_partEstimate - Stopwatch.GetElapsedTime(s_partStartedAt);
         var left = s_laterPartsEstimate + (rest > TimeSpan.Zero ? rest : TimeSpan.Zero);
-        var line = string.Create(CultureInfo.InvariantCulture, $"{s_part}: {text}{(text.Length > 0 ? ", " : string.Empty)}about {Text(left)} left");
+        var line = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{s_part}: {text}{(text.Length > 0 ? ", " : string.Empty)}about {Text(left)} left");
         if (Console.IsErrorRedirected)
             Console.Error.WriteLine(line);
         else
@@ -68,5 +74,7 @@ internal static class Progress
     }
 
     private static string Text(TimeSpan time) =>
-        time < TimeSpan.FromMinutes(2) ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0} s") : string.Create(CultureInfo.InvariantCulture, $"{time.TotalMinutes:0} min");
+        time < TimeSpan.FromMinutes(2)
+            ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0} s")
+            : string.Create(CultureInfo.InvariantCulture, $"{time.TotalMinutes:0} min");
 }

@@ -3,24 +3,33 @@ using System.Text.Json.Serialization;
 namespace AspireElection.Benchmarks.Report;
 
 /// <summary>The committed baseline ratios, and the run that they come from.</summary>
-internal sealed record QuickRatios(string Commit, DateTimeOffset Began, Machine Machine, IReadOnlyDictionary<string, double> Ratios);
+internal sealed record QuickRatios(
+    string Commit, DateTimeOffset Began, Machine Machine, IReadOnlyDictionary<string, double> Ratios);
 
 /// <summary>The quick runs of one commit on this machine.</summary>
 /// <param name="Commit">The commit that was measured.</param>
 /// <param name="Last">The complete results of the latest run.</param>
 /// <param name="Ratios">The ratios of each run, oldest first.</param>
-internal sealed record QuickHistory(string Commit, Findings Last, IReadOnlyList<IReadOnlyDictionary<string, double>> Ratios)
+internal sealed record QuickHistory(
+    string Commit, Findings Last, IReadOnlyList<IReadOnlyDictionary<string, double>> Ratios)
 {
     private const int MaxRuns = 9;
 
     [JsonIgnore]
-    public IReadOnlyDictionary<string, double> Medians => Ratios.SelectMany(r => r.Keys).Distinct().Order(StringComparer.Ordinal).ToDictionary(
-        figure => figure,
-        figure => Ratios.Where(r => r.ContainsKey(figure)).Select(r => r[figure]).Order().ToList() is var all ? all[all.Count / 2] : 0);
+    public IReadOnlyDictionary<string, double> Medians =>
+        Ratios.SelectMany(r => r.Keys).Distinct().Order(StringComparer.Ordinal).ToDictionary(
+            figure => figure,
+            figure =>
+                Ratios.Where(r => r.ContainsKey(figure)).Select(r => r[figure]).Order().ToList() is var all
+                    ? all[all.Count / 2]
+                    : 0);
 
     /// <summary>Adds a run to the history, and discards the earlier runs if they measured another commit.</summary>
-    public static QuickHistory Append(QuickHistory? previous, Findings run, IReadOnlyDictionary<string, double> ratios) => new(
+    public static QuickHistory Append(
+        QuickHistory? previous, Findings run, IReadOnlyDictionary<string, double> ratios) => new(
         run.Machine.Commit,
         run,
-        previous is not null && previous.Commit == run.Machine.Commit ? [.. previous.Ratios.TakeLast(MaxRuns - 1), ratios] : [ratios]);
+        previous is not null && previous.Commit == run.Machine.Commit
+            ? [.. previous.Ratios.TakeLast(MaxRuns - 1), ratios]
+            : [ratios]);
 }

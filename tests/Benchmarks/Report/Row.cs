@@ -32,8 +32,12 @@ internal sealed record Row(
     {
         var medians = figures.DistinctBy(f => f.Name).ToDictionary(f => f.Name, f => f.Median);
         return [.. figures.Select(f => new Row(
-            f.Part, f.Name, f.Unit, f.Values.Count, f.Failed, RoundToSignificantDigits(f.Quantile(0.05)), RoundToSignificantDigits(f.Median), RoundToSignificantDigits(f.Quantile(0.95)), RoundToSignificantDigits(f.Quantile(1)), f.Peer,
-            f.Peer is { } peer && medians.TryGetValue(peer, out var median) && median > 0 ? RoundToSignificantDigits(f.Median / median) : null))];
+            f.Part, f.Name, f.Unit, f.Values.Count, f.Failed, RoundToSignificantDigits(f.Quantile(0.05)),
+            RoundToSignificantDigits(f.Median), RoundToSignificantDigits(f.Quantile(0.95)),
+            RoundToSignificantDigits(f.Quantile(1)), f.Peer,
+            f.Peer is { } peer && medians.TryGetValue(peer, out var median) && median > 0
+                ? RoundToSignificantDigits(f.Median / median)
+                : null))];
     }
 
     /// <summary>Rounds to four significant digits, which is more than the precision of any measurement.</summary>

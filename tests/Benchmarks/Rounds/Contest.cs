@@ -54,12 +54,15 @@ internal sealed class Contest(Run run, TimeSpan timeLimit)
     /// <summary>
     /// Measures the pairs concurrently, each at its own pace. Use it for timings that are seconds of waiting.
     /// </summary>
-    public Task RunConcurrentlyAsync(IEnumerable<Pair> pairs) => Task.WhenAll(pairs.Select(pair => RunInterleavedAsync(pair)));
+    public Task RunConcurrentlyAsync(IEnumerable<Pair> pairs) =>
+        Task.WhenAll(pairs.Select(pair => RunInterleavedAsync(pair)));
 
     private async Task RunRoundsAsync(Pair[] all)
     {
         var time = new Stopwatch();
-        for (var round = 0; round < run.Rounds && time.Elapsed < timeLimit && !Array.TrueForAll(all, p => p.HasGivenUp); round++)
+        for (var round = 0;
+            round < run.Rounds && time.Elapsed < timeLimit && !Array.TrueForAll(all, p => p.HasGivenUp);
+            round++)
         {
             await Task.WhenAll(all.Select(p => p.PrepareAsync(WarmUpRounds)));
             time.Start();

@@ -37,7 +37,9 @@ internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposab
     public Figure Figure => new(_elector.FigureName(measurement), "ms", _milliseconds)
     {
         Failed = _failed,
-        Peer = _elector.Name == Names.Own && measurement == Names.Resigned ? Names.Of(Names.Postgres, Names.Lock, measurement) : null,
+        Peer = _elector.Name == Names.Own && measurement == Names.Resigned
+            ? Names.Of(Names.Postgres, Names.Lock, measurement)
+            : null,
     };
 
     /// <summary>Ensures that one process leads and the other waits.</summary>
@@ -108,7 +110,9 @@ internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposab
         var gap = (await _follower!.WaitUntilLeadingAsync() - endedAt) / 1e6;
         // A negative gap can follow a machine stall of one lease duration. Every later round would then read the
         // previous round's event.
-        return gap >= 0 ? gap : throw new InvalidOperationException($"the follower became leader {-gap:0} ms before the round started");
+        return gap >= 0
+            ? gap
+            : throw new InvalidOperationException($"the follower became leader {-gap:0} ms before the round started");
     }
 
     private async Task TryAsync(Func<Task> step)

@@ -36,7 +36,8 @@ internal sealed class ElectionPage : IAsyncDisposable
         };
         page.Response += (_, response) =>
         {
-            if (response.Status >= 400) problems.Enqueue($"response {response.Status}: {response.Request.Method} {response.Url}");
+            if (response.Status >= 400) problems.Enqueue(
+                $"response {response.Status}: {response.Request.Method} {response.Url}");
         };
     }
 
@@ -82,11 +83,14 @@ internal sealed class ElectionPage : IAsyncDisposable
     }
 
     /// <summary>Waits for the first recorded state since <paramref name="since"/> that matches the predicate.</summary>
-    public Task<PageState> WaitForRecordedStateAsync(string what, Func<PageState, bool> predicate, DateTimeOffset since = default) =>
+    public Task<PageState> WaitForRecordedStateAsync(
+        string what, Func<PageState, bool> predicate, DateTimeOffset since = default) =>
         Wait.UntilAsync<PageState>(what, s_timeout, async () =>
         {
             var states = await GetStatesAsync();
-            return (states.FirstOrDefault(s => s.When >= since && predicate(s)), $"the page shows: {states.LastOrDefault()?.Sentence}");
+            return (
+                states.FirstOrDefault(s => s.When >= since && predicate(s)),
+                $"the page shows: {states.LastOrDefault()?.Sentence}");
         });
 
     /// <summary>Waits until the current state of the page matches the predicate.</summary>
@@ -94,7 +98,9 @@ internal sealed class ElectionPage : IAsyncDisposable
         Wait.UntilAsync<PageState>(what, s_timeout, async () =>
         {
             var last = (await GetStatesAsync()).LastOrDefault();
-            return (last is not null && predicate(last) ? last : null, $"the page shows: {last?.Sentence} {last?.Transition}");
+            return (
+                last is not null && predicate(last) ? last : null,
+                $"the page shows: {last?.Sentence} {last?.Transition}");
         });
 
     public async Task<T> EvaluateAsync<T>(string expression)

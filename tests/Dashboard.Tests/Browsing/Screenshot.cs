@@ -29,5 +29,6 @@ internal static class Screenshot
     /// <summary>
     /// The repository root, derived from this file's path because the tests run in a different directory.
     /// </summary>
-    private static string Root([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
+    private static string Root([CallerFilePath] string here = "") =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
 }

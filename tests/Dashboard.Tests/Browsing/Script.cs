@@ -10,7 +10,8 @@ internal static class Script
     public static string FakeEventSource { get; } = Read("fake-event-source.js");
 
     /// <summary>The accessibility rules of axe-core.</summary>
-    public static string Axe { get; } = ReadFrom(typeof(Deque.AxeCore.Commons.AxeResult), "Deque.AxeCore.Commons.Resources.axe.min.js");
+    public static string Axe { get; } =
+        ReadFrom(typeof(Deque.AxeCore.Commons.AxeResult), "Deque.AxeCore.Commons.Resources.axe.min.js");
 
     private static string Read(string name) => ReadFrom(typeof(Script), name);
 

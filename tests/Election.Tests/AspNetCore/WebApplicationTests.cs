@@ -15,7 +15,8 @@ public sealed class WebApplicationTests : IAsyncLifetime
 {
     private readonly TestElection _test = new();
     private readonly List<WebApplication> _apps = [];
-    private readonly HttpClient _http = new(new HttpClientHandler { AllowAutoRedirect = false }) { Timeout = TimeSpan.FromSeconds(20) };
+    private readonly HttpClient _http =
+        new(new HttpClientHandler { AllowAutoRedirect = false }) { Timeout = TimeSpan.FromSeconds(20) };
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -35,7 +36,8 @@ public sealed class WebApplicationTests : IAsyncLifetime
         {
             Assert.Equal(HttpStatusCode.ServiceUnavailable, noLeaderResponse.StatusCode);
             Assert.NotNull(noLeaderResponse.Headers.RetryAfter);
-            Assert.Equal("election 'shop' currently has no leader\n", await noLeaderResponse.Content.ReadAsStringAsync());
+            Assert.Equal(
+                "election 'shop' currently has no leader\n", await noLeaderResponse.Content.ReadAsStringAsync());
         }
 
         await _test.LeadAsync(_apps[0].GetElection("shop"));
@@ -44,13 +46,15 @@ public sealed class WebApplicationTests : IAsyncLifetime
         await Wait.UntilAsync(async () =>
         {
             using var followerResponse = await _http.PostAsync(new Uri(two, "orders?now=1"), null);
-            return followerResponse.StatusCode == HttpStatusCode.TemporaryRedirect && followerResponse.Headers.Location == new Uri(one, "orders?now=1");
+            return followerResponse.StatusCode == HttpStatusCode.TemporaryRedirect &&
+                followerResponse.Headers.Location == new Uri(one, "orders?now=1");
         }, "the follower redirects");
 
         // A path that looks like a host name must not redirect to that host.
         using var hostLikePathResponse = await _http.GetAsync(new Uri($"{two.AbsoluteUri}/evil.example/orders"));
         Assert.Equal(HttpStatusCode.TemporaryRedirect, hostLikePathResponse.StatusCode);
-        Assert.StartsWith(one.AbsoluteUri, hostLikePathResponse.Headers.Location!.OriginalString, StringComparison.Ordinal);
+        Assert.StartsWith(
+            one.AbsoluteUri, hostLikePathResponse.Headers.Location!.OriginalString, StringComparison.Ordinal);
         using var noRedirectResponse = await _http.PostAsync(new Uri(two, "stays"), null);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, noRedirectResponse.StatusCode);
     }
@@ -65,11 +69,13 @@ public sealed class WebApplicationTests : IAsyncLifetime
             Assert.Equal("election/?range=1m", noSlashResponse.Headers.Location!.OriginalString);
         await Wait.UntilAsync(
             async () => await _http.GetStringAsync(new Uri(one, "election/")) is var html
-                && html.Contains("Healthy: one has led shop since", StringComparison.Ordinal) && html.Contains("one became the first leader", StringComparison.Ordinal),
+                && html.Contains("Healthy: one has led shop since", StringComparison.Ordinal)
+                && html.Contains("one became the first leader", StringComparison.Ordinal),
             "the page shows the leader");
         foreach (var part in new[] { "page.css", "page.js", "fine.svg", "incident.md" })
             Assert.NotEmpty(await _http.GetStringAsync(new Uri(one, $"election/{part}")));
-        Assert.DoesNotContain("<form method", await _http.GetStringAsync(new Uri(one, "election/")), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "<form method", await _http.GetStringAsync(new Uri(one, "election/")), StringComparison.Ordinal);
         using (var wrongKeyResponse = await SendAsync(new string('0', 64)))
             Assert.Equal(HttpStatusCode.Forbidden, wrongKeyResponse.StatusCode);
 
@@ -84,7 +90,10 @@ public sealed class WebApplicationTests : IAsyncLifetime
         async Task<HttpResponseMessage> SendAsync(string key)
         {
             using var form = new FormUrlEncodedContent(
-                [new("key", key), new("number", new string('1', 32)), new("election", "shop"), new("drill", "resign"), new("node", "leader"), new("range", "1m")]);
+                [
+                    new("key", key), new("number", new string('1', 32)), new("election", "shop"),
+                    new("drill", "resign"), new("node", "leader"), new("range", "1m"),
+                ]);
             return await _http.PostAsync(new Uri(one, "election/drills"), form);
         }
     }
@@ -110,7 +119,8 @@ public sealed class WebApplicationTests : IAsyncLifetime
         await Wait.UntilAsync(() => leadership.EndedBecause == LossReason.Resigned, "the leader has resigned");
 
         Task<HttpStatusCode> SendSignedAsync(string command) => DrillProof.SendAsync(
-            _http, address, "shop", $"/_election/shop/{command}", $"one#{node.Id.InstanceId}", Token, default, "/_election");
+            _http, address, "shop", $"/_election/shop/{command}", $"one#{node.Id.InstanceId}", Token, default,
+            "/_election");
 
         async Task<HttpStatusCode> SendBearerAsync(string path)
         {

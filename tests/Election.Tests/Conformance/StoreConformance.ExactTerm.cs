@@ -40,7 +40,8 @@ public abstract partial class StoreConformance<TStore>
     [InlineData("node-2", "mine")]
     [InlineData("NODE-1", "mine")]
     [InlineData("node-1", "MINE")]
-    public async Task Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_token(string node, string incarnation)
+    public async Task Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_token(
+        string node, string incarnation)
     {
         var (one, two) = await OpenTwoStoresAsync();
         var held = await Acquire(one, CreateCandidacy("node-1", incarnation: "mine"));

@@ -23,14 +23,18 @@ public abstract partial class StoreConformance<TStore>
     public async Task A_waiter_is_not_granted_the_lease_until_the_leaders_last_renewal_expires()
     {
         var (one, two) = await OpenTwoStoresAsync();
-        await RunUnlessStalledAsync(election => TryRenewThenExpireAsync(one, two, ShortLease * 2, election), "a renewal was delayed by a whole lease duration");
+        await RunUnlessStalledAsync(
+            election => TryRenewThenExpireAsync(one, two, ShortLease * 2, election),
+            "a renewal was delayed by a whole lease duration");
     }
 
     /// <returns>False if the test process stalled for a whole lease duration, so the leader missed a renewal.</returns>
-    private async Task<bool> TryRenewThenExpireAsync(IElectionStore one, IElectionStore two, TimeSpan leaseDuration, string election)
+    private async Task<bool> TryRenewThenExpireAsync(
+        IElectionStore one, IElectionStore two, TimeSpan leaseDuration, string election)
     {
         var leader = await Acquire(one, CreateCandidacy("node-1", leaseDuration: leaseDuration, election: election));
-        var waiting = Campaign(two, CreateCandidacy("node-2", priority: 9, leaseDuration: leaseDuration, election: election));
+        var waiting =
+            Campaign(two, CreateCandidacy("node-2", priority: 9, leaseDuration: leaseDuration, election: election));
         var sentAt = leader.AnchoredAt;
         using var timer = new PeriodicTimer(leaseDuration / 8, Clock);
         while (Clock.GetTimestamp() < leader.AnchoredAt + Ticks(leaseDuration * 1.5))
@@ -43,7 +47,9 @@ public abstract partial class StoreConformance<TStore>
             if (Clock.GetTimestamp() >= previousSentAt + Ticks(leaseDuration - ClockTolerance))
             {
                 // The lease may have expired, but the last renewal before the stall must still have been honored.
-                AssertNotBefore(previousSentAt + Ticks(leaseDuration), (await waiting.WaitAsync(WaitTimeout + leaseDuration)).AnchoredAt);
+                AssertNotBefore(
+                    previousSentAt + Ticks(leaseDuration),
+                    (await waiting.WaitAsync(WaitTimeout + leaseDuration)).AnchoredAt);
                 return false;
             }
 
@@ -96,7 +102,8 @@ public abstract partial class StoreConformance<TStore>
     [Fact]
     public async Task Exactly_one_of_twenty_racing_candidates_acquires_the_lease()
     {
-        IElectionStore[] stores = [await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync()];
+        IElectionStore[] stores =
+            [await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync()];
         var start = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var racing = stores.SelectMany((store, s) => Enumerable.Range(0, 5).Select(async n =>
         {
@@ -122,7 +129,9 @@ public abstract partial class StoreConformance<TStore>
             {
                 var grant = await Campaign(store, CreateCandidacy($"node-{n}", priority: cycle % 3));
                 Assert.Equal(1, Interlocked.Increment(ref holders));
-                Assert.True(grant.Term.Token > Interlocked.Exchange(ref last, grant.Term.Token), "The fencing token did not increase.");
+                Assert.True(
+                    grant.Term.Token > Interlocked.Exchange(ref last, grant.Term.Token),
+                    "The fencing token did not increase.");
                 Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant.Term));
                 Interlocked.Decrement(ref holders);
                 await Release(store, grant.Term);

@@ -27,7 +27,8 @@ public abstract partial class StoreConformance<TStore>
     {
         var store = await OpenStoreAsync();
         var term = CreateTerm("node-1", 5);
-        string[] keys = ["a_b", "axb", "a%b", "a*b", "a?b", "a[x]b", @"a\b", "a'b", "../a", "a b", "ä/日本", new('k', 200)];
+        string[] keys =
+            ["a_b", "axb", "a%b", "a*b", "a?b", "a[x]b", @"a\b", "a'b", "../a", "a b", "ä/日本", new('k', 200)];
         foreach (var key in keys)
             await Write(store, term, key, $"{key}\n\t\"{{}}\" ü 日本");
         Assert.Equal(keys.Order(StringComparer.Ordinal), (await Read(store, "")).Keys.Order(StringComparer.Ordinal));
@@ -111,7 +112,8 @@ public abstract partial class StoreConformance<TStore>
         var (one, two) = await OpenTwoStoresAsync();
         Assert.Empty(await ReadLog(one));
         for (var entry = 1; entry <= 12; entry++)
-            await Append(entry % 2 == 0 ? one : two, CreateTerm($"node-{entry / 5}", 5 + (entry / 5)), "log", $"{entry}", 5);
+            await Append(
+                entry % 2 == 0 ? one : two, CreateTerm($"node-{entry / 5}", 5 + (entry / 5)), "log", $"{entry}", 5);
         Assert.Equal(["8", "9", "10", "11", "12"], await ReadLog(two));
         await Append(one, CreateTerm("node-3", 8), "other", "x", 5);
         Assert.Equal(["8", "9", "10", "11", "12"], await ReadLog(two));
@@ -137,7 +139,10 @@ public abstract partial class StoreConformance<TStore>
         var store = await OpenStoreAsync();
         var term = CreateTerm("node-1", 5);
         await Task.WhenAll(Enumerable.Range(0, 10).SelectMany(n => (Task[])
-            [Task.Run(() => Write(store, term, $"key-{n}", "x")), Task.Run(() => Append(store, term, "log", $"{n}", 50))]));
+            [
+                Task.Run(() => Write(store, term, $"key-{n}", "x")),
+                Task.Run(() => Append(store, term, "log", $"{n}", 50)),
+            ]));
         Assert.Equal(10, (await Read(store, "key-")).Count);
         Assert.Equal(10, (await ReadLog(store)).Distinct().Count());
     }
@@ -176,7 +181,10 @@ public abstract partial class StoreConformance<TStore>
             await Write(two, next, "other", "x");
             await writing.WaitAsync(WaitTimeout);
             // A write that was in flight when the successor fenced it off may be stored even though it was rejected.
-            Assert.InRange(int.Parse((await Read(two, "key"))["key"], CultureInfo.InvariantCulture), lastAcknowledged, lastAcknowledged + 1);
+            Assert.InRange(
+                int.Parse((await Read(two, "key"))["key"], CultureInfo.InvariantCulture),
+                lastAcknowledged,
+                lastAcknowledged + 1);
         }
     }
 
@@ -209,10 +217,12 @@ public abstract partial class StoreConformance<TStore>
     private Term CreateTerm(string node, long token) => new(Election, new CandidateId(node, "mine"), token);
 
     private async Task Write(IElectionStore store, Term term, string key, string value) =>
-        await store.WriteAsync(await GetWritableTermAsync(store, term), key, value, default).AsTask().WaitAsync(WaitTimeout);
+        await store.WriteAsync(await GetWritableTermAsync(store, term), key, value, default).AsTask()
+            .WaitAsync(WaitTimeout);
 
     private async Task Append(IElectionStore store, Term term, string log, string entry, int keep) =>
-        await store.AppendAsync(await GetWritableTermAsync(store, term), log, entry, keep, default).AsTask().WaitAsync(WaitTimeout);
+        await store.AppendAsync(await GetWritableTermAsync(store, term), log, entry, keep, default).AsTask()
+            .WaitAsync(WaitTimeout);
 
     private Task<IReadOnlyDictionary<string, string>> Read(IElectionStore store, string prefix) =>
         store.ReadAsync(Election, prefix, default).AsTask().WaitAsync(WaitTimeout);

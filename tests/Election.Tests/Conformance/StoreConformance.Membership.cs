@@ -24,7 +24,11 @@ public abstract partial class StoreConformance<TStore>
     public async Task A_heartbeat_updates_the_member_and_takes_its_timestamps_from_the_store_clock()
     {
         var (one, two) = await OpenTwoStoresAsync();
-        var self = CreateMember("node-1", "x") with { Joined = DateTimeOffset.MaxValue, LastHeartbeat = DateTimeOffset.MaxValue };
+        var self = CreateMember("node-1", "x") with
+        {
+            Joined = DateTimeOffset.MaxValue,
+            LastHeartbeat = DateTimeOffset.MaxValue,
+        };
         var joined = Assert.Single(await Heartbeat(one, self));
         Assert.InRange(joined.Joined, DateTimeOffset.UtcNow.AddMinutes(-1), DateTimeOffset.UtcNow.AddMinutes(1));
         Assert.InRange(joined.LastHeartbeat, joined.Joined, joined.Joined.AddMinutes(1));

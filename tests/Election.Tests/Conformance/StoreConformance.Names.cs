@@ -15,7 +15,8 @@ public abstract partial class StoreConformance<TStore>
         Assert.False(waiting.IsCompleted);
 
         var id = leader.Term.Candidate;
-        var members = await one.HeartbeatAsync(new Member(name, id, Role.Leader, 0, null, 1), default).AsTask().WaitAsync(WaitTimeout);
+        var members = await one.HeartbeatAsync(new Member(name, id, Role.Leader, 0, null, 1), default).AsTask()
+            .WaitAsync(WaitTimeout);
         Assert.Contains(members, m => m.Election == name && m.Id == id);
         await two.LeaveAsync(name, id, default).AsTask().WaitAsync(WaitTimeout);
         await one.WriteAsync(leader.Term, name, name, default).AsTask().WaitAsync(WaitTimeout);
@@ -51,5 +52,6 @@ public abstract partial class StoreConformance<TStore>
 public static class EdgeCaseNames
 {
     public static TheoryData<string> All => new(
-        ".", "..", "-", "_", "...", "a.b-c_D", "0", "--help", "CON", "nul.txt", new string('n', 128), new string('.', 128));
+        ".", "..", "-", "_", "...", "a.b-c_D", "0", "--help", "CON", "nul.txt", new string('n', 128),
+        new string('.', 128));
 }

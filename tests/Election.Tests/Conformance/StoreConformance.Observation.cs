@@ -37,7 +37,8 @@ public abstract partial class StoreConformance<TStore>
         Assert.Equal("node-1", sighting.Leader.NodeId);
         Assert.Equal(candidacy.Id.Incarnation, sighting.Leader.Incarnation);
         Assert.Equal(candidacy.Address, sighting.Leader.Address);
-        Assert.InRange(sighting.Leader.Since, requestedAt - TimeSpan.FromMinutes(1), requestedAt + TimeSpan.FromMinutes(1));
+        Assert.InRange(
+            sighting.Leader.Since, requestedAt - TimeSpan.FromMinutes(1), requestedAt + TimeSpan.FromMinutes(1));
         Assert.InRange(sighting.EndsAt,
             grant.AnchoredAt + Ticks(LongLease - ClockTolerance), receivedAt + Ticks(LongLease + ClockTolerance));
     }
@@ -46,11 +47,13 @@ public abstract partial class StoreConformance<TStore>
     public async Task A_new_observer_sees_the_extended_expiry_after_a_renewal()
     {
         var (one, two) = await OpenTwoStoresAsync();
-        var grant = await Acquire(one, CreateCandidacy("node-1", leaseDuration: SupportsLongerRenewal ? LongLease / 2 : LongLease));
+        var grant = await Acquire(
+            one, CreateCandidacy("node-1", leaseDuration: SupportsLongerRenewal ? LongLease / 2 : LongLease));
         var sent = Clock.GetTimestamp();
         Assert.Equal(RenewAnswer.Renewed, await Renew(one, grant.Term, LongLease));
         var (sighting, receivedAt) = await Observe(two).FirstAsync();
-        Assert.InRange(sighting.EndsAt, sent + Ticks(LongLease - ClockTolerance), receivedAt + Ticks(LongLease + ClockTolerance));
+        Assert.InRange(
+            sighting.EndsAt, sent + Ticks(LongLease - ClockTolerance), receivedAt + Ticks(LongLease + ClockTolerance));
     }
 
     [Fact]

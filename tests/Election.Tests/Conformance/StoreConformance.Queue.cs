@@ -101,11 +101,14 @@ public abstract partial class StoreConformance<TStore>
     /// Asserts the order in which waiters acquire the lease. A reservation is short, so a successor that is stalled by
     /// the machine loses it to the next waiter. That is not a store defect, and the run is inconclusive.
     /// </summary>
-    private Task AssertHandoverOrderAsync((string Node, int Priority)[] arrivals, string[] expected) => RunUnlessStalledAsync(
-        election => TryAssertHandoverOrderAsync(arrivals, expected, election), "a successor did not acquire the lease before its reservation expired");
+    private Task AssertHandoverOrderAsync((string Node, int Priority)[] arrivals, string[] expected) =>
+        RunUnlessStalledAsync(
+            election => TryAssertHandoverOrderAsync(arrivals, expected, election),
+            "a successor did not acquire the lease before its reservation expired");
 
     /// <returns>False if the order was wrong because a handover took longer than the reservation lasts.</returns>
-    private async Task<bool> TryAssertHandoverOrderAsync((string Node, int Priority)[] arrivals, string[] expected, string election)
+    private async Task<bool> TryAssertHandoverOrderAsync(
+        (string Node, int Priority)[] arrivals, string[] expected, string election)
     {
         var (one, two) = await OpenTwoStoresAsync();
         var holder = await Acquire(one, CreateCandidacy("node-0", election: election));

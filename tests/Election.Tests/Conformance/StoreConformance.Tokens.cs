@@ -32,7 +32,8 @@ public abstract partial class StoreConformance<TStore>
         Assert.InRange(first.Term.Token, seen + 1, FencingToken.Max);
         await Release(one, first.Term);
         var second = await Acquire(two, CreateCandidacy("node-2"));
-        Assert.True(second.Term.Token > first.Term.Token, "A candidate that had seen no token was granted a stale one.");
+        Assert.True(
+            second.Term.Token > first.Term.Token, "A candidate that had seen no token was granted a stale one.");
     }
 
     [Fact]
@@ -103,7 +104,9 @@ public abstract partial class StoreConformance<TStore>
         informed.Saw(new Sighting(LeaderOf(newcomer), expiresAt));
         await Release(store, newcomer.Term);
         informed.Saw(new Sighting(null, 0, Released: true));
-        AssertNotBefore(expiresAt, (await Campaign(await OpenStoreAsync(), informed).WaitAsync(WaitTimeout + ShortLease)).AnchoredAt);
+        AssertNotBefore(
+            expiresAt,
+            (await Campaign(await OpenStoreAsync(), informed).WaitAsync(WaitTimeout + ShortLease)).AnchoredAt);
     }
 
     [Fact]
@@ -118,7 +121,11 @@ public abstract partial class StoreConformance<TStore>
     }
 
     private static Leader LeaderOf(Grant grant) => new(
-        grant.Term.Candidate.NodeId, grant.Term.Candidate.Incarnation, null, grant.Term.Token, DateTimeOffset.UnixEpoch);
+        grant.Term.Candidate.NodeId,
+        grant.Term.Candidate.Incarnation,
+        null,
+        grant.Term.Token,
+        DateTimeOffset.UnixEpoch);
 
     /// <summary>Returns a token higher than any token that could be derived from the clock today.</summary>
     private static long GetFutureToken() =>

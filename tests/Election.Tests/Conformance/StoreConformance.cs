@@ -46,7 +46,8 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     /// older than the last writer, so the default returns it unchanged. If a ledger accepts writes only from the
     /// current leader, override this to acquire a real term for each made-up term, in the same order.
     /// </summary>
-    protected virtual ValueTask<Term> GetWritableTermAsync(IElectionStore store, Term syntheticTerm) => ValueTask.FromResult(syntheticTerm);
+    protected virtual ValueTask<Term> GetWritableTermAsync(IElectionStore store, Term syntheticTerm) =>
+        ValueTask.FromResult(syntheticTerm);
 
     /// <summary>The lease duration for tests that wait for a lease to expire.</summary>
     protected virtual TimeSpan ShortLease => TimeSpan.FromSeconds(1);
@@ -58,9 +59,11 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     protected virtual TimeSpan ClockTolerance => TimeSpan.FromMilliseconds(2);
 
     /// <summary>Creates a store client that is disposed at the end of the test.</summary>
-    protected async Task<IElectionStore> OpenStoreAsync() => DisposeAfterTest(await CreateStoreAsync().WaitAsync(WaitTimeout));
+    protected async Task<IElectionStore> OpenStoreAsync() =>
+        DisposeAfterTest(await CreateStoreAsync().WaitAsync(WaitTimeout));
 
-    protected async Task<(IElectionStore, IElectionStore)> OpenTwoStoresAsync() => (await OpenStoreAsync(), await OpenStoreAsync());
+    protected async Task<(IElectionStore, IElectionStore)> OpenTwoStoresAsync() =>
+        (await OpenStoreAsync(), await OpenStoreAsync());
 
     protected async Task<RenewAnswer> Renew(IElectionStore store, Term term, TimeSpan? leaseDuration = null) =>
         await store.RenewAsync(term, leaseDuration ?? LongLease, TestCancellation).AsTask().WaitAsync(WaitTimeout);
@@ -69,7 +72,9 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
         await store.ReleaseAsync(term, TestCancellation).AsTask().WaitAsync(WaitTimeout);
 
     protected Task UntilWaiting(int count, string? election = null) =>
-        Until(async () => await CountWaitingAsync(election ?? Election) == count, $"{count} candidates are in the wait queue");
+        Until(
+            async () => await CountWaitingAsync(election ?? Election) == count,
+            $"{count} candidates are in the wait queue");
 
     protected long Ticks(TimeSpan duration) => duration.ToTicksOf(Clock);
 
@@ -79,7 +84,8 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     /// </summary>
     protected void AssertNotBefore(long timestamp, long actual) =>
         Assert.True(actual >= timestamp - Ticks(ClockTolerance),
-            $"{TimeSpan.FromSeconds((double)(timestamp - actual) / Clock.TimestampFrequency).TotalMilliseconds} ms too early");
+            $"{TimeSpan.FromSeconds((double)(timestamp - actual) / Clock.TimestampFrequency).TotalMilliseconds} ms " +
+            "too early");
 
     /// <summary>
     /// Runs a scenario whose outcome is undefined if the process stalls, because a lease or a reservation then expires

@@ -48,23 +48,37 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
     }
 
     protected Candidacy CreateCandidacy(
-        string node, TimeSpan? leaseDuration = null, int priority = 0, Action? renewNow = null, string? election = null, string? incarnation = null) =>
-        new(election ?? Election, new CandidateId(node, incarnation ?? Guid.NewGuid().ToString("N")), leaseDuration ?? LongLease, priority, $"http://127.0.0.1/{node}", renewNow);
+        string node,
+        TimeSpan? leaseDuration = null,
+        int priority = 0,
+        Action? renewNow = null,
+        string? election = null,
+        string? incarnation = null) =>
+        new(
+            election ?? Election,
+            new CandidateId(node, incarnation ?? Guid.NewGuid().ToString("N")),
+            leaseDuration ?? LongLease,
+            priority,
+            $"http://127.0.0.1/{node}",
+            renewNow);
 
     /// <summary>
     /// Starts to acquire the lease, without a timeout. The campaign is canceled at the end of the test.
     /// </summary>
-    protected Task<Grant> Campaign(IElectionStore store, Candidacy candidacy) => store.AcquireAsync(candidacy, TestCancellation).AsTask();
+    protected Task<Grant> Campaign(IElectionStore store, Candidacy candidacy) =>
+        store.AcquireAsync(candidacy, TestCancellation).AsTask();
 
     /// <summary>Acquires a lease that is free or about to expire, and fails on timeout.</summary>
     protected Task<Grant> Acquire(IElectionStore store, Candidacy candidacy) =>
-        Campaign(store, candidacy).WaitAsync(candidacy.LeaseDuration < WaitTimeout ? WaitTimeout + candidacy.LeaseDuration * 2 : WaitTimeout);
+        Campaign(store, candidacy)
+            .WaitAsync(candidacy.LeaseDuration < WaitTimeout ? WaitTimeout + candidacy.LeaseDuration * 2 : WaitTimeout);
 
     /// <summary>
     /// Acquires the lease like a real candidate: retries with a new candidacy while the store is unavailable. Only
     /// errors whose message contains <paramref name="expectedError"/> are retried.
     /// </summary>
-    protected async Task<Grant> AcquireWhenAvailable(IElectionStore store, Func<Candidacy> createCandidacy, string expectedError = "")
+    protected async Task<Grant> AcquireWhenAvailable(
+        IElectionStore store, Func<Candidacy> createCandidacy, string expectedError = "")
     {
         Grant? grant = null;
         await Wait.UntilAsync(
@@ -75,7 +89,8 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
                     grant = await Acquire(store, createCandidacy());
                     return true;
                 }
-                catch (StoreUnavailableException exception) when (exception.Message.Contains(expectedError, StringComparison.Ordinal))
+                catch (StoreUnavailableException exception)
+                    when (exception.Message.Contains(expectedError, StringComparison.Ordinal))
                 {
                     return false;
                 }
@@ -97,7 +112,8 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
         }
     }
 
-    protected static Task Until(Func<Task<bool>> condition, string description) => Wait.UntilAsync(condition, description);
+    protected static Task Until(Func<Task<bool>> condition, string description) =>
+        Wait.UntilAsync(condition, description);
 
     protected static Task Until(Func<bool> condition, string description) => Wait.UntilAsync(condition, description);
 }

@@ -8,57 +8,69 @@ public sealed class AnnouncementsTests
     private static readonly Leader SampleLeader = new("node-1", "a", null, 7, default);
 
     [Fact]
-    public void A_leader_announces_itself_and_sends_heartbeats_that_its_followers_acknowledge() => SimulatedWorld.Run(async world =>
-    {
-        var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
-        using var listener = announcements.Listen();
-        var received = new List<Announcement>();
-        var listening = CollectAsync(listener, received);
-        var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
-        var followers = new List<Candidate>();
-        for (var number = 2; number <= 5; number++)
-            followers.Add((await nodes.StartAsync($"node-{number}", o => o.Announcements = announcements)).Candidate);
-        await world.DelayAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
+    public void A_leader_announces_itself_and_sends_heartbeats_that_its_followers_acknowledge() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
+            using var listener = announcements.Listen();
+            var received = new List<Announcement>();
+            var listening = CollectAsync(listener, received);
+            var (leader, _) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
+            var followers = new List<Candidate>();
+            for (var number = 2; number <= 5; number++)
+                followers.Add(
+                    (await nodes.StartAsync($"node-{number}", o => o.Announcements = announcements)).Candidate);
+            await world.DelayAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
 
-        Assert.Equal(["Leads", "Heartbeat", "Heartbeat", "Heartbeat"], received.Select(a => a.GetType().Name));
-        Assert.All(received, a => Assert.Equal((Nodes.Election, "node-1", leader.Leadership!.Token), (a.Election, a.Leader.NodeId, a.Leader.Term)));
-        Assert.Equal([1, 2, 3], received.OfType<Announcement.Heartbeat>().Select(h => h.Number));
-        // The notified listeners include this test and the leader itself; only the followers acknowledge.
-        Assert.All(received.OfType<Announcement.Heartbeat>(), h => Assert.Equal((4, 6), (h.Acknowledged, h.Notified)));
-        Assert.Same(received[^1], announcements.LastHeartbeat);
-        Assert.Equal(6, announcements.Listeners);
+            Assert.Equal(["Leads", "Heartbeat", "Heartbeat", "Heartbeat"], received.Select(a => a.GetType().Name));
+            Assert.All(
+                received,
+                a =>
+                    Assert.Equal(
+                        (Nodes.Election, "node-1", leader.Leadership!.Token),
+                        (a.Election, a.Leader.NodeId, a.Leader.Term)));
+            Assert.Equal([1, 2, 3], received.OfType<Announcement.Heartbeat>().Select(h => h.Number));
+            // The notified listeners include this test and the leader itself; only the followers acknowledge.
+            Assert.All(received.OfType<Announcement.Heartbeat>(), h =>
+                Assert.Equal((4, 6), (h.Acknowledged, h.Notified)));
+            Assert.Same(received[^1], announcements.LastHeartbeat);
+            Assert.Equal(6, announcements.Listeners);
 
-        await leader.StopAsync();
-        Assert.Equal(5, announcements.Listeners);
-        await world.UntilAsync(() => followers.Exists(f => f.IsLeader), TimeSpan.FromSeconds(1), "another node takes over");
-        await world.DelayAsync(Nodes.RenewPeriod + TimeSpan.FromSeconds(0.1));
-        Assert.Equal("Leads", received[4].GetType().Name);
-        Assert.Equal((3, 1), (announcements.LastHeartbeat!.Acknowledged, announcements.LastHeartbeat.Number));
-        foreach (var follower in followers.OrderBy(f => f.IsLeader))
-            await follower.StopAsync();
-        Assert.Null(announcements.Leader);
-        listener.Dispose();
-        await listening;
-    });
+            await leader.StopAsync();
+            Assert.Equal(5, announcements.Listeners);
+            await world.UntilAsync(
+                () => followers.Exists(f => f.IsLeader), TimeSpan.FromSeconds(1), "another node takes over");
+            await world.DelayAsync(Nodes.RenewPeriod + TimeSpan.FromSeconds(0.1));
+            Assert.Equal("Leads", received[4].GetType().Name);
+            Assert.Equal((3, 1), (announcements.LastHeartbeat!.Acknowledged, announcements.LastHeartbeat.Number));
+            foreach (var follower in followers.OrderBy(f => f.IsLeader))
+                await follower.StopAsync();
+            Assert.Null(announcements.Leader);
+            listener.Dispose();
+            await listening;
+        });
 
     [Fact]
-    public void Followers_become_candidates_when_heartbeats_stop_before_the_lease_expires() => SimulatedWorld.Run(async world =>
-    {
-        var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
-        var (leader, interceptor) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
-        var (follower, _) = await nodes.StartAsync("node-2", o => o.Announcements = announcements);
-        await world.DelayAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
-        Assert.Equal(Role.Follower, follower.Role);
-        var last = world.Clock.Now;
-        interceptor.OnRenew = (_, _) => throw new StoreUnavailableException("the leader is cut off");
-        interceptor.OnAcquire = _ => throw new StoreUnavailableException("the leader is cut off");
-        interceptor.OnRelease = () => throw new StoreUnavailableException("the leader is cut off");
-        await world.UntilAsync(() => follower.Role == Role.Candidate, Nodes.LeaseDuration, "the follower becomes a candidate");
-        Assert.False(follower.IsLeader);
-        Assert.False(leader.IsLeader, "the leader must step down before a follower becomes a candidate");
-        await world.UntilAsync(() => follower.IsLeader, Nodes.LeaseDuration, "the follower leads");
-        Assert.InRange(world.Clock.Now - last, Nodes.TrustWindow.Ticks, Nodes.LeaseDuration.Ticks + TimeSpan.TicksPerSecond);
-    });
+    public void Followers_become_candidates_when_heartbeats_stop_before_the_lease_expires() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var (nodes, announcements) = (new Nodes(world), new Announcements(Nodes.Election));
+            var (leader, interceptor) = await nodes.LeaderAsync("node-1", o => o.Announcements = announcements);
+            var (follower, _) = await nodes.StartAsync("node-2", o => o.Announcements = announcements);
+            await world.DelayAsync(Nodes.RenewPeriod * 3 + TimeSpan.FromSeconds(0.1));
+            Assert.Equal(Role.Follower, follower.Role);
+            var last = world.Clock.Now;
+            interceptor.OnRenew = (_, _) => throw new StoreUnavailableException("the leader is cut off");
+            interceptor.OnAcquire = _ => throw new StoreUnavailableException("the leader is cut off");
+            interceptor.OnRelease = () => throw new StoreUnavailableException("the leader is cut off");
+            await world.UntilAsync(
+                () => follower.Role == Role.Candidate, Nodes.LeaseDuration, "the follower becomes a candidate");
+            Assert.False(follower.IsLeader);
+            Assert.False(leader.IsLeader, "the leader must step down before a follower becomes a candidate");
+            await world.UntilAsync(() => follower.IsLeader, Nodes.LeaseDuration, "the follower leads");
+            Assert.InRange(
+                world.Clock.Now - last, Nodes.TrustWindow.Ticks, Nodes.LeaseDuration.Ticks + TimeSpan.TicksPerSecond);
+        });
 
     [Fact]
     public void A_follower_expects_no_heartbeats_from_a_leader_in_another_process() => SimulatedWorld.Run(async world =>
@@ -180,7 +192,8 @@ public sealed class AnnouncementsTests
     [Fact]
     public void Announcements_of_another_election_or_with_zero_capacity_are_rejected() => SimulatedWorld.Run(world =>
     {
-        var exception = Assert.Throws<ArgumentException>(() => new Nodes(world).New("node-1", o => o.Announcements = new Announcements("other")));
+        var exception = Assert.Throws<ArgumentException>(() =>
+            new Nodes(world).New("node-1", o => o.Announcements = new Announcements("other")));
         Assert.Contains("'other'", exception.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentOutOfRangeException>(() => new Announcements("jobs", capacity: 0));
         return Task.CompletedTask;

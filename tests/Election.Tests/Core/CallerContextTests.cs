@@ -20,7 +20,8 @@ public sealed class CallerContextTests
         ["dispose the host"] = replica => replica.Host.Dispose(),
         ["stop the candidate"] = replica => Block(replica.Node.StopAsync()),
         ["resign"] = replica => Block(replica.Node.ResignAsync()),
-        ["campaign and dispose the leadership"] = replica => Block(Block(new ValueTask<Leadership>(replica.Node.CampaignAsync())).DisposeAsync()),
+        ["campaign and dispose the leadership"] =
+            replica => Block(Block(new ValueTask<Leadership>(replica.Node.CampaignAsync())).DisposeAsync()),
         ["read the jobs"] = replica => Block(JobState.ReadAllAsync(replica.Node.Store, Replica.Election, default)),
         ["read the history"] = replica => Block(Transition.ReadAllAsync(replica.Node.Store, Replica.Election, default)),
         ["observe"] = replica =>
@@ -37,11 +38,16 @@ public sealed class CallerContextTests
     public static TheoryData<string> Names => [.. Calls.Keys];
 
     [Theory, MemberData(nameof(Names))]
-    public Task A_blocked_UI_thread_can_wait_for_a_job_and_then_block_on_another_call(string call) => RunAsync(() => WaitForJobsThenCall(Calls[call]));
+    public Task A_blocked_UI_thread_can_wait_for_a_job_and_then_block_on_another_call(string call) =>
+        RunAsync(() => WaitForJobsThenCall(Calls[call]));
 
     [Fact]
     public Task A_task_on_a_single_threaded_scheduler_can_block_without_a_deadlock() => Task.Factory
-        .StartNew(() => WaitForJobsThenCall(Calls["dispose the host"]), CancellationToken.None, TaskCreationOptions.None, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler)
+        .StartNew(
+            () => WaitForJobsThenCall(Calls["dispose the host"]),
+            CancellationToken.None,
+            TaskCreationOptions.None,
+            new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler)
         .WaitAsync(TimeSpan.FromMinutes(1));
 
     [Fact]
@@ -68,5 +74,6 @@ public sealed class CallerContextTests
         Block(store.DisposeAsync());
     }
 
-    private static Replica CreateReplica(IElectionStore store) => new("one", store, election => election.AddStep(() => { }).AddJob("job", JobSchedule.Once("1"), () => { }));
+    private static Replica CreateReplica(IElectionStore store) =>
+        new("one", store, election => election.AddStep(() => { }).AddJob("job", JobSchedule.Once("1"), () => { }));
 }

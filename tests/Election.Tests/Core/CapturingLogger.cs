@@ -6,7 +6,8 @@ namespace AspireElection.Tests.Core;
 /// <summary>A logger that captures formatted messages for a test to read.</summary>
 /// <param name="minLevel">The lowest level that is captured.</param>
 /// <param name="onLog">Called on the logging thread before a message is captured.</param>
-internal sealed class CapturingLogger(LogLevel minLevel = LogLevel.Trace, Action<EventId>? onLog = null) : ILogger, ILoggerProvider
+internal sealed class CapturingLogger(LogLevel minLevel = LogLevel.Trace, Action<EventId>? onLog = null)
+    : ILogger, ILoggerProvider
 {
     public ConcurrentQueue<string> Lines { get; } = new();
 
@@ -17,7 +18,12 @@ internal sealed class CapturingLogger(LogLevel minLevel = LogLevel.Trace, Action
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= minLevel;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter)
     {
         onLog?.Invoke(eventId);
         Lines.Enqueue(formatter(state, exception));

@@ -9,7 +9,16 @@ public sealed partial class ConventionTests
 {
     private static readonly string Election = Path.Combine(SourceFolder.Root, "Election");
 
-    public static TheoryData<string> Stores => [.. Directory.GetDirectories(Path.Combine(Election, "Core", "Stores")).Select(d => $"Core/Stores/{Path.GetFileName(d)}"), "Redis", "Postgres", "Etcd", "Kubernetes", "Quorum"];
+    public static TheoryData<string> Stores =>
+    [
+        .. Directory.GetDirectories(Path.Combine(Election, "Core", "Stores"))
+            .Select(d => $"Core/Stores/{Path.GetFileName(d)}"),
+        "Redis",
+        "Postgres",
+        "Etcd",
+        "Kubernetes",
+        "Quorum",
+    ];
 
     [Theory]
     [MemberData(nameof(Stores))]
@@ -19,12 +28,17 @@ public sealed partial class ConventionTests
         // Extension methods are exempt, because they register a store with a host or count a rejected write.
         var forbidden = StoreSources(folder)
             .Where(file => !Path.GetFileName(file).EndsWith("Extensions.cs", StringComparison.Ordinal))
-            .SelectMany(file => Usings().Matches(File.ReadAllText(file)).Select(m => (File: Path.GetFileName(file), Used: m.Groups[1].Value)))
+            .SelectMany(file =>
+                Usings().Matches(File.ReadAllText(file))
+                    .Select(m => (File: Path.GetFileName(file), Used: m.Groups[1].Value)))
             .Where(u => u.Used.StartsWith("AspireElection", StringComparison.Ordinal))
-            .Where(u => u.Used is not "AspireElection.Timing" && !$"{u.Used}.".StartsWith($"AspireElection.Stores.{Path.GetFileName(store)}.", StringComparison.Ordinal))
+            .Where(u =>
+                u.Used is not "AspireElection.Timing" &&
+                !$"{u.Used}.".StartsWith($"AspireElection.Stores.{Path.GetFileName(store)}.", StringComparison.Ordinal))
             .Select(u => $"{u.File} uses {u.Used}");
         Assert.Empty(forbidden);
-        var core = StoreSources(folder).Where(file => CoreTypes().IsMatch(File.ReadAllText(file))).Select(Path.GetFileName);
+        var core =
+            StoreSources(folder).Where(file => CoreTypes().IsMatch(File.ReadAllText(file))).Select(Path.GetFileName);
         Assert.Empty(core);
     }
 
@@ -32,7 +46,9 @@ public sealed partial class ConventionTests
     public void Core_code_never_leaves_its_synchronization_context()
     {
         var violations = Sources(Path.Combine(Election, "Core"))
-            .Where(file => !file.Contains($"{Path.DirectorySeparatorChar}Stores{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
+            .Where(file =>
+                !file.Contains(
+                    $"{Path.DirectorySeparatorChar}Stores{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
             .Where(file => ContextEscapes().IsMatch(File.ReadAllText(file)))
             .Select(Path.GetFileName);
         Assert.Empty(violations);
@@ -42,7 +58,9 @@ public sealed partial class ConventionTests
     public void Types_are_sealed_abstract_or_static()
     {
         var open = LibraryAssemblies.All.SelectMany(a => a.GetTypes())
-            .Where(t => t is { IsClass: true, IsSealed: false, IsAbstract: false } && t.Namespace?.StartsWith("AspireElection", StringComparison.Ordinal) == true)
+            .Where(t =>
+                t is { IsClass: true, IsSealed: false, IsAbstract: false } &&
+                t.Namespace?.StartsWith("AspireElection", StringComparison.Ordinal) == true)
             .Where(t => !t.Name.Contains('<', StringComparison.Ordinal))
             .Select(t => t.FullName);
         Assert.Empty(open);
@@ -55,10 +73,12 @@ public sealed partial class ConventionTests
     [Fact]
     public void The_AppHost_SDK_version_matches_the_Aspire_package_version()
     {
-        var packages = XDocument.Load(Path.Combine(SourceFolder.Root, "Directory.Packages.props")).Descendants("PackageVersion")
+        var packages = XDocument.Load(Path.Combine(SourceFolder.Root, "Directory.Packages.props"))
+            .Descendants("PackageVersion")
             .Where(p => p.Attribute("Include")!.Value.StartsWith("Aspire.", StringComparison.Ordinal))
             .Select(p => p.Attribute("Version")!.Value);
-        var sdk = XDocument.Load(Path.Combine(SourceFolder.Root, "AppHost", "AppHost.csproj")).Root!.Attribute("Sdk")!.Value;
+        var sdk =
+            XDocument.Load(Path.Combine(SourceFolder.Root, "AppHost", "AppHost.csproj")).Root!.Attribute("Sdk")!.Value;
         Assert.Equal([sdk.Split('/')[1]], packages.Distinct());
     }
 
@@ -69,7 +89,8 @@ public sealed partial class ConventionTests
     private static IEnumerable<string> StoreSources(string folder) =>
         Sources(folder).Where(f => Path.GetFileName(Path.GetDirectoryName(f)) is not ("Fencing" or "Migrations"));
 
-    private static IEnumerable<string> Sources(string folder) => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);
+    private static IEnumerable<string> Sources(string folder) =>
+        Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);
 
     [GeneratedRegex(@"^using (?:static )?([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Usings();

@@ -15,7 +15,10 @@ public sealed class DeadlineThreadTests
         var thread = new DeadlineThread(_clock);
         var deadline = _clock.After(TimeSpan.FromMilliseconds(50));
         var fired = new TaskCompletionSource<(long At, bool OnPool)>();
-        thread.Watch(new Deadline(deadline, () => fired.SetResult((_clock.GetTimestamp(), Thread.CurrentThread.IsThreadPoolThread))), Slice);
+        thread.Watch(
+            new Deadline(deadline, () =>
+                fired.SetResult((_clock.GetTimestamp(), Thread.CurrentThread.IsThreadPoolThread))),
+            Slice);
         var (at, onPool) = await fired.Task.WaitAsync(WaitLimit);
         Assert.True(at >= deadline);
         Assert.False(onPool);
@@ -79,7 +82,8 @@ public sealed class DeadlineThreadTests
     {
         var threads = new CancellationThreads();
         using var unblock = new ManualResetEventSlim();
-        var blocking = Enumerable.Range(0, CancellationThreads.MaxThreads - 1).Select(_ => new CancellationTokenSource()).ToList();
+        var blocking =
+            Enumerable.Range(0, CancellationThreads.MaxThreads - 1).Select(_ => new CancellationTokenSource()).ToList();
         try
         {
             foreach (var source in blocking)

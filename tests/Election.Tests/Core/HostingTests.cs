@@ -77,11 +77,15 @@ public sealed class HostingTests
     public async Task Errors_about_invalid_services_and_jobs_name_the_application_classes()
     {
         using var host = Build(election => election.UseInProcess()
-            .AddLeaderService<Idle>().AddLeaderService<Idle>().AddLeaderService<Idle>("no name").AddLeaderJob<InvalidCronJob>());
+            .AddLeaderService<Idle>()
+            .AddLeaderService<Idle>()
+            .AddLeaderService<Idle>("no name")
+            .AddLeaderJob<InvalidCronJob>());
         var exception = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
         Assert.StartsWith(
             "Jobs of election 'jobs': Idle.Name is 'no name'; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -; "
-            + "'Idle' is the name of Idle and Idle; job names must be unique; InvalidCronJob.Schedule: '0 25 * * *' is not a valid cron expression: ",
+            + "'Idle' is the name of Idle and Idle; job names must be unique; InvalidCronJob.Schedule: "
+            + "'0 25 * * *' is not a valid cron expression: ",
             exception.Message,
             StringComparison.Ordinal);
         Assert.DoesNotContain('\n', exception.Message);
@@ -114,7 +118,8 @@ public sealed class HostingTests
 
         public JobSchedule Schedule => JobSchedule.Cron("0 25 * * *");
 
-        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) => Task.FromResult(JobOutcome.Done);
+        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) =>
+            Task.FromResult(JobOutcome.Done);
     }
 
     private sealed class Idle : IHostedService

@@ -8,7 +8,15 @@ internal static class LibraryAssemblies
 {
     public static IReadOnlyList<Assembly> All { get; } =
     [
-        .. new[] { typeof(Candidate), typeof(RedisElectionExtensions), typeof(PostgresElectionExtensions), typeof(EtcdElectionExtensions), typeof(KubernetesElectionExtensions), typeof(QuorumElectionExtensions) }
+        .. new[]
+        {
+            typeof(Candidate),
+            typeof(RedisElectionExtensions),
+            typeof(PostgresElectionExtensions),
+            typeof(EtcdElectionExtensions),
+            typeof(KubernetesElectionExtensions),
+            typeof(QuorumElectionExtensions),
+        }
             .Select(t => t.Assembly),
     ];
 }

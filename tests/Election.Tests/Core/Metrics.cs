@@ -19,8 +19,10 @@ internal static class Metrics
                     listener.EnableMeasurementEvents(instrument);
             },
         };
-        meters.SetMeasurementEventCallback<long>((i, value, tags, _) => onMeasurement(i.Name, value, new(tags.ToArray())));
-        meters.SetMeasurementEventCallback<double>((i, value, tags, _) => onMeasurement(i.Name, value, new(tags.ToArray())));
+        meters.SetMeasurementEventCallback<long>((i, value, tags, _) =>
+            onMeasurement(i.Name, value, new(tags.ToArray())));
+        meters.SetMeasurementEventCallback<double>((i, value, tags, _) =>
+            onMeasurement(i.Name, value, new(tags.ToArray())));
         meters.Start();
         return meters;
     }

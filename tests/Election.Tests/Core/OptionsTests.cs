@@ -20,7 +20,8 @@ public sealed class OptionsTests
         Assert.Equal(
             ["Election", "NodeId", "Margin", "RenewPeriod", "RetryPeriod", "DrainLimit", "NodeTimeout"],
             problems.Select(p => p.Setting));
-        Assert.Equal(new ElectionOptionsProblem("RetryPeriod", "10s", "above 0, below the lease duration of 10s"), problems[4]);
+        Assert.Equal(
+            new ElectionOptionsProblem("RetryPeriod", "10s", "above 0, below the lease duration of 10s"), problems[4]);
     }
 
     /// <summary>
@@ -48,7 +49,8 @@ public sealed class OptionsTests
     [InlineData("DrainLimit", 86_400_000, null)]
     [InlineData("DrainLimit", 0, null)]
     [InlineData("DrainLimit", -1, "DrainLimit")]
-    public void Durations_are_validated_against_a_10_s_lease_and_against_each_other(string setting, int milliseconds, string? problem)
+    public void Durations_are_validated_against_a_10_s_lease_and_against_each_other(
+        string setting, int milliseconds, string? problem)
     {
         var options = new ElectionOptions { NodeId = "a" };
         typeof(ElectionOptions).GetProperty(setting)!.SetValue(options, TimeSpan.FromMilliseconds(milliseconds));
@@ -56,13 +58,23 @@ public sealed class OptionsTests
     }
 
     public static TheoryData<string> Durations =>
-        [.. typeof(ElectionOptions).GetProperties().Where(p => (Nullable.GetUnderlyingType(p.PropertyType) ?? p.PropertyType) == typeof(TimeSpan)).Select(p => p.Name)];
+        [
+            .. typeof(ElectionOptions).GetProperties()
+                .Where(p => (Nullable.GetUnderlyingType(p.PropertyType) ?? p.PropertyType) == typeof(TimeSpan))
+                .Select(p => p.Name),
+        ];
 
     [Theory]
     [MemberData(nameof(Durations))]
     public void A_duration_above_24_h_or_far_below_0_is_reported_as_a_problem_without_throwing(string setting)
     {
-        foreach (var invalid in (TimeSpan[])[TimeSpan.MaxValue, TimeSpan.FromHours(24) + TimeSpan.FromTicks(1), TimeSpan.MinValue, -TimeSpan.FromDays(2)])
+        foreach (var invalid in (TimeSpan[])
+        [
+            TimeSpan.MaxValue,
+            TimeSpan.FromHours(24) + TimeSpan.FromTicks(1),
+            TimeSpan.MinValue,
+            -TimeSpan.FromDays(2),
+        ])
         {
             var options = new ElectionOptions { NodeId = "a b" };
             typeof(ElectionOptions).GetProperty(setting)!.SetValue(options, invalid);
@@ -75,7 +87,12 @@ public sealed class OptionsTests
     [Fact]
     public void A_longer_lease_needs_a_longer_node_timeout_and_a_shorter_lease_a_shorter_renew_period()
     {
-        var options = new ElectionOptions { NodeId = "a", RenewPeriod = TimeSpan.FromSeconds(2), NodeTimeout = TimeSpan.FromSeconds(20) };
+        var options = new ElectionOptions
+        {
+            NodeId = "a",
+            RenewPeriod = TimeSpan.FromSeconds(2),
+            NodeTimeout = TimeSpan.FromSeconds(20),
+        };
         Assert.Empty(ElectionOptionsValidator.Problems("jobs", options));
         options.LeaseDuration = TimeSpan.FromSeconds(20);
         Assert.Equal("NodeTimeout", Assert.Single(ElectionOptionsValidator.Problems("jobs", options)).Setting);
@@ -91,7 +108,8 @@ public sealed class OptionsTests
     [InlineData("a b", false)]
     [InlineData("a\n", false)]
     [InlineData("a/b", false)]
-    public void A_name_allows_only_ASCII_letters_digits_dots_underscores_and_hyphens(string name, bool allowed) => Assert.Equal(allowed, ElectionOptionsValidator.IsName(name));
+    public void A_name_allows_only_ASCII_letters_digits_dots_underscores_and_hyphens(string name, bool allowed) =>
+        Assert.Equal(allowed, ElectionOptionsValidator.IsName(name));
 
     [Fact]
     public void A_name_has_at_most_128_characters()

@@ -13,6 +13,7 @@ public sealed class PublicApiTests
     public void Every_released_public_member_still_exists()
     {
         var surface = ApiSurface.Of(LibraryAssemblies.All.Append(typeof(WebElectionExtensions).Assembly)).ToHashSet();
-        Assert.All(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "public-api.txt")), released => Assert.Contains(released, surface));
+        Assert.All(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "public-api.txt")), released =>
+            Assert.Contains(released, surface));
     }
 }

@@ -35,7 +35,8 @@ public sealed class StoreClockTests
         var requested = time.Now;
         var grant = new Grant(new Term("shop", new CandidateId("a", "1"), 1), storeClock.GetTimestamp());
         candidateClock.Shift = TimeSpan.FromHours(1);
-        Assert.True(candidateClock.GetElapsedTime(time.FromStore(grant, requested).AnchoredAt) > TimeSpan.FromMinutes(59));
+        Assert.True(
+            candidateClock.GetElapsedTime(time.FromStore(grant, requested).AnchoredAt) > TimeSpan.FromMinutes(59));
     }
 
     [Theory]
@@ -43,11 +44,16 @@ public sealed class StoreClockTests
     [InlineData(1)]
     public async Task A_wrapped_store_with_a_different_clock_is_rejected_and_the_fix_is_logged(int hours)
     {
-        await using var store = new InterceptedStore(new InProcessStore(new OtherClock { Shift = TimeSpan.FromHours(hours) }));
+        await using var store =
+            new InterceptedStore(new InProcessStore(new OtherClock { Shift = TimeSpan.FromHours(hours) }));
         var log = new CapturingLogger();
-        await using var node = new Candidate("shop", store, new ElectionOptions { LeaseDuration = s_leaseDuration }, log);
+        await using var node =
+            new Candidate("shop", store, new ElectionOptions { LeaseDuration = s_leaseDuration }, log);
         await node.StartAsync();
-        await Wait.UntilAsync(() => string.Concat(log.Lines).Contains("Create the store with BootClock.Instance", StringComparison.Ordinal), "the fix is logged");
+        await Wait.UntilAsync(
+            () =>
+                string.Concat(log.Lines).Contains("Create the store with BootClock.Instance", StringComparison.Ordinal),
+            "the fix is logged");
         Assert.False(node.IsLeader);
     }
 

@@ -18,7 +18,8 @@ public sealed class TelemetryTests
         {
             InstrumentPublished = (instrument, _) =>
             {
-                if (instrument.Meter.Name == ElectionTelemetry.Name && instrument is Histogram<double> { Advice.HistogramBucketBoundaries: { } b } histogram)
+                if (instrument.Meter.Name == ElectionTelemetry.Name &&
+                    instrument is Histogram<double> { Advice.HistogramBucketBoundaries: { } b } histogram)
                     boundaries[histogram.Name] = b[0];
             },
         };
@@ -71,7 +72,11 @@ public sealed class TelemetryTests
 
         foreach (var name in new[]
         {
-            "election.is_leader", "election.term", "election.transitions", "election.campaign.duration", "election.renewal.duration",
+            "election.is_leader",
+            "election.term",
+            "election.transitions",
+            "election.campaign.duration",
+            "election.renewal.duration",
             "election.leadership.duration", "election.lease.remaining", "election.members",
         })
         {
@@ -79,74 +84,83 @@ public sealed class TelemetryTests
         }
 
         Assert.Equal("jobs memory telemetry-node", measured["election.term"]);
-        Assert.Superset(new HashSet<string> { "campaign", "renew", "hand-over" }, all.Where(s => s.GetTagItem("election.node.id") is node).Select(s => s.DisplayName).ToHashSet());
+        Assert.Superset(
+            new HashSet<string> { "campaign", "renew", "hand-over" },
+            all.Where(s => s.GetTagItem("election.node.id") is node).Select(s => s.DisplayName).ToHashSet());
     });
 
     [Fact]
-    public void A_handover_is_a_single_trace_from_the_resignation_to_the_first_job() => SimulatedWorld.Run(async world =>
-    {
-        var all = new ConcurrentBag<Activity>();
-        using var activities = Spans.Listen(all.Add, ElectionTelemetry.Name);
-        var nodes = new Nodes(world);
-        var (first, _) = await nodes.LeaderAsync("trace-1");
-        var (second, _) = await nodes.StartAsync("trace-2");
-        await world.DelayAsync(TimeSpan.FromSeconds(1));
-        await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
-        await world.DelayAsync(TimeSpan.FromSeconds(1));
-        foreach (var job in new[] { "first", "second" })
-            second.Telemetry.StartJob(job, second.Leadership!.Token)!.Dispose();
+    public void A_handover_is_a_single_trace_from_the_resignation_to_the_first_job() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var all = new ConcurrentBag<Activity>();
+            using var activities = Spans.Listen(all.Add, ElectionTelemetry.Name);
+            var nodes = new Nodes(world);
+            var (first, _) = await nodes.LeaderAsync("trace-1");
+            var (second, _) = await nodes.StartAsync("trace-2");
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
+            await first.ResignAsync();
+            await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
+            foreach (var job in new[] { "first", "second" })
+                second.Telemetry.StartJob(job, second.Leadership!.Token)!.Dispose();
 
-        var spans = all.Where(s => s.GetTagItem("election.node.id") is "trace-1" or "trace-2").ToList();
-        var trace = Assert.Single(spans, s => s.DisplayName == "hand-over").TraceId;
-        Assert.Equal(
-            ["campaign of trace-2", "hand-over of trace-1", "job first of trace-2"],
-            spans.Where(s => s.TraceId == trace).Select(s => $"{s.DisplayName} of {s.GetTagItem("election.node.id")}").Order());
-        Assert.All(spans.Where(s => s.TraceId == trace), s => Assert.Equal(default, s.ParentSpanId));
-    });
+            var spans = all.Where(s => s.GetTagItem("election.node.id") is "trace-1" or "trace-2").ToList();
+            var trace = Assert.Single(spans, s => s.DisplayName == "hand-over").TraceId;
+            Assert.Equal(
+                ["campaign of trace-2", "hand-over of trace-1", "job first of trace-2"],
+                spans.Where(s => s.TraceId == trace)
+                    .Select(s => $"{s.DisplayName} of {s.GetTagItem("election.node.id")}")
+                    .Order());
+            Assert.All(spans.Where(s => s.TraceId == trace), s => Assert.Equal(default, s.ParentSpanId));
+        });
 
     /// <summary>Summing a metric over all nodes must yield the correct value for the election.</summary>
     [Fact]
-    public void Only_the_leader_reports_the_term_and_the_summed_time_as_leader_matches_elapsed_time() => SimulatedWorld.Run(async world =>
-    {
-        var measured = new ConcurrentDictionary<string, double>();
-        using var meters = Metrics.Listen((name, value, tags) =>
+    public void Only_the_leader_reports_the_term_and_the_summed_time_as_leader_matches_elapsed_time() =>
+        SimulatedWorld.Run(async world =>
         {
-            if (tags.ContainsValue("sum-1") || tags.ContainsValue("sum-2"))
-                measured.AddOrUpdate(name, value, (_, sum) => sum + value);
-        });
-        var nodes = new Nodes(world);
-        var (first, _) = await nodes.LeaderAsync("sum-1");
-        var (second, _) = await nodes.StartAsync("sum-2");
-        await world.DelayAsync(TimeSpan.FromSeconds(30));
-        await first.ResignAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
-        await world.DelayAsync(TimeSpan.FromSeconds(30));
+            var measured = new ConcurrentDictionary<string, double>();
+            using var meters = Metrics.Listen((name, value, tags) =>
+            {
+                if (tags.ContainsValue("sum-1") || tags.ContainsValue("sum-2"))
+                    measured.AddOrUpdate(name, value, (_, sum) => sum + value);
+            });
+            var nodes = new Nodes(world);
+            var (first, _) = await nodes.LeaderAsync("sum-1");
+            var (second, _) = await nodes.StartAsync("sum-2");
+            await world.DelayAsync(TimeSpan.FromSeconds(30));
+            await first.ResignAsync();
+            await world.UntilAsync(() => second.IsLeader, TimeSpan.FromSeconds(1), "the second node leads");
+            await world.DelayAsync(TimeSpan.FromSeconds(30));
 
-        measured.Clear();
-        meters.RecordObservableInstruments();
-        Assert.Equal(second.Leadership!.Token, measured["election.term"]);
-        Assert.Equal(1, measured["election.is_leader"]);
-        Assert.InRange(measured["election.led"], 59, 61);
-    });
+            measured.Clear();
+            meters.RecordObservableInstruments();
+            Assert.Equal(second.Leadership!.Token, measured["election.term"]);
+            Assert.Equal(1, measured["election.is_leader"]);
+            Assert.InRange(measured["election.led"], 59, 61);
+        });
 
     [Fact]
-    public void A_rejected_stale_write_is_tagged_with_the_election_store_and_the_sink() => SimulatedWorld.Run(async world =>
-    {
-        const string node = "telemetry-of-refusals";
-        var reported = new List<string>();
-        using var meters = Metrics.Listen((name, _, tags) =>
+    public void A_rejected_stale_write_is_tagged_with_the_election_store_and_the_sink() =>
+        SimulatedWorld.Run(async world =>
         {
-            if (name == "election.stale_writes.refused" && tags["election.node.id"] is node)
-                reported.Add($"{tags["election.name"]} {tags.GetValueOrDefault("election.store") ?? "-"} {tags["election.sink"]}");
+            const string node = "telemetry-of-refusals";
+            var reported = new List<string>();
+            using var meters = Metrics.Listen((name, _, tags) =>
+            {
+                if (name == "election.stale_writes.refused" && tags["election.node.id"] is node)
+                    reported.Add(
+                        $"{tags["election.name"]} {tags.GetValueOrDefault("election.store") ?? "-"} " +
+                        $"{tags["election.sink"]}");
+            });
+            var (candidate, _) = await new Nodes(world).LeaderAsync(node);
+            var term = candidate.Leadership!.Term;
+            ElectionTelemetry.StaleWriteRefused(term, "redis");
+            await candidate.StopAsync();
+            ElectionTelemetry.StaleWriteRefused(term, "redis");
+            Assert.Equal(["jobs memory redis", "jobs - redis"], reported);
         });
-        var (candidate, _) = await new Nodes(world).LeaderAsync(node);
-        var term = candidate.Leadership!.Term;
-        ElectionTelemetry.StaleWriteRefused(term, "redis");
-        await candidate.StopAsync();
-        ElectionTelemetry.StaleWriteRefused(term, "redis");
-        Assert.Equal(["jobs memory redis", "jobs - redis"], reported);
-    });
 
     [Fact]
     public void Elections_without_election_attributes_share_one_series_per_store() => SimulatedWorld.Run(async world =>
@@ -165,7 +179,8 @@ public sealed class TelemetryTests
         var store = new Nodes(world).Store;
         foreach (var election in new[] { "many-1", "many-2", "many-3" })
         {
-            var options = new ElectionOptions { NodeId = node, LeaseDuration = Nodes.LeaseDuration, ElectionAttributes = false };
+            var options =
+                new ElectionOptions { NodeId = node, LeaseDuration = Nodes.LeaseDuration, ElectionAttributes = false };
             await world.CreateCandidate(election, store, options, null, new Random(1)).UntilLeadingAsync();
         }
 

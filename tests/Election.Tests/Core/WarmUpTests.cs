@@ -33,7 +33,8 @@ public sealed class WarmUpTests
             ActivityStarted = activity =>
             {
                 // A drain or release span without a parent has no tags that identify its node.
-                if (activity.GetTagItem("election.node.id") is Name || activity is { Parent: null, DisplayName: "drain" or "release" })
+                if (activity.GetTagItem("election.node.id") is Name ||
+                    activity is { Parent: null, DisplayName: "drain" or "release" })
                     seen.Add($"span {activity.DisplayName}");
             },
         };

@@ -14,9 +14,19 @@ public sealed partial class ContrastTests
     {
         var pairs = new TheoryData<string, string, double>
         {
-            { "text", "page", Text }, { "text", "card", Text }, { "text", "raised", Text }, { "muted", "page", Text }, { "muted", "card", Text },
-            { "muted", "raised", Text }, { "link", "card", Text }, { "link", "page", Text }, { "leaderless", "card", Text },
-            { "card", "text", Text }, { "gap", "card", Shape }, { "gap", "waiting-tint", Shape }, { "bar", "waiting-tint", Shape },
+            { "text", "page", Text },
+            { "text", "card", Text },
+            { "text", "raised", Text },
+            { "muted", "page", Text },
+            { "muted", "card", Text },
+            { "muted", "raised", Text },
+            { "link", "card", Text },
+            { "link", "page", Text },
+            { "leaderless", "card", Text },
+            { "card", "text", Text },
+            { "gap", "card", Shape },
+            { "gap", "waiting-tint", Shape },
+            { "bar", "waiting-tint", Shape },
         };
         foreach (var condition in (string[])["fine", "attention", "leaderless", "unreachable", "waiting"])
         {
@@ -44,7 +54,9 @@ public sealed partial class ContrastTests
         foreach (var (scheme, colors) in new[] { ("light", ReadColors(false)), ("dark", ReadColors(true)) })
         {
             var ratio = Contrast(colors[color], colors[background]);
-            Assert.True(ratio >= minRatio, $"{color} on {background}, {scheme}: {ratio:0.00}, but at least {minRatio} is required");
+            Assert.True(
+                ratio >= minRatio,
+                $"{color} on {background}, {scheme}: {ratio:0.00}, but at least {minRatio} is required");
         }
     }
 

@@ -21,7 +21,8 @@ internal sealed class DashboardInProcess : IAsyncDisposable
     public int SubscriberCount => _app.Services.GetRequiredService<ElectionPage>().Get<LiveBoards>().SubscriberCount;
 
     /// <summary>Starts the page with the given environment variables (<c>NAME=value</c>).</summary>
-    public static async Task<DashboardInProcess> StartAsync(string folder, IElectionStore? store = null, params string[] variables)
+    public static async Task<DashboardInProcess> StartAsync(
+        string folder, IElectionStore? store = null, params string[] variables)
     {
         var problems = new List<string>();
         var environment = variables.ToDictionary(v => v.Split('=', 2)[0], v => v.Split('=', 2)[1]);

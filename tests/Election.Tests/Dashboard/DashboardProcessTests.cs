@@ -12,7 +12,8 @@ public sealed class DashboardProcessTests
     [InlineData("--port PORT", null, "--port")]
     [InlineData("--urls http://127.0.0.1:PORT", null, "--urls")]
     [InlineData("", "ASPNETCORE_URLS=http://127.0.0.1:PORT", "ASPNETCORE_URLS")]
-    public async Task Port_in_use_prints_one_line_that_names_the_setting_and_exits_with_code_1(string flags, string? variable, string source)
+    public async Task Port_in_use_prints_one_line_that_names_the_setting_and_exits_with_code_1(
+        string flags, string? variable, string source)
     {
         using var folder = new LockFolder();
         using var occupied = new TcpListener(IPAddress.Loopback, 0);
@@ -23,7 +24,10 @@ public sealed class DashboardProcessTests
         info.WorkingDirectory = Path.GetTempPath();
         await using var dashboard = new WorkerProcess(info, variable is null ? [] : [WithPort(variable)]);
         Assert.Equal(1, await dashboard.WaitForExitAsync());
-        Assert.StartsWith($"{source}: cannot listen on http://127.0.0.1:{port}: ", Assert.Single(dashboard.Errors), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{source}: cannot listen on http://127.0.0.1:{port}: ",
+            Assert.Single(dashboard.Errors),
+            StringComparison.Ordinal);
         Assert.Empty(dashboard.Output);
 
         string WithPort(string text) => text.Replace("PORT", port, StringComparison.Ordinal);
@@ -37,8 +41,11 @@ public sealed class DashboardProcessTests
     {
         var refused = new SocketException((int)error);
         Assert.Equal(
-            $"--port: cannot listen on http://127.0.0.1:80: {refused.Message}; choose another port, or 0 for a free one",
+            $"--port: cannot listen on http://127.0.0.1:80: {refused.Message}; choose another port, " +
+            "or 0 for a free one",
             ListenUrls.DescribeBindFailure("--port", "http://127.0.0.1:80", refused));
-        Assert.Null(ListenUrls.DescribeBindFailure("--port", "http://127.0.0.1:80", new InvalidOperationException("another reason")));
+        Assert.Null(
+            ListenUrls.DescribeBindFailure(
+                "--port", "http://127.0.0.1:80", new InvalidOperationException("another reason")));
     }
 }

@@ -13,7 +13,10 @@ public sealed class DashboardSettingsTests
     [InlineData("--lock-name a,b/c", $"--lock-name is 'b/c'; allowed: {Names}")]
     [InlineData("--lock-name", $"--lock-name has no value; expected: {Names}")]
     [InlineData("--port 65536", "--port is '65536'; allowed: 0 to 65535, where 0 selects a free port")]
-    [InlineData("--node-id a", "--node-id is not a known flag; allowed: --store --lock-name --lock-dir --port --urls --page-hosts --worker-hosts --peers --initial-leader --kubeconfig --namespace")]
+    [InlineData(
+        "--node-id a",
+        "--node-id is not a known flag; allowed: --store --lock-name --lock-dir --port --urls --page-hosts " +
+        "--worker-hosts --peers --initial-leader --kubeconfig --namespace")]
     [InlineData("--worker-hosts 10.0.0.0/33", $"--worker-hosts is '10.0.0.0/33'; allowed: {Hosts}")]
     [InlineData("--worker-hosts a,,b", $"--worker-hosts is 'a,,b'; allowed: {Hosts}")]
     [InlineData("--page-hosts http://a", $"--page-hosts is 'http://a'; allowed: {Hosts}")]
@@ -25,11 +28,13 @@ public sealed class DashboardSettingsTests
     [InlineData("ConnectionStrings__redis", "host:6379,password=geheim", "redis", "redis at host:6379")]
     [InlineData("DATABASE_URL", "postgres://u:geheim@[::1]:6543/db", "postgres", "postgres at ::1:6543, database db")]
     [InlineData("PORT", "81", "file", "file in DEFAULT")]
-    public void Store_location_is_displayed_without_the_password(string variable, string value, string kind, string place)
+    public void Store_location_is_displayed_without_the_password(
+        string variable, string value, string kind, string place)
     {
         var settings = Read("--lock-name a,b,a", (variable, value)).Settings!;
         Assert.Equal(kind, settings.Store.Kind);
-        Assert.Equal(place.Replace("DEFAULT", FileStore.DefaultFolder, StringComparison.Ordinal), settings.Store.Description);
+        Assert.Equal(
+            place.Replace("DEFAULT", FileStore.DefaultFolder, StringComparison.Ordinal), settings.Store.Description);
         Assert.Equal(["a", "b"], settings.Elections);
         // The PORT variable is meant for a worker, so the page ignores it.
         Assert.Equal("http://127.0.0.1:0", settings.Urls);
@@ -38,16 +43,24 @@ public sealed class DashboardSettingsTests
     [Fact]
     public void Short_token_is_rejected_without_being_printed()
     {
-        var (settings, problems) = Read("", ("DASHBOARD_ADMIN_TOKEN", "geheim"), ("ELECTION_ADMIN_TOKEN", "auch geheim"));
+        var (settings, problems) =
+            Read("", ("DASHBOARD_ADMIN_TOKEN", "geheim"), ("ELECTION_ADMIN_TOKEN", "auch geheim"));
         Assert.Null(settings);
         Assert.Equal(
-            ["DASHBOARD_ADMIN_TOKEN has 6 characters; allowed: at least 16", "ELECTION_ADMIN_TOKEN has 11 characters; allowed: at least 16"], problems);
+            [
+                "DASHBOARD_ADMIN_TOKEN has 6 characters; allowed: at least 16",
+                "ELECTION_ADMIN_TOKEN has 11 characters; allowed: at least 16",
+            ],
+            problems);
     }
 
     [Fact]
     public void Worker_token_that_is_invalid_in_an_HTTP_header_is_rejected() => Assert.Equal(
         ["ELECTION_ADMIN_TOKEN has leading or trailing whitespace; remove it"],
-        Read("", ("DASHBOARD_ADMIN_TOKEN", " a page token of some length"), ("ELECTION_ADMIN_TOKEN", "a worker token of length ")).Problems);
+        Read(
+            "",
+            ("DASHBOARD_ADMIN_TOKEN", " a page token of some length"),
+            ("ELECTION_ADMIN_TOKEN", "a worker token of length ")).Problems);
 
     [Theory]
     [InlineData("", "", false)]
@@ -60,10 +73,16 @@ public sealed class DashboardSettingsTests
     [InlineData("--page-hosts elections.example.org", "", true)]
     public void Public_page_discards_the_admin_tokens(string flags, string variable, bool isPublic)
     {
-        var tokens = new[] { ("DASHBOARD_ADMIN_TOKEN", "a page token of some length"), ("ELECTION_ADMIN_TOKEN", "a worker token of length") };
+        var tokens = new[]
+        {
+            ("DASHBOARD_ADMIN_TOKEN", "a page token of some length"),
+            ("ELECTION_ADMIN_TOKEN", "a worker token of length"),
+        };
         var settings = Read(flags, [.. tokens, (variable.Split('=')[0], variable.Split('=')[^1])]).Settings!;
         Assert.Equal(isPublic, settings.IsPublic);
-        Assert.Equal(isPublic ? (null, null) : ("a page token of some length", "a worker token of length"), (settings.Admin.Page, settings.Admin.Workers));
+        Assert.Equal(
+            isPublic ? (null, null) : ("a page token of some length", "a worker token of length"),
+            (settings.Admin.Page, settings.Admin.Workers));
     }
 
     [Fact]
@@ -75,11 +94,14 @@ public sealed class DashboardSettingsTests
         Assert.Contains("--lock-dir", DashboardSettings.Help, StringComparison.Ordinal);
     }
 
-    private static (DashboardSettings? Settings, IReadOnlyList<string> Problems) Read(string flags, params (string Name, string Value)[] environment)
+    private static (DashboardSettings? Settings, IReadOnlyList<string> Problems) Read(
+        string flags, params (string Name, string Value)[] environment)
     {
         var problems = new List<string>();
         var settings = DashboardSettings.Read(
-            flags.Split(' ', StringSplitOptions.RemoveEmptyEntries), name => environment.FirstOrDefault(e => e.Name == name).Value, problems);
+            flags.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            name => environment.FirstOrDefault(e => e.Name == name).Value,
+            problems);
         return (settings, problems);
     }
 }

@@ -11,7 +11,11 @@ namespace AspireElection.Dashboard;
 public sealed class DisplayTextTests
 {
     private static readonly MonitorSnapshot s_afterHandover = Led(
-        "node-2", 6, "14:03", Change(5, "node-1", "14:01", reason: "first"), Change(6, "node-2", "14:03", 12.3, previous: 5, before: "node-1") with
+        "node-2",
+        6,
+        "14:03",
+        Change(5, "node-1", "14:01", reason: "first"),
+        Change(6, "node-2", "14:03", 12.3, previous: 5, before: "node-1") with
         {
             Steps = [new("drain", 3.25), new("release", 2), new("grant", 7.05), new("first job", 4)],
         });
@@ -27,21 +31,37 @@ public sealed class DisplayTextTests
     [InlineData("resigned", 12.0, "b", "b resigned; b became leader again after 12 ms")]
     [InlineData("unknown", null, null, "the previous leader is unknown; b took over after an unknown time")]
     [InlineData("first", null, null, "b became the first leader on record")]
-    public void Transition_is_described_with_its_reason_and_gap(string reason, double? gap, string? before, string expected)
+    public void Transition_is_described_with_its_reason_and_gap(
+        string reason, double? gap, string? before, string expected)
     {
-        var timeline = LeadershipTimeline.Build(Led("b", 6, "14:03", Change(6, "b", "14:03", gap, reason, 5, before)), new FixedClock());
+        var timeline = LeadershipTimeline.Build(
+            Led("b", 6, "14:03", Change(6, "b", "14:03", gap, reason, 5, before)), new FixedClock());
         Assert.Equal(expected, TransitionText.Describe(timeline.Transitions[0]));
     }
 
     [Fact]
     public void Lower_bound_of_a_gap_is_shown_as_at_least_in_every_text()
     {
-        var snapshot = Led("b", 6, "14:03", Change(6, "b", "14:03", 7300, "expired", 5, "a") with { IsAtLeast = true, Steps = [new("silence", 1999.9), new("grant", 7300)] });
+        var snapshot = Led(
+            "b",
+            6,
+            "14:03",
+            Change(6, "b", "14:03", 7300, "expired", 5, "a") with
+            {
+                IsAtLeast = true,
+                Steps = [new("silence", 1999.9), new("grant", 7300)],
+            });
         var timeline = LeadershipTimeline.Build(snapshot, new FixedClock());
-        Assert.Equal("a stopped renewing its lease; b took over after at least 7.3 s", TransitionText.Describe(timeline.Transitions[0]));
-        Assert.EndsWith("last failover at least 7.3 s, after a stopped renewing its lease", HealthOf(snapshot), StringComparison.Ordinal);
+        Assert.Equal(
+            "a stopped renewing its lease; b took over after at least 7.3 s",
+            TransitionText.Describe(timeline.Transitions[0]));
+        Assert.EndsWith(
+            "last failover at least 7.3 s, after a stopped renewing its lease",
+            HealthOf(snapshot),
+            StringComparison.Ordinal);
         Assert.Contains("No leader for **at least 7.3 s**", Report(snapshot), StringComparison.Ordinal);
-        Assert.Equal(TimeSpan.FromSeconds(7.3), Assert.Single(timeline.Segments, s => s.Kind == SegmentKind.Leaderless).Length);
+        Assert.Equal(
+            TimeSpan.FromSeconds(7.3), Assert.Single(timeline.Segments, s => s.Kind == SegmentKind.Leaderless).Length);
     }
 
     /// <summary>Older workers recorded a gap of a few milliseconds even if the reason was unknown.</summary>
@@ -49,7 +69,10 @@ public sealed class DisplayTextTests
     public void Gap_of_a_transition_with_an_unknown_reason_is_shown_as_unknown()
     {
         var snapshot = Led("b", 6, "14:03", Change(6, "b", "14:03", 1, "unknown", 5, "a"));
-        Assert.EndsWith("b took over after an unknown time", TransitionText.Describe(LeadershipTimeline.Build(snapshot, new FixedClock()).Transitions[0]), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "b took over after an unknown time",
+            TransitionText.Describe(LeadershipTimeline.Build(snapshot, new FixedClock()).Transitions[0]),
+            StringComparison.Ordinal);
         Assert.Contains("The leaderless time is unknown", Report(snapshot), StringComparison.Ordinal);
     }
 
@@ -57,15 +80,21 @@ public sealed class DisplayTextTests
     public void Health_summary_names_the_node_count_the_leader_and_the_last_failover()
     {
         Assert.Equal("0 nodes, node-2 has led since 14:03, last failover 12 ms, graceful", HealthOf(s_afterHandover));
-        Assert.Equal("0 nodes, n1 has led since 20 Nov 14:03, no failovers recorded", HealthOf(Led("n1", 5, "14:03") with
-        {
-            Leader = new Leader("n1", "1", null, 5, FixedClock.At("14:03").AddDays(-1)),
-        }));
+        Assert.Equal(
+            "0 nodes, n1 has led since 20 Nov 14:03, no failovers recorded",
+            HealthOf(Led("n1", 5, "14:03") with
+            {
+                Leader = new Leader("n1", "1", null, 5, FixedClock.At("14:03").AddDays(-1)),
+            }));
         Assert.EndsWith("last failover 2.1 s, after n1 stopped renewing its lease", HealthOf(
             Led("n2", 6, "14:03", Change(6, "n2", "14:03", 2100, "expired", 5, "n1"))), StringComparison.Ordinal);
         Assert.EndsWith("last failover 30 ms, after the process of n1 exited", HealthOf(
             Led("n2", 6, "14:03", Change(6, "n2", "14:03", 30, "died", 5, "n1"))), StringComparison.Ordinal);
-        Assert.Contains("no leader since 14:09", HealthOf(s_afterHandover with { Leader = null, Vacancy = new(FixedClock.At("14:09:30"), false, null, true) }), StringComparison.Ordinal);
+        Assert.Contains(
+            "no leader since 14:09",
+            HealthOf(
+                s_afterHandover with { Leader = null, Vacancy = new(FixedClock.At("14:09:30"), false, null, true) }),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -89,7 +118,8 @@ public sealed class DisplayTextTests
 
         static (string, string) Summarize(string at)
         {
-            var summary = HistoricalSummary.Create("e", LeadershipTimeline.Build(s_afterHandover, new FixedClock()), FixedClock.At(at), FixedClock.Now);
+            var summary = HistoricalSummary.Create(
+                "e", LeadershipTimeline.Build(s_afterHandover, new FixedClock()), FixedClock.At(at), FixedClock.Now);
             return (summary.Headline, summary.Detail);
         }
     }
@@ -99,7 +129,11 @@ public sealed class DisplayTextTests
     {
         var snapshot = s_afterHandover with
         {
-            Jobs = [new JobState { Job = "a_b", Schedule = "once", State = "failed" }, new JobState { Job = "c", Schedule = "once", State = "done" }],
+            Jobs =
+            [
+                new JobState { Job = "a_b", Schedule = "once", State = "failed" },
+                new JobState { Job = "c", Schedule = "once", State = "done" },
+            ],
         };
         Assert.Equal(
             "**e**, 2026-11-21T14:03:00.000Z: node-1 resigned (term 5); **node-2** became leader in term 6.\n"
@@ -114,10 +148,12 @@ public sealed class DisplayTextTests
     public void Names_in_an_incident_report_cannot_inject_line_breaks_or_markup()
     {
         const string odd = "a\n# b\u2028[x](http://evil) <b> `c` *d* |\u202e@e";
-        var snapshot = Led(odd, 6, "14:03", Change(6, odd, "14:03", 12, "**x**\n", 5, odd) with { Steps = [new(odd, 1)] });
+        var snapshot =
+            Led(odd, 6, "14:03", Change(6, odd, "14:03", 12, "**x**\n", 5, odd) with { Steps = [new(odd, 1)] });
         var report = Report(snapshot);
         Assert.Equal(3, report.Count(c => c == '\n'));
-        Assert.Contains("**``a # b [x](http://evil) <b> `c` *d* | @e``** became leader", report, StringComparison.Ordinal);
+        Assert.Contains(
+            "**``a # b [x](http://evil) <b> `c` *d* | @e``** became leader", report, StringComparison.Ordinal);
         Assert.DoesNotContain('\u202e', report);
         Assert.DoesNotContain('\u2028', report);
     }
@@ -130,13 +166,21 @@ public sealed class DisplayTextTests
         Assert.Equal(100, breakdown.Phases[^1].Left + breakdown.Phases[^1].Width, 6);
         foreach (var (one, next) in breakdown.Phases.Zip(breakdown.Phases.Skip(1)))
             Assert.Equal(one.Left + one.Width, next.Left, 6);
-        Assert.Null(FailoverBreakdown.OfLast(LeadershipTimeline.Build(Led("n", 5, "14:01", Change(5, "n", "14:01", reason: "first")), new FixedClock())));
+        Assert.Null(
+            FailoverBreakdown.OfLast(
+                LeadershipTimeline.Build(
+                    Led("n", 5, "14:01", Change(5, "n", "14:01", reason: "first")), new FixedClock())));
 
-        var odd = Led("b", 6, "14:03", Change(6, "b", "14:03", 12) with { Steps = [new("x", -4), new("y", double.MaxValue), new("grant", 0)] });
+        var odd = Led(
+            "b",
+            6,
+            "14:03",
+            Change(6, "b", "14:03", 12) with { Steps = [new("x", -4), new("y", double.MaxValue), new("grant", 0)] });
         Assert.Equal(0, FailoverBreakdown.OfLast(LeadershipTimeline.Build(odd, new FixedClock()))!.TotalMs);
     }
 
-    private static string HealthOf(MonitorSnapshot snapshot) => HealthSummary.Format(snapshot, LeadershipTimeline.Build(snapshot, new FixedClock()), FixedClock.Now);
+    private static string HealthOf(MonitorSnapshot snapshot) =>
+        HealthSummary.Format(snapshot, LeadershipTimeline.Build(snapshot, new FixedClock()), FixedClock.Now);
 
     private static string Report(MonitorSnapshot snapshot)
     {

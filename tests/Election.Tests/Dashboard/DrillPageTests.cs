@@ -32,20 +32,32 @@ public sealed class DrillPageTests : PageTestBase
         Assert.True(result.Success, page);
         Assert.True(long.Parse(result.Groups[1].Value, CultureInfo.InvariantCulture) > 0);
         await Wait.UntilAsync(
-            async () => Regex.IsMatch(await dashboard.PageAsync(), "data-label=\"Leaderless time\"[^>]*>[\\d.]+ (ms|s)</td>"), "the leaderless time is shown");
-        Assert.Contains("<th role=\"rowheader\" scope=\"row\" class=\"lead-cell\">Resign</th>", page, StringComparison.Ordinal);
+            async () =>
+                Regex.IsMatch(await dashboard.PageAsync(), "data-label=\"Leaderless time\"[^>]*>[\\d.]+ (ms|s)</td>"),
+            "the leaderless time is shown");
+        Assert.Contains(
+            "<th role=\"rowheader\" scope=\"row\" class=\"lead-cell\">Resign</th>", page, StringComparison.Ordinal);
         Assert.Matches("(?s)Last test:</b> Resign on n1.*n2 became leader.*href=\"#drills\">All results", page);
         // The worker's output arrives through a pipe, possibly after the page has updated.
         await Wait.UntilAsync(
-            () => first.Output.Any(l => l.EndsWith("reason=resigned", StringComparison.Ordinal)), "n1 prints that it resigned");
+            () => first.Output.Any(l => l.EndsWith("reason=resigned", StringComparison.Ordinal)),
+            "n1 prints that it resigned");
 
         // A selected member that is not the leader rejects the request.
         var member = Regex.Match(await admin.FormsAsync(), "<option value=\"(n1#[^\"]+)\"").Groups[1].Value;
         Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("pause", member)).Status);
-        await dashboard.PageAsync("data-drill=\"2\" data-state=\"refused\"", "rejected: the node is not the leader (409)", "Pause renewals, 5 s");
+        await dashboard.PageAsync(
+            "data-drill=\"2\" data-state=\"refused\"",
+            "rejected: the node is not the leader (409)",
+            "Pause renewals, 5 s");
 
         Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("run-job")).Status);
-        await dashboard.PageAsync("data-drill=\"3\" data-state=\"obeyed\"", "Run now: stale-members", "n2 accepted the job", "Last runs of stale-members", "done on n2");
+        await dashboard.PageAsync(
+            "data-drill=\"3\" data-state=\"obeyed\"",
+            "Run now: stale-members",
+            "n2 accepted the job",
+            "Last runs of stale-members",
+            "done on n2");
     }
 
     [Fact]
@@ -69,9 +81,11 @@ public sealed class DrillPageTests : PageTestBase
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", host: "elsewhere.example")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("explode")).Status);
         Assert.Equal(HttpStatusCode.BadRequest, (await admin.SendAsync("resign", node: "n1#another life")).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, await admin.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
+        Assert.Equal(
+            HttpStatusCode.BadRequest, await admin.Http.StatusAsync($"/admin?token={PageToken}", "elsewhere.example"));
 
-        Assert.DoesNotContain(ResultsCaption, await dashboard.PageAsync("Healthy: n1 has led"), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            ResultsCaption, await dashboard.PageAsync("Healthy: n1 has led"), StringComparison.Ordinal);
         Assert.True((await worker.ElectionAsync()).GetProperty("isLeader").GetBoolean());
     }
 
@@ -86,7 +100,12 @@ public sealed class DrillPageTests : PageTestBase
         var form = Visitor.Fields(await visitor.FormsAsync("24h"), "resign");
 
         var responses = await Task.WhenAll(visitor.SendAsync(form), visitor.SendAsync(form));
-        Assert.All(responses, a => Assert.Equal((HttpStatusCode.SeeOther, "./?range=24h#drills"), (a.StatusCode, a.Headers.Location!.OriginalString)));
+        Assert.All(
+            responses,
+            a =>
+                Assert.Equal(
+                    (HttpStatusCode.SeeOther, "./?range=24h#drills"),
+                    (a.StatusCode, a.Headers.Location!.OriginalString)));
         await dashboard.PageAsync(ResultsCaption + "1<", "data-drill=\"1\" data-state=\"changed\"");
 
         // After the redirect, the page has a form with a new nonce.
@@ -125,13 +144,21 @@ public sealed class DrillPageTests : PageTestBase
     {
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
-        Assert.Contains("<h1>Failover tests require admin access to the election page.</h1>", (await visitor.SendAsync("resign")).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "<h1>Failover tests require admin access to the election page.</h1>",
+            (await visitor.SendAsync("resign")).Text,
+            StringComparison.Ordinal);
         using var wrong = await visitor.Http.GetAsync("/admin?token=another");
-        Assert.Contains("href=\"./\">Back to the election page</a>", await wrong.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains(
+            "href=\"./\">Back to the election page</a>",
+            await wrong.Content.ReadAsStringAsync(),
+            StringComparison.Ordinal);
 
         await visitor.OpenAsync(PageToken);
-        using var gone = await visitor.SendAsync(Visitor.Fields(await visitor.FormsAsync("1m"), "resign", node: "n1#a life before"));
-        Assert.Equal((HttpStatusCode.BadRequest, "text/html"), (gone.StatusCode, gone.Content.Headers.ContentType!.MediaType));
+        using var gone =
+            await visitor.SendAsync(Visitor.Fields(await visitor.FormsAsync("1m"), "resign", node: "n1#a life before"));
+        Assert.Equal(
+            (HttpStatusCode.BadRequest, "text/html"), (gone.StatusCode, gone.Content.Headers.ContentType!.MediaType));
         var text = await gone.Content.ReadAsStringAsync();
         Assert.Contains("no longer exists. Reload the page.", text, StringComparison.Ordinal);
         Assert.Contains("href=\"./?range=1m\">Back to the election page</a>", text, StringComparison.Ordinal);
@@ -142,7 +169,10 @@ public sealed class DrillPageTests : PageTestBase
     {
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
-        using (var prefetch = new HttpRequestMessage(HttpMethod.Get, $"/admin?token={PageToken}") { Headers = { { "Sec-Purpose", "prefetch;prerender" } } })
+        using (var prefetch = new HttpRequestMessage(HttpMethod.Get, $"/admin?token={PageToken}")
+        {
+            Headers = { { "Sec-Purpose", "prefetch;prerender" } },
+        })
         using (var unused = await visitor.Http.SendAsync(prefetch))
             Assert.Equal(HttpStatusCode.ServiceUnavailable, unused.StatusCode);
         Assert.Equal(HttpStatusCode.OK, await visitor.OpenAsync(PageToken));
@@ -154,8 +184,11 @@ public sealed class DrillPageTests : PageTestBase
 
         using var form = new FormUrlEncodedContent([new("key", visitor.Key)]);
         using var created = await visitor.Http.PostAsync("/admin", form);
-        var link = Regex.Match(await created.Content.ReadAsStringAsync(), "<code>http://127.0.0.1:[0-9]+/admin\\?token=([0-9a-f]+)</code>").Groups[1].Value;
-        Assert.Equal([HttpStatusCode.OK, HttpStatusCode.Unauthorized], [await late.OpenAsync(link), await late.OpenAsync(link)]);
+        var link = Regex.Match(
+            await created.Content.ReadAsStringAsync(),
+            "<code>http://127.0.0.1:[0-9]+/admin\\?token=([0-9a-f]+)</code>").Groups[1].Value;
+        Assert.Equal(
+            [HttpStatusCode.OK, HttpStatusCode.Unauthorized], [await late.OpenAsync(link), await late.OpenAsync(link)]);
         using var none = new FormUrlEncodedContent([new("key", "")]);
         using var refused = await visitor.Http.PostAsync("/admin", none);
         Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
@@ -182,7 +215,10 @@ public sealed class DrillPageTests : PageTestBase
     public async Task Tokens_appear_in_neither_the_page_nor_traces()
     {
         var captured = new ConcurrentQueue<string>();
-        using var listener = Spans.Listen(span => captured.Enqueue($"{span.DisplayName} {string.Join(' ', span.TagObjects)}"), "Microsoft.AspNetCore", "System.Net.Http");
+        using var listener = Spans.Listen(
+            span => captured.Enqueue($"{span.DisplayName} {string.Join(' ', span.TagObjects)}"),
+            "Microsoft.AspNetCore",
+            "System.Net.Http");
         await LeaderAsync("--node-id n1", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Healthy: n1 has led");
@@ -195,7 +231,8 @@ public sealed class DrillPageTests : PageTestBase
         Assert.DoesNotContain(captured, ContainsToken);
 
         static bool ContainsToken(string text) => new[] { PageToken, WorkersToken }.Any(token =>
-            text.Contains(token, StringComparison.Ordinal) || text.Contains(Uri.EscapeDataString(token), StringComparison.Ordinal));
+            text.Contains(token, StringComparison.Ordinal) ||
+            text.Contains(Uri.EscapeDataString(token), StringComparison.Ordinal));
     }
 
     [Fact]
@@ -207,7 +244,8 @@ public sealed class DrillPageTests : PageTestBase
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         await visitor.SendAsync("resign");
-        await dashboard.PageAsync("rejected: the node and the election page have different values of ELECTION_ADMIN_TOKEN (401)");
+        await dashboard.PageAsync(
+            "rejected: the node and the election page have different values of ELECTION_ADMIN_TOKEN (401)");
 
         // An address from the store is used only if it is a loopback address and the expected node responds there.
         var port = worker.Http.BaseAddress!.Port;
@@ -244,5 +282,6 @@ public sealed class DrillPageTests : PageTestBase
     [InlineData("ftp://127.0.0.1:5081", false)]
     [InlineData("127.0.0.1:5081", false)]
     [InlineData(null, false)]
-    public void Drills_are_sent_only_to_loopback_base_URLs(string? address, bool allowed) => Assert.Equal(allowed, NodeClient.DrillUrl(address) is not null);
+    public void Drills_are_sent_only_to_loopback_base_URLs(string? address, bool allowed) =>
+        Assert.Equal(allowed, NodeClient.DrillUrl(address) is not null);
 }

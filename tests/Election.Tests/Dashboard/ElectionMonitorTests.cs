@@ -47,9 +47,11 @@ public sealed class ElectionMonitorTests : PageTestBase
             await Wait.UntilAsync(() => _historyReads >= 7, "the history is read again");
             var next = changed.Next;
             var leaseEndsAt = monitor.Snapshot.LeaseEndsAt;
-            Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, TimeSpan.FromMinutes(2), CancellationToken.None));
+            Assert.Equal(
+                RenewAnswer.Renewed, await store.RenewAsync(term, TimeSpan.FromMinutes(2), CancellationToken.None));
             await Wait.UntilAsync(() => monitor.Snapshot.LeaseEndsAt > leaseEndsAt, "the renewal is seen");
-            await store.HeartbeatAsync(new Member(Election, new CandidateId("n2", "1"), Role.Follower, 0, null, 0), CancellationToken.None);
+            await store.HeartbeatAsync(
+                new Member(Election, new CandidateId("n2", "1"), Role.Follower, 0, null, 0), CancellationToken.None);
             await WaitForListReadsAsync(2);
             Assert.False(next.IsCompleted);
             Assert.Contains(monitor.Snapshot.Members, m => m.Id.NodeId == "n2");
@@ -59,8 +61,19 @@ public sealed class ElectionMonitorTests : PageTestBase
         });
 
         ValueTask AppendAsync(double gap) => store.AppendAsync(
-            term, Transition.Log, new Transition { Term = term.Token, Node = "n1", At = DateTimeOffset.UnixEpoch, LeaderlessMs = gap, Steps = [new("grant", gap)] }.ToJson(),
-            Transition.Kept, CancellationToken.None);
+            term,
+            Transition.Log,
+            new Transition
+            {
+                Term = term.Token,
+                Node = "n1",
+                At = DateTimeOffset.UnixEpoch,
+                LeaderlessMs = gap,
+                Steps = [new("grant", gap)],
+            }
+                .ToJson(),
+            Transition.Kept,
+            CancellationToken.None);
     }
 
     private InterceptedStore WithReadCounters(IElectionStore store) => new(store)
@@ -75,12 +88,14 @@ public sealed class ElectionMonitorTests : PageTestBase
         var changed = new ChangeSignal();
         var viewers = new ViewerActivity(BootClock.Instance, TimeSpan.FromMinutes(5));
         viewers.RecordView();
-        var monitor = new ElectionMonitor(Election, "memory", BootClock.Instance, changed, viewers, NullLogger.Instance);
+        var monitor =
+            new ElectionMonitor(Election, "memory", BootClock.Instance, changed, viewers, NullLogger.Instance);
         using var stop = new CancellationTokenSource();
         var running = monitor.RunAsync(store, stop.Token);
         try
         {
-            await Wait.UntilAsync(() => monitor.Snapshot is { IsComplete: true, Leader: not null }, "the initial reads are complete");
+            await Wait.UntilAsync(
+                () => monitor.Snapshot is { IsComplete: true, Leader: not null }, "the initial reads are complete");
             await WaitForListReadsAsync(2);
             await test(monitor, changed);
         }
@@ -95,6 +110,7 @@ public sealed class ElectionMonitorTests : PageTestBase
     private Task WaitForListReadsAsync(int times)
     {
         var from = Volatile.Read(ref _listReads);
-        return Wait.UntilAsync(() => Volatile.Read(ref _listReads) >= from + times, $"the members are read {times} more times");
+        return Wait.UntilAsync(
+            () => Volatile.Read(ref _listReads) >= from + times, $"the members are read {times} more times");
     }
 }

@@ -14,5 +14,6 @@ internal sealed class FixedClock : TimeProvider
     public override long GetTimestamp() => TimeSpan.TicksPerHour;
 
     /// <summary>Returns a time of day on the clock's date.</summary>
-    public static DateTimeOffset At(string time) => new(Now.Date + TimeSpan.Parse(time, CultureInfo.InvariantCulture), TimeSpan.Zero);
+    public static DateTimeOffset At(string time) =>
+        new(Now.Date + TimeSpan.Parse(time, CultureInfo.InvariantCulture), TimeSpan.Zero);
 }

@@ -27,22 +27,37 @@ public sealed class JobsPageTests : PageTestBase
             LastTerm = 7,
             Runs = 3,
         });
-        await WriteAsync(new JobState { Job = "migrations", Schedule = "once", State = "failed", LastError = error, LastDurationMs = 1234, Runs = 1 });
-        await WriteAsync(new JobState { Job = "overdue", Schedule = "every 1s", NextRun = now - TimeSpan.FromSeconds(5) });
+        await WriteAsync(new JobState
+        {
+            Job = "migrations", Schedule = "once", State = "failed", LastError = error, LastDurationMs = 1234, Runs = 1,
+        });
+        await WriteAsync(
+            new JobState { Job = "overdue", Schedule = "every 1s", NextRun = now - TimeSpan.FromSeconds(5) });
         var dashboard = await DashboardAsync(Memory);
 
-        var page = await dashboard.PageAsync(">reindex</th>", ">migrations</th>", "n1 has led leader-election-demo since");
-        Assert.Contains("<progress class=\"progress\" max=\"100\" value=\"42\" aria-label=\"Progress of reindex\">42 %</progress>", page, StringComparison.Ordinal);
+        var page =
+            await dashboard.PageAsync(">reindex</th>", ">migrations</th>", "n1 has led leader-election-demo since");
+        Assert.Contains(
+            "<progress class=\"progress\" max=\"100\" value=\"42\" aria-label=\"Progress of reindex\">42 %</progress>",
+            page,
+            StringComparison.Ordinal);
         Assert.Matches("data-tick=\"in\" data-at=\"[^\"]+\">2 h 29 min</span>", page);
         Assert.Contains("3 jobs run only on this node", page, StringComparison.Ordinal);
         Assert.Contains("1.2 s", page, StringComparison.Ordinal);
-        Assert.Contains($"<pre>{error.Replace("<", "&lt;", StringComparison.Ordinal).Replace(">", "&gt;", StringComparison.Ordinal)}</pre>", page, StringComparison.Ordinal);
+        Assert.Contains(
+            $"<pre>{error.Replace("<", "&lt;", StringComparison.Ordinal).Replace(">", "&gt;", StringComparison.Ordinal)}</pre>",
+            page,
+            StringComparison.Ordinal);
         Assert.Contains("<tr role=\"row\" id=\"job-leader-election-demo-migrations\">", page, StringComparison.Ordinal);
-        Assert.Contains("<tr role=\"row\" class=\"error\" id=\"error-leader-election-demo-migrations\">", page, StringComparison.Ordinal);
+        Assert.Contains(
+            "<tr role=\"row\" class=\"error\" id=\"error-leader-election-demo-migrations\">",
+            page,
+            StringComparison.Ordinal);
         Assert.Matches("<span class=\"secondary\">\\s*due\\s*</span>", page);
         Assert.Contains("not scheduled", page, StringComparison.Ordinal);
 
-        ValueTask WriteAsync(JobState state) => Memory.WriteAsync(term, JobState.KeyPrefix + state.Job, state.ToJson(), CancellationToken.None);
+        ValueTask WriteAsync(JobState state) =>
+            Memory.WriteAsync(term, JobState.KeyPrefix + state.Job, state.ToJson(), CancellationToken.None);
     }
 
     [Fact]
@@ -59,13 +74,21 @@ public sealed class JobsPageTests : PageTestBase
             DurationMs = i,
             Error = i == 22 ? "no <space> left" : null,
         }).ToList();
-        await Memory.WriteAsync(term, "jobs/reindex", new JobState { Job = "reindex", Schedule = "every 1s", LastRun = now, Runs = 25 }.ToJson(), CancellationToken.None);
+        await Memory.WriteAsync(
+            term,
+            "jobs/reindex",
+            new JobState { Job = "reindex", Schedule = "every 1s", LastRun = now, Runs = 25 }.ToJson(),
+            CancellationToken.None);
         await Memory.WriteAsync(term, "jobs/reindex/runs", PastRun.ToJson(runs), CancellationToken.None);
         var dashboard = await DashboardAsync(Memory);
 
         var page = await dashboard.PageAsync("<legend class=\"visually-hidden\">Last runs of reindex</legend>");
         Assert.Equal(20, Regex.Count(page, "<input type=\"radio\" name=\"runs-leader-election-demo-reindex\""));
-        Assert.Matches("(?s)<b data-outcome=\"failed\">failed</b> on n1, term\\s*<span class=\"term\" title=\"1797993619423483\" data-term=\"1797993619423483\">&#x2026;3483</span>.{0,40}took 22 ms.{0,200}no &lt;space&gt; left", page);
+        Assert.Matches(
+            "(?s)<b data-outcome=\"failed\">failed</b> on n1, term\\s*<span class=\"term\" " +
+            "title=\"1797993619423483\" data-term=\"1797993619423483\">&#x2026;3483</span>.{0,40}took 22 " +
+            "ms.{0,200}no &lt;space&gt; left",
+            page);
         // A waiting job shows the outcome of its last run, and its runs appear below the timeline.
         Assert.Contains("waiting, last run done", page, StringComparison.Ordinal);
         Assert.Contains("<p class=\"lane-job\" aria-hidden=\"true\">reindex</p>", page, StringComparison.Ordinal);

@@ -11,7 +11,9 @@ public sealed class LaneTests
     [Fact]
     public void Gap_narrower_than_a_pixel_is_drawn_with_its_duration()
     {
-        var lane = CreateLane(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 12, previous: 5, before: "n1")), TimelineRange.Day);
+        var lane = CreateLane(
+            Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 12, previous: 5, before: "n1")),
+            TimelineRange.Day);
         var gap = Assert.Single(lane.Gaps);
         Assert.Equal(TimeSpan.FromMilliseconds(12), gap.Length);
         Assert.True(gap.Width > 0.1);
@@ -21,10 +23,11 @@ public sealed class LaneTests
     [Fact]
     public void Gaps_too_close_to_distinguish_are_merged()
     {
-        var history = Enumerable.Range(1, 200).Select(i => Change(i, $"n{i % 3}", "14:00", 12, previous: i - 1, before: $"n{(i - 1) % 3}") with
-        {
-            At = FixedClock.At("14:00") + TimeSpan.FromSeconds(i),
-        }).ToArray();
+        var history = Enumerable.Range(1, 200)
+            .Select(i => Change(i, $"n{i % 3}", "14:00", 12, previous: i - 1, before: $"n{(i - 1) % 3}") with
+            {
+                At = FixedClock.At("14:00") + TimeSpan.FromSeconds(i),
+            }).ToArray();
         var lane = CreateLane(Led("n2", 200, "14:03:20", history), TimelineRange.Day);
         Assert.True(lane.Gaps.Count < 10, $"{lane.Gaps.Count} gaps were drawn.");
         Assert.Equal(200, lane.Gaps.Sum(g => g.Count));
@@ -38,10 +41,11 @@ public sealed class LaneTests
     [Fact]
     public void Day_with_many_leader_changes_has_a_bounded_number_of_boxes()
     {
-        var history = Enumerable.Range(1, Transition.Kept).Select(i => Change(i, $"n{i % 3}", "14:00", 900, previous: i - 1, before: $"n{(i - 1) % 3}") with
-        {
-            At = FixedClock.Now - TimeSpan.FromMinutes(3.5 * (Transition.Kept - i) + 1),
-        }).ToArray();
+        var history = Enumerable.Range(1, Transition.Kept)
+            .Select(i => Change(i, $"n{i % 3}", "14:00", 900, previous: i - 1, before: $"n{(i - 1) % 3}") with
+            {
+                At = FixedClock.Now - TimeSpan.FromMinutes(3.5 * (Transition.Kept - i) + 1),
+            }).ToArray();
         var lane = CreateLane(Led("n1", Transition.Kept, "14:09", history), TimelineRange.Day);
         Assert.InRange(lane.Boxes.Count + lane.Gaps.Count, 100, 900);
         AssertInBounds(lane);
@@ -50,10 +54,17 @@ public sealed class LaneTests
     [Fact]
     public void Segments_are_clipped_at_both_edges_of_the_lane()
     {
-        var snapshot = Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"));
-        var lane = Lane.Create(LeadershipTimeline.Build(snapshot, new FixedClock()), FixedClock.At("14:02"), FixedClock.At("14:04"), TimelineRange.Minute);
+        var snapshot =
+            Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"));
+        var lane = Lane.Create(
+            LeadershipTimeline.Build(snapshot, new FixedClock()),
+            FixedClock.At("14:02"),
+            FixedClock.At("14:04"),
+            TimelineRange.Minute);
         Assert.Equal(["n1", "n2"], lane.Boxes.Select(b => b.Segment.Node));
-        Assert.Equal((0.0, 50.0), (lane.Boxes[0].Left, Math.Round(lane.Boxes[0].Left + lane.Boxes[0].Width + lane.Gaps[0].Width, 6)));
+        Assert.Equal(
+            (0.0, 50.0),
+            (lane.Boxes[0].Left, Math.Round(lane.Boxes[0].Left + lane.Boxes[0].Width + lane.Gaps[0].Width, 6)));
         Assert.Equal(FixedClock.At("14:04"), lane.Segments[^1].To);
     }
 
@@ -69,7 +80,12 @@ public sealed class LaneTests
     public void Gap_labels_do_not_overlap()
     {
         var gaps = Enumerable.Range(0, 40).Select(i => new LaneBox(
-            i * 2.5, 0.2, new TimelineSegment(SegmentKind.Leaderless, FixedClock.Now, FixedClock.Now), 1, TimeSpan.Zero)).ToList();
+            i * 2.5,
+            0.2,
+            new TimelineSegment(SegmentKind.Leaderless, FixedClock.Now, FixedClock.Now),
+            1,
+            TimeSpan.Zero))
+                .ToList();
         var row = LaneLabels.LayOutRow(gaps, _ => "12 ms");
         foreach (var (fit, width) in new[] { (LabelFit.Always, 270.0), (LabelFit.Wide, 760.0) })
         {
@@ -92,8 +108,10 @@ public sealed class LaneTests
     }
 
     private static Lane CreateLane(MonitorSnapshot snapshot, TimelineRange range) =>
-        Lane.Create(LeadershipTimeline.Build(snapshot, new FixedClock()), FixedClock.Now - range.Length, FixedClock.Now, range);
+        Lane.Create(
+            LeadershipTimeline.Build(snapshot, new FixedClock()), FixedClock.Now - range.Length, FixedClock.Now, range);
 
     private static void AssertInBounds(Lane lane) =>
-        Assert.All(lane.Boxes.Concat(lane.Gaps), b => Assert.True(b is { Left: >= 0, Width: > 0 } && b.Left + b.Width < 100.0001, $"{b}"));
+        Assert.All(lane.Boxes.Concat(lane.Gaps), b =>
+            Assert.True(b is { Left: >= 0, Width: > 0 } && b.Left + b.Width < 100.0001, $"{b}"));
 }

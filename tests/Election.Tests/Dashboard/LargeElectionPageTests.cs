@@ -19,12 +19,16 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
             await JoinAsync($"n{i:000}", i < 16 ? queried.Address : notQueried.Address);
         var dashboard = await AdminDashboardAsync();
         var version = Regex.Escape((await worker.ElectionAsync()).GetProperty("version").GetString()!);
-        const string reason = "Not queried: the page queries only the leader and the first 16 members of each election, up to 64 nodes";
+        const string reason =
+            "Not queried: the page queries only the leader and the first 16 members of each election, up to 64 nodes";
         await Wait.UntilAsync(
-            async () => await dashboard.PageAsync("Members <span class=\"count\">251</span>", "… and 50 more") is var page
-                && Regex.IsMatch(page, $"(?s)>z-last</th>.*data-role=\"leader\">leader</span>.*data-fact=\"version\">{version}</span>")
-                && Regex.Count(page, $"title=\"{reason}\"") == 2 * (200 - 16)
-                && !page.Contains("Not queried yet", StringComparison.Ordinal),
+            async () =>
+                await dashboard.PageAsync("Members <span class=\"count\">251</span>", "… and 50 more") is var page
+                    && Regex.IsMatch(
+                        page,
+                        $"(?s)>z-last</th>.*data-role=\"leader\">leader</span>.*data-fact=\"version\">{version}</span>")
+                    && Regex.Count(page, $"title=\"{reason}\"") == 2 * (200 - 16)
+                    && !page.Contains("Not queried yet", StringComparison.Ordinal),
             "the leader's row shows its version and the other rows explain why they have none");
 
         Assert.Empty(notQueried.Requests);
@@ -38,11 +42,23 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
     {
         var now = FixedClock.Now;
         var members = new CountingList([.. Enumerable.Range(0, 1000).Select(i =>
-            new Member("e", new CandidateId($"n{i}", "1"), Role.Follower, 0, null, 0, now, i < 3 ? now.AddMinutes(-1) : now))]);
+            new Member(
+                "e",
+                new CandidateId($"n{i}", "1"),
+                Role.Follower,
+                0,
+                null,
+                0,
+                now,
+                i < 3 ? now.AddMinutes(-1) : now))]);
         var snapshot = Snapshots.Led("n5", 7, "14:03") with { Members = members };
         var status = StatusSummary.Create(snapshot, new FixedClock());
-        Assert.Equal("n5 has led e since 14:03:00 UTC, but n0, n1 and 1 more stopped sending heartbeats.", status.Headline);
-        Assert.StartsWith("1000 nodes (3 unresponsive), ", HealthSummary.Format(snapshot, LeadershipTimeline.Build(snapshot, new FixedClock()), now), StringComparison.Ordinal);
+        Assert.Equal(
+            "n5 has led e since 14:03:00 UTC, but n0, n1 and 1 more stopped sending heartbeats.", status.Headline);
+        Assert.StartsWith(
+            "1000 nodes (3 unresponsive), ",
+            HealthSummary.Format(snapshot, LeadershipTimeline.Build(snapshot, new FixedClock()), now),
+            StringComparison.Ordinal);
         Assert.InRange(members.EnumerationCount, 1, 10);
     }
 
@@ -51,7 +67,8 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
     {
         string[] elections = [.. Enumerable.Range(0, 3).Select(i => $"e{i}")];
         foreach (var election in elections)
-            await Memory.AcquireAsync(new Candidacy(election, new CandidateId("n0", "1"), TimeSpan.FromMinutes(5)), CancellationToken.None);
+            await Memory.AcquireAsync(
+                new Candidacy(election, new CandidateId("n0", "1"), TimeSpan.FromMinutes(5)), CancellationToken.None);
         await SendHeartbeatsAsync();
         var dashboard = await DashboardAsync(Memory, $"LOCK_NAME={string.Join(',', elections)}");
         await dashboard.PageAsync("all 3 elections have a leader");
@@ -76,7 +93,9 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
             foreach (var election in elections)
             {
                 for (var i = 0; i < 100; i++)
-                    await Memory.HeartbeatAsync(new Member(election, new CandidateId($"n{i}", "1"), Role.Follower, 0, null, 0), CancellationToken.None);
+                    await Memory.HeartbeatAsync(
+                        new Member(election, new CandidateId($"n{i}", "1"), Role.Follower, 0, null, 0),
+                        CancellationToken.None);
             }
         }
     }

@@ -12,7 +12,19 @@ public sealed class LeaderLivenessTests
 {
     private static readonly MonitorSnapshot s_healthy = Led("a", 6, "14:03") with
     {
-        Members = [.. new[] { "a", "b" }.Select(n => new Member("e", new CandidateId(n, n == "a" ? "1" : "2"), Role.Follower, 0, null, 0, FixedClock.Now, FixedClock.Now))],
+        Members =
+        [
+            .. new[] { "a", "b" }.Select(n =>
+                new Member(
+                    "e",
+                    new CandidateId(n, n == "a" ? "1" : "2"),
+                    Role.Follower,
+                    0,
+                    null,
+                    0,
+                    FixedClock.Now,
+                    FixedClock.Now)),
+        ],
         LeaseEndsAt = TimeSpan.TicksPerHour + TimeSpan.TicksPerSecond * 6,
         LeaseDuration = TimeSpan.FromSeconds(10),
         RenewedAt = TimeSpan.TicksPerHour - TimeSpan.TicksPerSecond * 4,
@@ -23,20 +35,45 @@ public sealed class LeaderLivenessTests
     public void Unresponsive_leader_produces_a_warning_with_a_failover_countdown()
     {
         Assert.Equal(Condition.Healthy, StatusOf(s_healthy).Condition);
-        var unresponsive = s_healthy with { Liveness = new LeaderLiveness(6, FixedClock.At("14:09:58"), true, FixedClock.At("14:09:59")) };
+        var unresponsive = s_healthy with
+        {
+            Liveness = new LeaderLiveness(6, FixedClock.At("14:09:58"), true, FixedClock.At("14:09:59")),
+        };
         Assert.Equal(
-            (Condition.Warning, "a, the leader of e, is not responding.", "Failover occurs within", FixedClock.At("14:10:06")),
-            (StatusOf(unresponsive).Condition, StatusOf(unresponsive).Headline, StatusOf(unresponsive).CountdownLabel, StatusOf(unresponsive).FailoverBy!.Value));
-        Assert.Equal(("No other candidate is available to take over", null), (StatusOf(unresponsive with { Members = [unresponsive.Members[0]] }).CountdownLabel, StatusOf(unresponsive with { Members = [unresponsive.Members[0]] }).FailoverBy));
+            (
+                Condition.Warning,
+                "a, the leader of e, is not responding.",
+                "Failover occurs within",
+                FixedClock.At("14:10:06")),
+            (
+                StatusOf(unresponsive).Condition,
+                StatusOf(unresponsive).Headline,
+                StatusOf(unresponsive).CountdownLabel,
+                StatusOf(unresponsive).FailoverBy!.Value));
+        Assert.Equal(
+            ("No other candidate is available to take over", null),
+            (
+                StatusOf(unresponsive with { Members = [unresponsive.Members[0]] }).CountdownLabel,
+                StatusOf(unresponsive with { Members = [unresponsive.Members[0]] }).FailoverBy));
         // The leader has kept renewing for longer than a lease duration, so it is unreachable only from the page.
         Assert.Equal(
             ("a, the leader of e, is renewing its lease but not responding to this page.", null),
-            (StatusOf(unresponsive with { Liveness = new LeaderLiveness(6, FixedClock.At("14:09"), true, FixedClock.At("14:09:01")) }).Headline, StatusOf(s_healthy).CountdownLabel));
+            (
+                StatusOf(
+                    unresponsive with
+                    {
+                        Liveness = new LeaderLiveness(6, FixedClock.At("14:09"), true, FixedClock.At("14:09:01")),
+                    }).Headline,
+                StatusOf(s_healthy).CountdownLabel));
         // Probe results from an earlier term are ignored.
-        Assert.Equal(Condition.Healthy, StatusOf(unresponsive with { Liveness = unresponsive.Liveness! with { Term = 5 } }).Condition);
+        Assert.Equal(
+            Condition.Healthy,
+            StatusOf(unresponsive with { Liveness = unresponsive.Liveness! with { Term = 5 } }).Condition);
 
         var expired = StatusOf(unresponsive with { LeaseEndsAt = TimeSpan.TicksPerHour - TimeSpan.TicksPerSecond });
-        Assert.Equal((Condition.Leaderless, "e has had no leader since 14:09:58 UTC: a is not responding."), (expired.Condition, expired.Headline));
+        Assert.Equal(
+            (Condition.Leaderless, "e has had no leader since 14:09:58 UTC: a is not responding."),
+            (expired.Condition, expired.Headline));
     }
 
     [Fact]
@@ -56,7 +93,11 @@ public sealed class LeaderLivenessTests
         // The probe covers only the node's first election, which may be a different one.
         Assert.Null(LeaderLiveness.After(responding, 6, at.AddSeconds(1), ProbeResult.NotLeader)!.UnresponsiveSince);
         var led = LeaderLiveness.After(responding, 6, at, ProbeResult.Leader);
-        var failed = LeaderLiveness.After(LeaderLiveness.After(led, 6, at.AddSeconds(1), ProbeResult.NotLeader), 6, at.AddSeconds(2), ProbeResult.NoResponse);
+        var failed = LeaderLiveness.After(
+            LeaderLiveness.After(led, 6, at.AddSeconds(1), ProbeResult.NotLeader),
+            6,
+            at.AddSeconds(2),
+            ProbeResult.NoResponse);
         Assert.Equal((at.AddSeconds(1), at.AddSeconds(0.5)), (failed!.UnresponsiveSince!.Value, failed.EndedAt!.Value));
         Assert.Null(LeaderLiveness.After(failed, 6, at.AddSeconds(3), ProbeResult.Leader)!.UnresponsiveSince);
         Assert.Equal(failed, LeaderLiveness.After(failed, 7, at.AddSeconds(3), ProbeResult.NoResponse));
@@ -87,9 +128,14 @@ public sealed class LeaderLivenessTests
     public void Gap_is_exact_if_the_page_saw_the_previous_leader_stop_responding()
     {
         var history = new ObservedHistory();
-        var entry = Change(6, "b", "14:03", 1000, "expired", 5, "a") with { IsAtLeast = true, Steps = [new("silence", 9000), new("grant", 1000)] };
+        var entry = Change(6, "b", "14:03", 1000, "expired", 5, "a") with
+        {
+            IsAtLeast = true,
+            Steps = [new("silence", 9000), new("grant", 1000)],
+        };
         history.MarkUnresponsive(5, FixedClock.At("14:02:53"));
-        Assert.Equal((7000.0, false), (history.Merge([entry])[0].LeaderlessMs!.Value, history.Merge([entry])[0].IsAtLeast));
+        Assert.Equal(
+            (7000.0, false), (history.Merge([entry])[0].LeaderlessMs!.Value, history.Merge([entry])[0].IsAtLeast));
         // A time outside the recorded bounds indicates clock skew and is ignored.
         history.MarkUnresponsive(5, FixedClock.At("13:00"));
         Assert.Equal(entry, history.Merge([entry])[0]);

@@ -7,7 +7,8 @@ namespace AspireElection.Dashboard;
 /// <summary>Reads live updates as the page's script does: a full rendering first, then patches.</summary>
 internal sealed class LiveBoardReader(Stream live, CancellationToken cancellationToken) : IAsyncDisposable
 {
-    private readonly IAsyncEnumerator<SseItem<string>> _events = SseParser.Create(live).EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+    private readonly IAsyncEnumerator<SseItem<string>> _events =
+        SseParser.Create(live).EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
     private List<string> _parts = [];
 
     /// <summary>The length of each event, in characters. The first event is the full page.</summary>

@@ -11,7 +11,8 @@ public sealed class NodesTests : PageTestBase
     {
         // The page is complete only after a heartbeat, which the worker sends once per lease duration.
         var worker = await LeaderAsync("--node-id n1 --lease-duration 3s --node-timeout 10m");
-        using var redirecting = new StubHttpServer(_ => StubHttpServer.Http($"302 Found\r\nLocation: {worker.Http.BaseAddress}election"));
+        using var redirecting =
+            new StubHttpServer(_ => StubHttpServer.Http($"302 Found\r\nLocation: {worker.Http.BaseAddress}election"));
         using var oversized = new StubHttpServer(_ => StubHttpServer.Http("200 OK", $"[{new string(' ', 299_998)}]"));
         await JoinAsync("liar", redirecting.Address);
         await JoinAsync("flood", oversized.Address);
@@ -25,21 +26,29 @@ public sealed class NodesTests : PageTestBase
         // On a busy machine a query can time out, so wait for a later one to succeed.
         string[] expected =
         [
-            "data-fact=\"round-trip\"[^>]*>store latency (under )?[\\d.]+ m?s</span>", $"data-fact=\"version\">{version}</span>",
+            "data-fact=\"round-trip\"[^>]*>store latency (under )?[\\d.]+ m?s</span>",
+            $"data-fact=\"version\">{version}</span>",
             "(?s)(title=\"The node could not be queried\">(store latency )?&#x2014;</span>.*){4}",
-            "title=\"Not queried: DASHBOARD_WORKER_HOSTS does not allow this host\">&#x2014;</span>", "title=\"This node has no address\">&#x2014;</span>",
+            "title=\"Not queried: DASHBOARD_WORKER_HOSTS does not allow this host\">&#x2014;</span>",
+            "title=\"This node has no address\">&#x2014;</span>",
             $"title=\"A different node responded at {worker.Http.BaseAddress!.Authority}\">&#x2014;</span>",
             // A tooltip alone is not accessible by keyboard or touch.
-            "<span class=\"visually-hidden\">\\(The node could not be queried\\)</span>", "<span class=\"visually-hidden\">\\(This node has no address\\)</span>",
+            "<span class=\"visually-hidden\">\\(The node could not be queried\\)</span>",
+            "<span class=\"visually-hidden\">\\(This node has no address\\)</span>",
         ];
         await Wait.UntilAsync(
-            async () => await dashboard.PageAsync() is var page && expected.All(w => Regex.IsMatch(page, w)) && Regex.Count(page, $">{version}</span>") == 1,
+            async () =>
+                await dashboard.PageAsync() is var page && expected.All(w => Regex.IsMatch(page, w)) &&
+                Regex.Count(page, $">{version}</span>") == 1,
             string.Join(", ", expected),
             within: TimeSpan.FromMinutes(1));
     }
 
     [Theory]
-    [InlineData("worker-2", "http://localhost:15080/traces/resource/worker-2", "http://localhost:15080/structuredlogs/resource/worker-2")]
+    [InlineData(
+        "worker-2",
+        "http://localhost:15080/traces/resource/worker-2",
+        "http://localhost:15080/structuredlogs/resource/worker-2")]
     [InlineData("my-laptop", null, null)]
     public void Only_Aspire_replicas_have_links_to_traces_and_logs(string node, string? traces, string? logs)
     {
@@ -54,7 +63,8 @@ public sealed class NodesTests : PageTestBase
         await LeaderAsync("", "OTEL_SERVICE_NAME=worker", "OTEL_RESOURCE_ATTRIBUTES=service.instance.id=2");
         var dashboard = await DashboardAsync(null, "ASPIRE_DASHBOARD_LINK=http://localhost:15080");
         await dashboard.PageAsync(
-            "href=\"http://localhost:15080/traces/resource/worker-2\"", "href=\"http://localhost:15080/structuredlogs/resource/worker-2\"",
+            "href=\"http://localhost:15080/traces/resource/worker-2\"",
+            "href=\"http://localhost:15080/structuredlogs/resource/worker-2\"",
             "href=\"http://localhost:15080/traces/resource/worker\"");
         var plain = await DashboardAsync();
         Assert.DoesNotContain("/traces/resource/", await plain.PageAsync("worker-2 has led"), StringComparison.Ordinal);

@@ -34,19 +34,25 @@ public abstract class PageTestBase : IAsyncLifetime
     }
 
     protected static async Task<Term> LeadAsync(IElectionStore store, string node = "n1") =>
-        (await store.AcquireAsync(new Candidacy(Election, new CandidateId(node, "1"), TimeSpan.FromMinutes(1)), default)).Term;
+        (await store.AcquireAsync(
+            new Candidacy(Election, new CandidateId(node, "1"), TimeSpan.FromMinutes(1)), default)).Term;
 
     protected async Task JoinAsync(string node, string? address = null) =>
-        await Files.HeartbeatAsync(new Member(Election, new CandidateId(node, "1"), Role.Follower, 0, address, 0), default);
+        await Files.HeartbeatAsync(
+            new Member(Election, new CandidateId(node, "1"), Role.Follower, 0, address, 0), default);
 
-    private protected async Task<WorkerInProcess> LeaderAsync(string flags = "--node-id n1", params string[] variables) =>
+    private protected async Task<WorkerInProcess> LeaderAsync(
+        string flags = "--node-id n1", params string[] variables) =>
         Own(await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{Folder}\" {flags}", variables));
 
     /// <summary>Starts a worker process that accepts the drills of <see cref="AdminDashboardAsync"/>.</summary>
     private protected WorkerProcess StartWorker(string node, string leaseDuration = "10s") =>
-        Own(new WorkerProcess($"--lock-dir \"{Folder}\" --node-id {node} --lease-duration {leaseDuration}", $"ELECTION_ADMIN_TOKEN={WorkersToken}"));
+        Own(new WorkerProcess(
+            $"--lock-dir \"{Folder}\" --node-id {node} --lease-duration {leaseDuration}",
+            $"ELECTION_ADMIN_TOKEN={WorkersToken}"));
 
-    private protected async Task<DashboardInProcess> DashboardAsync(IElectionStore? store = null, params string[] variables) =>
+    private protected async Task<DashboardInProcess> DashboardAsync(
+        IElectionStore? store = null, params string[] variables) =>
         Own(await DashboardInProcess.StartAsync(Folder, store, variables));
 
     private protected Task<DashboardInProcess> AdminDashboardAsync() =>

@@ -14,14 +14,25 @@ public sealed class PageTests : PageTestBase
     public async Task Page_shows_the_leader_term_members_and_jobs()
     {
         var first = await LeaderAsync("--node-id n1 --priority 7");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2 --observer true");
+        await using var second =
+            await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2 --observer true");
         var dashboard = await DashboardAsync();
         string[] jobs = [">migrations</th>", ">cache-warming</th>", ">stale-members</th>", ">alerts</th>"];
         var page = await dashboard.PageAsync(
-            [.. jobs, "Healthy: n1 has led leader-election-demo since", "Members <span class=\"count\">2</span>", "data-state=\"skipped\"", "data-state=\"waiting\""]);
+            [
+                .. jobs,
+                "Healthy: n1 has led leader-election-demo since",
+                "Members <span class=\"count\">2</span>",
+                "data-state=\"skipped\"",
+                "data-state=\"waiting\"",
+            ]);
 
         var term = (await first.ElectionAsync()).GetProperty("term").GetInt64();
-        Assert.Contains($"<span class=\"value number\"><span class=\"term\" title=\"{term}\" data-term=\"{term}\">&#x2026;{term % 10_000:0000}</span>", page, StringComparison.Ordinal);
+        Assert.Contains(
+            $"<span class=\"value number\"><span class=\"term\" title=\"{term}\" " +
+            $"data-term=\"{term}\">&#x2026;{term % 10_000:0000}</span>",
+            page,
+            StringComparison.Ordinal);
         Assert.Contains("<span class=\"name\">n1</span>", page, StringComparison.Ordinal);
         Assert.Contains("data-role=\"leader\">leader</span>", page, StringComparison.Ordinal);
         Assert.Contains("data-role=\"other\">observer</span>", page, StringComparison.Ordinal);
@@ -38,10 +49,14 @@ public sealed class PageTests : PageTestBase
         await dashboard.PageAsync("n1 has led leader-election-demo since");
 
         store.Failure = new StoreUnavailableException("The store is not reachable; start it.");
-        var page = await dashboard.PageAsync("The leader of leader-election-demo is unknown", "The store is not reachable; start it.");
+        var page = await dashboard.PageAsync(
+            "The leader of leader-election-demo is unknown", "The store is not reachable; start it.");
         Assert.Contains("Showing the last known state, from ", page, StringComparison.Ordinal);
         Assert.Contains("<span class=\"name\">n1</span>", page, StringComparison.Ordinal);
-        Assert.Contains($"<span class=\"value number\"><span class=\"term\" title=\"{term.Token}\"", page, StringComparison.Ordinal);
+        Assert.Contains(
+            $"<span class=\"value number\"><span class=\"term\" title=\"{term.Token}\"",
+            page,
+            StringComparison.Ordinal);
         Assert.Contains("unknown while the store is unavailable", page, StringComparison.Ordinal);
 
         store.Failure = null;
@@ -88,6 +103,7 @@ public sealed class PageTests : PageTestBase
             await Files.ReleaseAsync(term, timeout.Token);
         }
 
-        Assert.True(delays.Min() < TimeSpan.FromSeconds(1), $"The changes were shown after {string.Join(", ", delays)}.");
+        Assert.True(
+            delays.Min() < TimeSpan.FromSeconds(1), $"The changes were shown after {string.Join(", ", delays)}.");
     }
 }

@@ -20,7 +20,8 @@ public sealed class PageViewTests
     {
         var view = Read(query);
         Assert.Null(view.Error);
-        Assert.Equal(at, view.At?.ToString("yyyy-MM-dd'T'HH:mm:ss.fff", System.Globalization.CultureInfo.InvariantCulture));
+        Assert.Equal(
+            at, view.At?.ToString("yyyy-MM-dd'T'HH:mm:ss.fff", System.Globalization.CultureInfo.InvariantCulture));
     }
 
     [Theory]
@@ -48,5 +49,6 @@ public sealed class PageViewTests
         Assert.True(Read(link[2..]).At >= at);
     }
 
-    private static PageView Read(string query) => PageView.Read(new QueryCollection(QueryHelpers.ParseQuery(query)), ["a", "b"], FixedClock.Now);
+    private static PageView Read(string query) =>
+        PageView.Read(new QueryCollection(QueryHelpers.ParseQuery(query)), ["a", "b"], FixedClock.Now);
 }

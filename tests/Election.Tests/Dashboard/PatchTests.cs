@@ -14,14 +14,17 @@ public sealed class PatchTests
         {
             var old = Lines(random.Next(60));
             // The next rendering is mostly the same as the previous one.
-            var next = old.SelectMany(l => random.Next(12) switch { 0 => [], 1 => [l, Line()], 2 => [Line()], _ => (string[])[l] }).ToArray();
+            var next = old.SelectMany(l =>
+                random.Next(12) switch { 0 => [], 1 => [l, Line()], 2 => [Line()], _ => (string[])[l] })
+                .ToArray();
             Assert.Equal(next, RoundTrip(old, next));
             Assert.Equal(old, RoundTrip(next, old));
         }
 
         string[] Lines(int count) => [.. Enumerable.Range(0, count).Select(_ => Line())];
 
-        string Line() => string.Concat(Enumerable.Range(0, random.Next(4)).Select(_ => words[random.Next(words.Length)]));
+        string Line() =>
+            string.Concat(Enumerable.Range(0, random.Next(4)).Select(_ => words[random.Next(words.Length)]));
     }
 
     [Fact]
@@ -29,9 +32,11 @@ public sealed class PatchTests
     {
         string[] old = [.. Enumerable.Range(0, 1000).Select(i => $"<td data-label=\"Row\">{i}</td>")];
         Assert.Equal("[]", Patch.Between(old, old));
-        Assert.Equal("[[500,\"x\",21,5]]", Patch.Between(old, [.. old[..500], "<td data-label=\"Row\">x</td>", .. old[501..]]));
+        Assert.Equal(
+            "[[500,\"x\",21,5]]", Patch.Between(old, [.. old[..500], "<td data-label=\"Row\">x</td>", .. old[501..]]));
         Assert.InRange(Patch.Between(old, [.. old[1..], "new"]).Length, 1, 60);
     }
 
-    private static List<string> RoundTrip(string[] old, string[] next) => LiveBoardReader.ApplyPatch([.. old], Patch.Between(old, next));
+    private static List<string> RoundTrip(string[] old, string[] next) =>
+        LiveBoardReader.ApplyPatch([.. old], Patch.Between(old, next));
 }

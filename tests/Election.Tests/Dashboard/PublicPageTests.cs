@@ -12,11 +12,16 @@ public sealed class PublicPageTests : PageTestBase
     public async Task Public_page_has_no_failover_tests_and_queries_no_workers()
     {
         await LeaderAsync();
-        var dashboard = await StartAsync("DASHBOARD_ADMIN_TOKEN=0123456789abcdef", "ELECTION_ADMIN_TOKEN=0123456789abcdef");
+        var dashboard =
+            await StartAsync("DASHBOARD_ADMIN_TOKEN=0123456789abcdef", "ELECTION_ADMIN_TOKEN=0123456789abcdef");
         var page = await dashboard.PageAsync(
-            "n1 has led", "so it is read-only", "It queries no workers for version and store latency", "Not queried: DASHBOARD_WORKER_HOSTS does not allow this host");
+            "n1 has led",
+            "so it is read-only",
+            "It queries no workers for version and store latency",
+            "Not queried: DASHBOARD_WORKER_HOSTS does not allow this host");
         Assert.DoesNotContain("run-a-drill", page, StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.NotFound, (await dashboard.Http.GetAsync("/admin?token=0123456789abcdef")).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.NotFound, (await dashboard.Http.GetAsync("/admin?token=0123456789abcdef")).StatusCode);
         using var form = new FormUrlEncodedContent([]);
         Assert.Equal(HttpStatusCode.NotFound, (await dashboard.Http.PostAsync("/drills", form)).StatusCode);
     }
@@ -29,7 +34,9 @@ public sealed class PublicPageTests : PageTestBase
         var dashboard = await StartAsync("DASHBOARD_WORKER_HOSTS=127.0.0.0/8");
         var version = (await worker.ElectionAsync()).GetProperty("version").GetString();
         await dashboard.PageAsync(
-            "It queries the workers at 127.0.0.0/8 for", $"data-fact=\"version\">{version}</span>", "Not queried: DASHBOARD_WORKER_HOSTS does not allow this host");
+            "It queries the workers at 127.0.0.0/8 for",
+            $"data-fact=\"version\">{version}</span>",
+            "Not queried: DASHBOARD_WORKER_HOSTS does not allow this host");
     }
 
     [Theory]
@@ -45,7 +52,9 @@ public sealed class PublicPageTests : PageTestBase
     public async Task Public_page_accepts_IP_addresses_and_the_configured_host_names(string host, bool accepted)
     {
         var dashboard = await StartAsync("DASHBOARD_HOSTS=elections.example.org,*.inner.example");
-        Assert.Equal(accepted ? HttpStatusCode.OK : HttpStatusCode.BadRequest, await dashboard.Http.StatusAsync("/health", host));
+        Assert.Equal(
+            accepted ? HttpStatusCode.OK : HttpStatusCode.BadRequest,
+            await dashboard.Http.StatusAsync("/health", host));
     }
 
     [Theory]
@@ -63,7 +72,9 @@ public sealed class PublicPageTests : PageTestBase
     public void Allowed_worker_hosts_match_names_addresses_and_ranges(string address, bool allowed)
     {
         var settings = DashboardSettings.Read(
-            ["--worker-hosts", "10.0.0.0/8,fd00::7,worker-1,*.workers.example", "--urls", "http://*:8080"], _ => null, [])!;
+            ["--worker-hosts", "10.0.0.0/8,fd00::7,worker-1,*.workers.example", "--urls", "http://*:8080"],
+            _ => null,
+            [])!;
         Assert.Equal(allowed, NodeClient.QueryUrl(address, settings.ToPageSettings()) is not null);
     }
 

@@ -11,7 +11,9 @@ public sealed class ScorecardTests : PageTestBase
     public async Task Running_all_tests_produces_a_scorecard_row_for_each_fault()
     {
         // The faults last 5 seconds and must outlast the lease.
-        await Task.WhenAll(Enumerable.Range(1, 3).Select(i => StartWorker($"n{i}", leaseDuration: "2500ms").WaitUntilListeningAsync()));
+        await Task.WhenAll(
+            Enumerable.Range(1, 3)
+                .Select(i => StartWorker($"n{i}", leaseDuration: "2500ms").WaitUntilListeningAsync()));
         var dashboard = await AdminDashboardAsync();
         await dashboard.PageAsync("Members <span class=\"count\">3</span>", "has led");
         using (var none = await dashboard.Http.GetAsync(new Uri("/scorecard.md", UriKind.Relative)))
@@ -24,11 +26,18 @@ public sealed class ScorecardTests : PageTestBase
 
         var card = "";
         await Wait.UntilAsync(
-            async () => (card = await dashboard.Http.GetStringAsync("/scorecard.md")).Contains("| Kill process |", StringComparison.Ordinal) && !card.Contains("still running", StringComparison.Ordinal),
+            async () =>
+                (card = await dashboard.Http.GetStringAsync("/scorecard.md"))
+                    .Contains("| Kill process |", StringComparison.Ordinal) &&
+                !card.Contains("still running", StringComparison.Ordinal),
             "the card is complete",
             () => card,
             TimeSpan.FromMinutes(3));
         foreach (var fault in new[] { "Resign", "Pause renewals, 5 s", "Disconnect from store, 5 s", "Kill process" })
-            Assert.True(Regex.IsMatch(card, $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d became leader (again )?in term …\d{{4}} \|$"), $"{fault}:\n{card}");
+            Assert.True(
+                Regex.IsMatch(
+                    card,
+                    $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d became leader (again )?in term …\d{{4}} \|$"),
+                $"{fault}:\n{card}");
     }
 }

@@ -9,24 +9,41 @@ public sealed class StartCommandTests
 
     [Theory]
     [InlineData("--lock-dir /tmp/a'b", "", "--node-id node-1 --store file --lock-dir '/tmp/a'\\''b'")]
-    [InlineData("--lock-name a,b --lock-dir /tmp/a", "", "--node-id node-1 --lock-name a --store file --lock-dir /tmp/a")]
-    [InlineData("", "ConnectionStrings__redis=h:1,password=geheim", "--node-id node-1 --store redis   # use the same ConnectionStrings__redis as the election page")]
-    [InlineData("", "ConnectionStrings__etcd=http://h:1", "--node-id node-1 --store etcd   # use the same ConnectionStrings__etcd as the election page")]
-    [InlineData("", "DATABASE_URL=postgres://u:geheim@h/d", "--node-id node-1 --store postgres   # use the same DATABASE_URL as the election page")]
-    [InlineData("--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102", "ELECTION_CLUSTER_KEY=geheim geheim geheim",
-        "--node-id a --store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102   # use the same ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running")]
+    [InlineData(
+        "--lock-name a,b --lock-dir /tmp/a", "", "--node-id node-1 --lock-name a --store file --lock-dir /tmp/a")]
+    [InlineData(
+        "",
+        "ConnectionStrings__redis=h:1,password=geheim",
+        "--node-id node-1 --store redis   # use the same ConnectionStrings__redis as the election page")]
+    [InlineData(
+        "",
+        "ConnectionStrings__etcd=http://h:1",
+        "--node-id node-1 --store etcd   # use the same ConnectionStrings__etcd as the election page")]
+    [InlineData(
+        "",
+        "DATABASE_URL=postgres://u:geheim@h/d",
+        "--node-id node-1 --store postgres   # use the same DATABASE_URL as the election page")]
+    [InlineData(
+        "--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102",
+        "ELECTION_CLUSTER_KEY=geheim geheim geheim",
+        "--node-id a --store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102   # use the same " +
+        "ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running")]
     public void Start_command_uses_the_same_store_as_the_page(string flags, string variable, string command)
     {
         var environment = variable.Split('=', 2);
         var problems = new List<string>();
         var settings = DashboardSettings.Read(
-            flags.Split(' ', StringSplitOptions.RemoveEmptyEntries), name => name == environment[0] ? environment[1] : null, problems);
+            flags.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            name => name == environment[0] ? environment[1] : null,
+            problems);
         Assert.Empty(problems);
         var actual = StartCommand.For(settings!, settings!.Elections[0]);
         Assert.Equal(Prefix + command, actual);
 
-        var words = actual[Prefix.Length..].Split('#')[0].Replace("'\\''", "\u0001", StringComparison.Ordinal).Replace("'", "", StringComparison.Ordinal)
+        var words = actual[Prefix.Length..].Split('#')[0].Replace("'\\''", "\u0001", StringComparison.Ordinal)
+            .Replace("'", "", StringComparison.Ordinal)
             .Replace('\u0001', '\'').Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Empty(SettingsReader.Read(words, name => name == environment[0] ? environment[1] : null, _ => null).Problems);
+        Assert.Empty(
+            SettingsReader.Read(words, name => name == environment[0] ? environment[1] : null, _ => null).Problems);
     }
 }

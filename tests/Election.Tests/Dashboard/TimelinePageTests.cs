@@ -15,12 +15,17 @@ public sealed class TimelinePageTests : PageTestBase
         {
             await using var dashboard = await DashboardInProcess.StartAsync(Folder);
             var page = await dashboard.PageAsync(
-                "node-1 resigned; node-2 took over after 12 ms", "<p>node-1 resigned; node-2 took over after 12 ms.</p>", "<b>drain</b> <span>3.2 ms</span>",
-                "class=\"gap-text", ">12 ms</text>", "class=\"box n0\"", "class=\"box n1\"", "last failover 12 ms, graceful");
+                "node-1 resigned; node-2 took over after 12 ms",
+                "<p>node-1 resigned; node-2 took over after 12 ms.</p>", "<b>drain</b> <span>3.2 ms</span>",
+                "class=\"gap-text", ">12 ms</text>", "class=\"box n0\"", "class=\"box n1\"",
+                "last failover 12 ms, graceful");
             Assert.Contains($"?election={Election}&amp;term={second.Token}", page, StringComparison.Ordinal);
             Assert.Contains("no leader for 12 ms", page, StringComparison.Ordinal);
             Assert.Contains("aria-current=\"true\">Auto</a>", page, StringComparison.Ordinal);
-            Assert.Contains("aria-current=\"true\">24 h</a>", await dashboard.Http.GetStringAsync("/?range=24h"), StringComparison.Ordinal);
+            Assert.Contains(
+                "aria-current=\"true\">24 h</a>",
+                await dashboard.Http.GetStringAsync("/?range=24h"),
+                StringComparison.Ordinal);
             Assert.DoesNotContain("style=", page, StringComparison.Ordinal);
         }
     }
@@ -53,13 +58,26 @@ public sealed class TimelinePageTests : PageTestBase
             var term = await LeadAsync(Memory, node);
             await boards.UntilAsync($"<title>{node} led in term {term.Token}");
             // A leader records its transition after it acquires the lease.
-            await WriteAsync(Memory, term, new Transition { Term = term.Token, Node = node, At = DateTimeOffset.UtcNow, Reason = "expired", PreviousNode = "gone", LeaderlessMs = 40 });
+            await WriteAsync(
+                Memory,
+                term,
+                new Transition
+                {
+                    Term = term.Token,
+                    Node = node,
+                    At = DateTimeOffset.UtcNow,
+                    Reason = "expired",
+                    PreviousNode = "gone",
+                    LeaderlessMs = 40,
+                });
             await boards.UntilAsync($"gone stopped renewing its lease; {node} took over after 40 ms");
             await Memory.ReleaseAsync(term, timeout.Token);
             await boards.UntilAsync("no leader since");
         }
 
-        Assert.Equal(HttpStatusCode.BadRequest, (await dashboard.Http.GetAsync(new Uri("/live?range=2h", UriKind.Relative))).StatusCode);
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await dashboard.Http.GetAsync(new Uri("/live?range=2h", UriKind.Relative))).StatusCode);
     }
 
     [Fact]
@@ -71,15 +89,25 @@ public sealed class TimelinePageTests : PageTestBase
 
         var history = await Transition.ReadAllAsync(Memory, Election, CancellationToken.None);
         var historical = await dashboard.Http.GetStringAsync(Path(history[0].At.AddSeconds(20)));
-        Assert.Contains($"node-1 had led {Election} in term &#x2026;{first.Token % 10_000:0000} since", historical, StringComparison.Ordinal);
+        Assert.Contains(
+            $"node-1 had led {Election} in term &#x2026;{first.Token % 10_000:0000} since",
+            historical,
+            StringComparison.Ordinal);
         Assert.Contains("Then there was no leader for 12 ms: node-1 resigned.", historical, StringComparison.Ordinal);
         Assert.Contains("<a href=\"./?range=1m\">Back to live view</a>", historical, StringComparison.Ordinal);
         Assert.Contains("data-historical=\"true\"", historical, StringComparison.Ordinal);
         Assert.Contains("class=\"at\"", historical, StringComparison.Ordinal);
         // The link of a list entry opens the term that the entry describes.
-        var link = historical.Split("class=\"when\" href=\"")[1].Split('"')[0].Replace("&amp;", "&", StringComparison.Ordinal);
-        Assert.Contains($"node-2 had led {Election} in term &#x2026;{second.Token % 10_000:0000}", await dashboard.Http.GetStringAsync(new Uri(link, UriKind.Relative)), StringComparison.Ordinal);
-        Assert.Contains("is unknown", await dashboard.Http.GetStringAsync(Path(history[0].At.AddDays(-1))), StringComparison.Ordinal);
+        var link =
+            historical.Split("class=\"when\" href=\"")[1].Split('"')[0].Replace("&amp;", "&", StringComparison.Ordinal);
+        Assert.Contains(
+            $"node-2 had led {Election} in term &#x2026;{second.Token % 10_000:0000}",
+            await dashboard.Http.GetStringAsync(new Uri(link, UriKind.Relative)),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "is unknown",
+            await dashboard.Http.GetStringAsync(Path(history[0].At.AddDays(-1))),
+            StringComparison.Ordinal);
 
         using var bad = await dashboard.Http.GetAsync(new Uri("/?at=<b>&range=1m", UriKind.Relative));
         Assert.Equal(HttpStatusCode.BadRequest, bad.StatusCode);
@@ -87,7 +115,8 @@ public sealed class TimelinePageTests : PageTestBase
         Assert.Contains("at is &#x27;&lt;b&gt;&#x27;; allowed: a time such as", page, StringComparison.Ordinal);
         Assert.Contains($"node-2 has led {Election} since", page, StringComparison.Ordinal);
 
-        static Uri Path(DateTimeOffset at) => new($"/?at={at.UtcDateTime:s}Z&election={Election}&range=1m", UriKind.Relative);
+        static Uri Path(DateTimeOffset at) =>
+            new($"/?at={at.UtcDateTime:s}Z&election={Election}&range=1m", UriKind.Relative);
     }
 
     [Fact]
@@ -104,37 +133,53 @@ public sealed class TimelinePageTests : PageTestBase
         Assert.True(last.Headers.CacheControl!.NoStore);
         var lines = (await last.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(3, lines.Length);
-        Assert.Contains($"node-1 resigned (term {first.Token}); **node-2** became leader in term {second.Token}.", lines[0], StringComparison.Ordinal);
+        Assert.Contains(
+            $"node-1 resigned (term {first.Token}); **node-2** became leader in term {second.Token}.",
+            lines[0],
+            StringComparison.Ordinal);
         Assert.StartsWith("No leader for **12 ms**; reason: resigned", lines[1], StringComparison.Ordinal);
         Assert.Contains($"node-2 has led in term {second.Token} since", lines[2], StringComparison.Ordinal);
 
         using var named = await GetIncidentAsync($"?election={Election}&term={first.Token}");
         Assert.Contains("**node-1** became leader", await named.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         foreach (var (query, status) in new[]
-            { ("?term=1", HttpStatusCode.NotFound), ("?term=-1", HttpStatusCode.BadRequest), ("?term=x", HttpStatusCode.BadRequest), ("?election=x", HttpStatusCode.NotFound) })
+            {
+                ("?term=1", HttpStatusCode.NotFound),
+                ("?term=-1", HttpStatusCode.BadRequest),
+                ("?term=x", HttpStatusCode.BadRequest),
+                ("?election=x", HttpStatusCode.NotFound),
+            })
         {
             using var refused = await GetIncidentAsync(query);
             Assert.Equal(status, refused.StatusCode);
             Assert.DoesNotContain('\n', await refused.Content.ReadAsStringAsync());
         }
 
-        Task<HttpResponseMessage> GetIncidentAsync(string query) => dashboard.Http.GetAsync(new Uri($"/incident.md{query}", UriKind.Relative));
+        Task<HttpResponseMessage> GetIncidentAsync(string query) =>
+            dashboard.Http.GetAsync(new Uri($"/incident.md{query}", UriKind.Relative));
     }
 
     [Fact]
     public async Task Unreadable_history_is_reported_and_the_election_stays_healthy()
     {
-        var store = new InterceptedStore(Memory) { OnReadLog = () => throw new StoreUnavailableException("the log is damaged") };
+        var store = new InterceptedStore(Memory)
+        {
+            OnReadLog = () => throw new StoreUnavailableException("the log is damaged"),
+        };
         await using var node = new Candidate(Election, store, new ElectionOptions { NodeId = "node-1" });
         await node.UntilLeadingAsync();
         var dashboard = await DashboardAsync(store);
         await dashboard.PageAsync("Healthy: node-1 has led", "missing or out of date: the log is damaged.");
-        using var incident = await dashboard.Http.GetAsync(new Uri($"/incident.md?election={Election}", UriKind.Relative));
+        using var incident =
+            await dashboard.Http.GetAsync(new Uri($"/incident.md?election={Election}", UriKind.Relative));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, incident.StatusCode);
 
         store.OnReadLog = null;
         await Wait.UntilAsync(
-            async () => !(await dashboard.Http.GetStringAsync("/")).Contains("missing or out of date", StringComparison.Ordinal), "the history is read");
+            async () =>
+                !(await dashboard.Http.GetStringAsync("/"))
+                    .Contains("missing or out of date", StringComparison.Ordinal),
+            "the history is read");
     }
 
     /// <summary>Records that node-1 became leader two minutes ago and handed over to node-2 one minute ago.</summary>
@@ -142,7 +187,10 @@ public sealed class TimelinePageTests : PageTestBase
     {
         var first = await LeadAsync(store, "node-1");
         var now = DateTimeOffset.UtcNow;
-        await WriteAsync(store, first, new Transition { Term = first.Token, Node = "node-1", At = now.AddMinutes(-2), Reason = "unknown" });
+        await WriteAsync(
+            store,
+            first,
+            new Transition { Term = first.Token, Node = "node-1", At = now.AddMinutes(-2), Reason = "unknown" });
         await store.ReleaseAsync(first, CancellationToken.None);
         var second = await LeadAsync(store, "node-2");
         await WriteAsync(store, second, new Transition

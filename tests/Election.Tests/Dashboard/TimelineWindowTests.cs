@@ -81,5 +81,8 @@ public sealed class TimelineWindowTests
     }
 
     private static TimelineWindow Create(MonitorSnapshot snapshot, PageView? view = null) => TimelineWindow.Create(
-        LeadershipTimeline.Build(snapshot, new FixedClock()), snapshot.Jobs, view ?? new(TimelineRange.Default), FixedClock.Now);
+        LeadershipTimeline.Build(snapshot, new FixedClock()),
+        snapshot.Jobs,
+        view ?? new(TimelineRange.Default),
+        FixedClock.Now);
 }

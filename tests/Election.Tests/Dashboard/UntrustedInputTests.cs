@@ -18,27 +18,42 @@ public sealed class UntrustedInputTests : PageTestBase
         var member = Directory.GetFiles(Folder, "*.member", SearchOption.AllDirectories)
             .Single(f => File.ReadAllText(f).Contains("tomorrow", StringComparison.Ordinal));
         var written = await File.ReadAllTextAsync(member);
-        await File.WriteAllTextAsync(member, written.Replace($"{DateTimeOffset.UtcNow.Year}-", "9999-", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(
+            member, written.Replace($"{DateTimeOffset.UtcNow.Year}-", "9999-", StringComparison.Ordinal));
         await File.WriteAllTextAsync(Path.Combine(Path.GetDirectoryName(member)!, "nobody.member"), "{}");
 
         await WriteAsync("whole", """{"job":"whole","schedule":"once","state":"done"}""");
-        await WriteAsync("bare", """{"job":"whole","schedule":"once","state":null,"durationsMs":null,"nextRun":"9999-12-31T23:59:59Z"}""");
+        await WriteAsync(
+            "bare",
+            """{"job":"whole","schedule":"once","state":null,"durationsMs":null,"nextRun":"9999-12-31T23:59:59Z"}""");
         await WriteAsync("empty", "{}");
-        await WriteAsync("odd", """{"job":"odd","schedule":"on\u001b[2Jce\nnow","lastNode":"\u202Eevil","lastTerm":1,"state":"failed","lastError":"line\nnext\u202e"}""");
-        await WriteAsync("odd" + PastRun.KeySuffix, """[null,{"started":"2026-01-01T00:00:00Z","node":"n\u0007","term":1,"outcome":"done"}]""");
-        await Files.AppendAsync(term, Transition.Log, $$"""{"term":{{term.Token}},"node":"n1","at":"2026-01-01T00:00:00Z"}""", 10, CancellationToken.None);
+        await WriteAsync(
+            "odd",
+            """{"job":"odd","schedule":"on\u001b[2Jce\nnow","lastNode":"\u202Eevil","lastTerm":1,"state":"failed","lastError":"line\nnext\u202e"}""");
+        await WriteAsync(
+            "odd" + PastRun.KeySuffix,
+            """[null,{"started":"2026-01-01T00:00:00Z","node":"n\u0007","term":1,"outcome":"done"}]""");
+        await Files.AppendAsync(
+            term,
+            Transition.Log,
+            $$"""{"term":{{term.Token}},"node":"n1","at":"2026-01-01T00:00:00Z"}""",
+            10,
+            CancellationToken.None);
 
         var dashboard = await DashboardAsync();
         var page = await dashboard.PageAsync(
-            "n1 has led", ">whole</th>", ">bare</th>", ">odd</th>", ">tomorrow</th>", @"on\u001b[2Jce\u000anow", @"\u202eevil", "line&#xA;next\\u202e", @"on n\u0007, term ");
+            "n1 has led", ">whole</th>", ">bare</th>", ">odd</th>", ">tomorrow</th>", @"on\u001b[2Jce\u000anow",
+            @"\u202eevil", "line&#xA;next\\u202e", @"on n\u0007, term ");
         Assert.Contains("Members <span class=\"count\">2</span>", page, StringComparison.Ordinal);
-        Assert.Contains("but the job odd failed and tomorrow stopped sending heartbeats", page, StringComparison.Ordinal);
+        Assert.Contains(
+            "but the job odd failed and tomorrow stopped sending heartbeats", page, StringComparison.Ordinal);
         Assert.DoesNotContain(page, c => char.IsControl(c) && c is not ('\n' or '\r' or '\t') || c == '\u202e');
 
         await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2");
         Assert.Equal(200, (await worker.GetAsync("/jobs")).Status);
 
-        async Task WriteAsync(string job, string state) => await Files.WriteAsync(term, JobState.KeyPrefix + job, state, CancellationToken.None);
+        async Task WriteAsync(string job, string state) =>
+            await Files.WriteAsync(term, JobState.KeyPrefix + job, state, CancellationToken.None);
     }
 
     [Fact]
@@ -46,9 +61,14 @@ public sealed class UntrustedInputTests : PageTestBase
     {
         var term = await LeadAsync(Memory);
         for (var i = 0; i < 2000; i++)
-            await Memory.WriteAsync(term, $"{JobState.KeyPrefix}job-{i:0000}", new JobState { Job = "", Schedule = "once", State = i == 1999 ? "failed" : "done" }.ToJson(), CancellationToken.None);
+            await Memory.WriteAsync(
+                term,
+                $"{JobState.KeyPrefix}job-{i:0000}",
+                new JobState { Job = "", Schedule = "once", State = i == 1999 ? "failed" : "done" }.ToJson(),
+                CancellationToken.None);
         var dashboard = await DashboardAsync(Memory);
-        var page = await dashboard.PageAsync("Jobs <span class=\"count\">2000</span>", "… and 1900 more", ">job-0000</th>", ">job-1999</th>");
+        var page = await dashboard.PageAsync(
+            "Jobs <span class=\"count\">2000</span>", "… and 1900 more", ">job-0000</th>", ">job-1999</th>");
         Assert.InRange(page.Length, 1, 400_000);
 
         using var idle = new TcpClient { ReceiveBufferSize = 4096 };
@@ -62,12 +82,20 @@ public sealed class UntrustedInputTests : PageTestBase
             {
                 change++;
                 for (var i = 0; i < 100; i++)
-                    await WriteAsync($"job-{i:0000}", new JobState { Job = "", Schedule = new string((char)('a' + change % 26), 500), State = "done" });
+                    await WriteAsync(
+                        $"job-{i:0000}",
+                        new JobState
+                        {
+                            Job = "",
+                            Schedule = new string((char)('a' + change % 26), 500),
+                            State = "done",
+                        });
                 return dashboard.SubscriberCount == 0;
             },
             "the client is disconnected",
             within: TimeSpan.FromSeconds(60));
 
-        async Task WriteAsync(string job, JobState state) => await Memory.WriteAsync(term, JobState.KeyPrefix + job, state.ToJson(), CancellationToken.None);
+        async Task WriteAsync(string job, JobState state) =>
+            await Memory.WriteAsync(term, JobState.KeyPrefix + job, state.ToJson(), CancellationToken.None);
     }
 }

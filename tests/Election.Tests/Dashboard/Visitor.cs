@@ -39,14 +39,16 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
     }
 
     /// <summary>Fills in and submits the failover test form.</summary>
-    public async Task<(HttpStatusCode Status, string Text)> SendAsync(string drill, string node = "leader", string? host = null, string? key = null)
+    public async Task<(HttpStatusCode Status, string Text)> SendAsync(
+        string drill, string node = "leader", string? host = null, string? key = null)
     {
         using var response = await SendAsync(Fields(await FormsAsync(), drill, node, key), host);
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Returns the fields that a browser would submit for the form.</summary>
-    public static Dictionary<string, string> Fields(string forms, string drill, string node = "leader", string? key = null) => new()
+    public static Dictionary<string, string> Fields(
+        string forms, string drill, string node = "leader", string? key = null) => new()
     {
         ["key"] = key ?? Value(forms, "key"),
         ["number"] = Value(forms, "number") is { Length: > 0 } number ? number : new string('0', 32),
@@ -60,7 +62,8 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
 
     public async Task<HttpResponseMessage> SendAsync(Dictionary<string, string> fields, string? host = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/drills") { Content = new FormUrlEncodedContent(fields) };
+        using var request =
+            new HttpRequestMessage(HttpMethod.Post, "/drills") { Content = new FormUrlEncodedContent(fields) };
         if (host is not null)
             request.Headers.Host = host;
         return await Http.SendAsync(request);
@@ -70,7 +73,9 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
 
     /// <summary>Returns a field of the first POST form, which is a failover test form, or an empty string.</summary>
     private static string Value(string page, string name) => PostForm().Match(page) is { Success: true } form
-        && Regex.Match(form.Value, $"name=\"{name}\" value=\"([^\"]*)\"") is { Success: true } field ? field.Groups[1].Value : "";
+        && Regex.Match(form.Value, $"name=\"{name}\" value=\"([^\"]*)\"") is { Success: true } field
+        ? field.Groups[1].Value
+        : "";
 
     [GeneratedRegex("(?s)<form method=\"post\".*?</form>")]
     private static partial Regex PostForm();

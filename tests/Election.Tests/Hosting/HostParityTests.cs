@@ -12,12 +12,15 @@ public sealed class HostParityTests
 {
     private static readonly Dictionary<string, (Action<Registrar> Add, string[] ReadyAfter)> Scenarios = new()
     {
-        ["lifecycle order across services"] = (r => r.Add<Lifecycle<First>>().Add<Lifecycle<Second>>(), ["Second started"]),
-        ["tokens of a background service"] = (r => r.Add<Background>().Add<Lifecycle<Second>>(), ["Second started", "executing"]),
+        ["lifecycle order across services"] =
+            (r => r.Add<Lifecycle<First>>().Add<Lifecycle<Second>>(), ["Second started"]),
+        ["tokens of a background service"] =
+            (r => r.Add<Background>().Add<Lifecycle<Second>>(), ["Second started", "executing"]),
         ["a service that returns"] = (r => r.Add<Subscriber>(), ["subscribed"]),
         ["a stop call that throws"] = (r => r.Add<Lifecycle<First>>().Add<FailsToStop>(), ["FailsToStop started"]),
         ["asynchronous disposal"] = (r => r.Add<DisposesBothWays>(), ["start"]),
-        ["a factory"] = (r => r.Add(services => new Subscriber(services.GetRequiredService<Journal>())), ["subscribed"]),
+        ["a factory"] =
+            (r => r.Add(services => new Subscriber(services.GetRequiredService<Journal>())), ["subscribed"]),
         ["a service added twice"] = (r => r.Add<Subscriber>().Add<Subscriber>(), ["subscribed"]),
     };
 
@@ -25,7 +28,8 @@ public sealed class HostParityTests
 
     [Theory, MemberData(nameof(Names))]
     public async Task Services_observe_the_same_calls_and_tokens_as_in_the_generic_host(string scenario) =>
-        Assert.Equal(await ObserveAsync(scenario, underElection: false), await ObserveAsync(scenario, underElection: true));
+        Assert.Equal(
+            await ObserveAsync(scenario, underElection: false), await ObserveAsync(scenario, underElection: true));
 
     [Theory]
     [InlineData(false)]
@@ -40,7 +44,10 @@ public sealed class HostParityTests
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
 
-        Assert.Contains($"Unable to resolve service for type '{typeof(First)}' while attempting to activate '{typeof(Incomplete)}'", error.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"Unable to resolve service for type '{typeof(First)}' while attempting to activate '{typeof(Incomplete)}'",
+            error.Message,
+            StringComparison.Ordinal);
     }
 
     private static async Task<IReadOnlyList<string>> ObserveAsync(string scenario, bool underElection)
@@ -65,7 +72,9 @@ public sealed class HostParityTests
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(journal);
         add(new Registrar(builder.Services, underElection
-            ? builder.AddElection("shop", options => (options.WarmUp, options.DrainLimit) = (false, TimeSpan.FromMinutes(1))).UseStore(_ => new InProcessStore())
+            ? builder.AddElection("shop", options =>
+                (options.WarmUp, options.DrainLimit) = (false, TimeSpan.FromMinutes(1)))
+                .UseStore(_ => new InProcessStore())
             : null));
         return builder.Build();
     }
@@ -78,7 +87,9 @@ public sealed class HostParityTests
             if (Election is null)
                 _ = factory is null ? Services.AddHostedService<T>() : Services.AddHostedService(factory);
             else
-                _ = factory is null ? Election.AddHostedService<T>(typeof(T).GenericTypeArguments.FirstOrDefault()?.Name) : Election.AddHostedService(factory);
+                _ = factory is null
+                    ? Election.AddHostedService<T>(typeof(T).GenericTypeArguments.FirstOrDefault()?.Name)
+                    : Election.AddHostedService(factory);
             return this;
         }
     }
@@ -97,7 +108,8 @@ public sealed class HostParityTests
 
         public Task StartedAsync(CancellationToken cancellationToken) => CallAsync("started", cancellationToken);
 
-        public virtual Task StoppingAsync(CancellationToken cancellationToken) => CallAsync("stopping", cancellationToken);
+        public virtual Task StoppingAsync(CancellationToken cancellationToken) =>
+            CallAsync("stopping", cancellationToken);
 
         public Task StopAsync(CancellationToken cancellationToken) => CallAsync("stop", cancellationToken);
 
@@ -115,7 +127,8 @@ public sealed class HostParityTests
 
     private sealed class FailsToStop(Journal journal) : Lifecycle<FailsToStop>(journal)
     {
-        public override Task StoppingAsync(CancellationToken cancellationToken) => throw new InvalidOperationException("The queue is unavailable.");
+        public override Task StoppingAsync(CancellationToken cancellationToken) =>
+            throw new InvalidOperationException("The queue is unavailable.");
     }
 
     private sealed class Background(Journal journal) : BackgroundService, IHostedLifecycleService
@@ -159,7 +172,9 @@ public sealed class HostParityTests
 
         private Task RecordTokensAsync(string moment)
         {
-            journal.Write($"{moment}: canceled tokens: start {_start.IsCancellationRequested}, stopping {_stopping.IsCancellationRequested}, stop {_stop.IsCancellationRequested}");
+            journal.Write(
+                $"{moment}: canceled tokens: start {_start.IsCancellationRequested}, " +
+                $"stopping {_stopping.IsCancellationRequested}, stop {_stop.IsCancellationRequested}");
             return Task.CompletedTask;
         }
     }

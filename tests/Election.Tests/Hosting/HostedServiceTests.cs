@@ -24,8 +24,12 @@ public sealed class HostedServiceTests : IAsyncDisposable
     {
         await using var replica = await CreateReplica(election =>
         {
-            _ = registeredBy == "interface" ? election.Services.AddSingleton<IImporter, Importer>() : election.Services.AddSingleton<Importer>();
-            _ = registeredBy == "factory" ? election.AddHostedService(services => services.GetRequiredService<Importer>()) : election.AddHostedService<Importer>();
+            _ = registeredBy == "interface"
+                ? election.Services.AddSingleton<IImporter, Importer>()
+                : election.Services.AddSingleton<Importer>();
+            _ = registeredBy == "factory"
+                ? election.AddHostedService(services => services.GetRequiredService<Importer>())
+                : election.AddHostedService<Importer>();
         }).StartAsync();
 
         await _journal.UntilAsync("executing");
@@ -38,7 +42,9 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_service_that_throws_is_restarted_and_the_others_keep_running()
     {
-        await using var replica = await CreateReplica(election => election.AddHostedService<Importer>().AddHostedService<Failing>()).StartAsync();
+        await using var replica = await CreateReplica(election =>
+            election.AddHostedService<Importer>().AddHostedService<Failing>())
+            .StartAsync();
 
         await _journal.UntilAsync("failing", times: 2);
 
@@ -58,7 +64,9 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_leader_service_whose_start_never_returns_does_not_block_later_services()
     {
-        await using var replica = await CreateReplica(election => election.AddLeaderService<StartsForever>().AddLeaderService<Importer>()).StartAsync();
+        await using var replica = await CreateReplica(election =>
+            election.AddLeaderService<StartsForever>().AddLeaderService<Importer>())
+            .StartAsync();
 
         await _journal.UntilAsync("executing");
     }
@@ -67,7 +75,9 @@ public sealed class HostedServiceTests : IAsyncDisposable
     public async Task Work_is_canceled_after_a_lost_lease_even_if_StopAsync_never_reaches_the_base_class()
     {
         await using var test = new TestElection();
-        await using var replica = await new Replica("one", test, election => election.AddHostedService(_ => new FlushesFirst(_journal))).StartAsync();
+        await using var replica = await new Replica("one", test, election =>
+            election.AddHostedService(_ => new FlushesFirst(_journal)))
+            .StartAsync();
         await test.LeadAsync(replica.Node);
         await _journal.UntilAsync("executing");
 
@@ -81,7 +91,11 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [InlineData(true)]
     public async Task A_loop_on_the_start_token_ends_with_the_term(bool asLeaderService)
     {
-        await using var replica = await CreateReplica(election => _ = asLeaderService ? election.AddLeaderService<UsesStartToken>() : election.AddHostedService<UsesStartToken>()).StartAsync();
+        await using var replica = await CreateReplica(election =>
+            _ = asLeaderService
+                ? election.AddLeaderService<UsesStartToken>()
+                : election.AddHostedService<UsesStartToken>())
+            .StartAsync();
         await _journal.UntilAsync("started");
 
         await replica.Node.ResignAsync();
@@ -94,11 +108,16 @@ public sealed class HostedServiceTests : IAsyncDisposable
     {
         var release = new TaskCompletionSource();
         await using var replica = await new Replica(
-            "one", _store, election => election.AddHostedService(_ => new Stubborn(_journal, release.Task)), options => options.DrainLimit = TimeSpan.FromMilliseconds(100)).StartAsync();
+            "one",
+            _store,
+            election => election.AddHostedService(_ => new Stubborn(_journal, release.Task)),
+            options => options.DrainLimit = TimeSpan.FromMilliseconds(100))
+                .StartAsync();
         await _journal.UntilAsync("executing");
 
         var stopped = replica.Node.StopAsync();
-        await replica.UntilLoggedAsync("is still running after the drain limit of 0.1 s: 'Stubborn'. It may overlap with the next leader");
+        await replica.UntilLoggedAsync(
+            "is still running after the drain limit of 0.1 s: 'Stubborn'. It may overlap with the next leader");
 
         release.SetResult();
         await stopped;
@@ -159,7 +178,8 @@ public sealed class HostedServiceTests : IAsyncDisposable
 
     private sealed class FlushesFirst(Journal journal) : BackgroundService
     {
-        public override Task StopAsync(CancellationToken cancellationToken) => Task.Delay(Timeout.Infinite, cancellationToken);
+        public override Task StopAsync(CancellationToken cancellationToken) =>
+            Task.Delay(Timeout.Infinite, cancellationToken);
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {

@@ -13,5 +13,6 @@ internal sealed class Journal
 
     public int Count(string line) => _lines.Count(written => written == line);
 
-    public Task UntilAsync(string line, int times = 1) => Wait.UntilAsync(() => Count(line) >= times, line, () => string.Join('\n', _lines));
+    public Task UntilAsync(string line, int times = 1) =>
+        Wait.UntilAsync(() => Count(line) >= times, line, () => string.Join('\n', _lines));
 }

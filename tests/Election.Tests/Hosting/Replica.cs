@@ -17,14 +17,21 @@ internal sealed class Replica : IAsyncDisposable
     /// <summary>
     /// Creates the host. Its default lease duration is so long that no test can pass by waiting for a lease to expire.
     /// </summary>
-    public Replica(string nodeId, IElectionStore store, Action<ElectionBuilder> add, Action<ElectionOptions>? configure = null, string election = Election)
+    public Replica(
+        string nodeId,
+        IElectionStore store,
+        Action<ElectionBuilder> add,
+        Action<ElectionOptions>? configure = null,
+        string election = Election)
     {
         var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);
-        builder.ConfigureContainer(new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateScopes = true }));
+        builder.ConfigureContainer(
+            new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateScopes = true }));
         builder.Logging.AddProvider(_log);
         add(builder.AddElection(election, options =>
         {
-            (options.NodeId, options.WarmUp, options.LeaseDuration, options.RetryPeriod) = (nodeId, false, TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(500));
+            (options.NodeId, options.WarmUp, options.LeaseDuration, options.RetryPeriod) =
+                (nodeId, false, TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(500));
             options.DrainLimit = TimeSpan.FromMinutes(1);
             configure?.Invoke(options);
         }).UseStore(store));
@@ -53,10 +60,15 @@ internal sealed class Replica : IAsyncDisposable
     public Task WaitForAsync(string job = "migrations") => Node.WaitForJobAsync(job).WaitAsync(TimeSpan.FromMinutes(1));
 
     public Task UntilLoggedAsync(string text) =>
-        Wait.UntilAsync(() => Log.Any(line => line.Contains(text, StringComparison.Ordinal)), $"'{text}' is logged", () => string.Join('\n', Log), TimeSpan.FromMinutes(1));
+        Wait.UntilAsync(
+            () => Log.Any(line => line.Contains(text, StringComparison.Ordinal)),
+            $"'{text}' is logged",
+            () => string.Join('\n', Log),
+            TimeSpan.FromMinutes(1));
 
     public async Task<JobState?> StateAsync(string job = "migrations") =>
-        (await JobState.ReadAllAsync(Node.Store, Node.Election, CancellationToken.None)).SingleOrDefault(state => state.Job == job);
+        (await JobState.ReadAllAsync(Node.Store, Node.Election, CancellationToken.None))
+            .SingleOrDefault(state => state.Job == job);
 
     public ValueTask DisposeAsync() => ((IAsyncDisposable)Host).DisposeAsync();
 }
@@ -65,15 +77,17 @@ internal static class ReplicaExtensions
 {
     public static ElectionBuilder AddJob(this ElectionBuilder election, string name, JobSchedule schedule, Action run)
     {
-        election.Services.AddKeyedSingleton<ILeaderJob>(election.Election, Jobs.JobNodes.Once(name, _ => run()) with { Schedule = schedule });
+        election.Services.AddKeyedSingleton<ILeaderJob>(
+            election.Election, Jobs.JobNodes.Once(name, _ => run()) with { Schedule = schedule });
         return election;
     }
 
-    public static ElectionBuilder AddStep(this ElectionBuilder election, Action migrate, string? version = null) => election.AddMigrations<IServiceProvider>(
-        (_, _) =>
-        {
-            migrate();
-            return Task.CompletedTask;
-        },
-        version);
+    public static ElectionBuilder AddStep(this ElectionBuilder election, Action migrate, string? version = null) =>
+        election.AddMigrations<IServiceProvider>(
+            (_, _) =>
+            {
+                migrate();
+                return Task.CompletedTask;
+            },
+            version);
 }

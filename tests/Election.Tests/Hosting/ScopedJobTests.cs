@@ -16,13 +16,16 @@ public sealed class ScopedJobTests
     public Task A_job_with_a_mediator_that_a_factory_provides_is_recreated() => AssertAsync<ISender>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_a_scoped_service_that_is_only_asynchronously_disposable_is_recreated() => AssertAsync<UnitOfWork>(isRecreated: true);
+    public Task A_job_with_a_scoped_service_that_is_only_asynchronously_disposable_is_recreated() =>
+        AssertAsync<UnitOfWork>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_a_scoped_service_among_several_of_one_type_is_recreated() => AssertAsync<IEnumerable<Handler>>(isRecreated: true);
+    public Task A_job_with_a_scoped_service_among_several_of_one_type_is_recreated() =>
+        AssertAsync<IEnumerable<Handler>>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_the_service_provider_is_created_only_once() => AssertAsync<IServiceProvider>(isRecreated: false);
+    public Task A_job_with_the_service_provider_is_created_only_once() =>
+        AssertAsync<IServiceProvider>(isRecreated: false);
 
     [Fact]
     public Task A_job_with_a_typed_HTTP_client_is_created_only_once() => AssertAsync<Client>(isRecreated: false);
@@ -53,12 +56,18 @@ public sealed class ScopedJobTests
         Assert.Equal((null, isRecreated ? 2 : 1), (state.LastError, settings.Instances.Count));
     }
 
-    private static Replica CreateReplica<TDependency>(TestElection test, Settings settings) => new("one", test, election =>
-    {
-        election.Services.AddSingleton(settings).AddScoped<UnitOfWork>().AddTransient<Mediator>().AddTransient<ISender>(services => services.GetRequiredService<Mediator>());
-        election.Services.AddScoped<Handler>().AddSingleton<Handler>().AddHttpClient<Client>();
-        election.AddLeaderJob<Job<TDependency>>();
-    });
+    private static Replica CreateReplica<TDependency>(TestElection test, Settings settings) => new(
+        "one",
+        test,
+        election =>
+        {
+            election.Services.AddSingleton(settings)
+                .AddScoped<UnitOfWork>()
+                .AddTransient<Mediator>()
+                .AddTransient<ISender>(services => services.GetRequiredService<Mediator>());
+            election.Services.AddScoped<Handler>().AddSingleton<Handler>().AddHttpClient<Client>();
+            election.AddLeaderJob<Job<TDependency>>();
+        });
 
     private sealed class Settings
     {

@@ -46,7 +46,8 @@ public sealed class InterruptedJobsTests
     [Theory]
     [InlineData("running", 0)]
     [InlineData("waiting", 3600 - 600)]
-    public void A_run_of_an_old_worker_is_repeated_only_if_the_worker_was_killed_during_it(string storedState, int delaySeconds) => SimulatedWorld.Run(async world =>
+    public void A_run_of_an_old_worker_is_repeated_only_if_the_worker_was_killed_during_it(
+        string storedState, int delaySeconds) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var (old, _) = await nodes.Nodes.LeaderAsync("old");
@@ -56,7 +57,11 @@ public sealed class InterruptedJobsTests
             {"job":"job","schedule":"every 3600s","state":"{{storedState}}","lastRun":"{{started:O}}","lastDurationMs":1,"durationsMs":[1],
              "nextRun":"{{started.AddHours(1):O}}","lastTerm":{{term.Token}},"lastNode":"old","lastError":null,"runs":7,"progress":null,"doneVersion":null}
             """, default);
-        await nodes.Nodes.Store.WriteAsync(term, "jobs/job/runs", """[{"started":"2026-01-01T00:00:00Z","node":"new","term":1,"outcome":"done"}]""", default);
+        await nodes.Nodes.Store.WriteAsync(
+            term,
+            "jobs/job/runs",
+            """[{"started":"2026-01-01T00:00:00Z","node":"new","term":1,"outcome":"done"}]""",
+            default);
         await world.DelayAsync(TimeSpan.FromMinutes(10));
         await old.StopAsync();
 
@@ -68,23 +73,34 @@ public sealed class InterruptedJobsTests
         await world.DelayAsync(TimeSpan.FromSeconds(1));
         var state = await nodes.StateAsync();
         Assert.Equal(8, state.Runs);
-        Assert.Equal(storedState == "running" ? ["new", "old", "new"] : ["new", "new"], state.LastRuns.Select(r => r.Node));
+        Assert.Equal(
+            storedState == "running" ? ["new", "old", "new"] : ["new", "new"], state.LastRuns.Select(r => r.Node));
     }, Hour * 2);
 
     [Fact]
-    public void A_completed_periodic_run_is_not_repeated_when_the_record_of_its_start_arrives_last() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var (term, started) = (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
-        var start = new JobState { Job = "job", Schedule = "every 3600s", State = "running", LastRun = started, NextRun = started + Hour, LastTerm = 1, LastNode = "old" };
-        await nodes.Nodes.Store.WriteAsync(term, "jobs/job/runs", PastRun.ToJson([new PastRun { Started = started, Node = "old", Term = 1, Outcome = "done" }]), default);
-        await nodes.Nodes.Store.WriteAsync(term, "jobs/job", start.ToJson(), default);
+    public void A_completed_periodic_run_is_not_repeated_when_the_record_of_its_start_arrives_last() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var (term, started) =
+                (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
+            var start = new JobState
+            {
+                Job = "job", Schedule = "every 3600s", State = "running", LastRun = started, NextRun = started + Hour,
+                LastTerm = 1, LastNode = "old",
+            };
+            await nodes.Nodes.Store.WriteAsync(
+                term,
+                "jobs/job/runs",
+                PastRun.ToJson([new PastRun { Started = started, Node = "old", Term = 1, Outcome = "done" }]),
+                default);
+            await nodes.Nodes.Store.WriteAsync(term, "jobs/job", start.ToJson(), default);
 
-        await nodes.StartLeaderAsync("node-1", Every("job", 3600, nodes.RecordStart));
-        await world.DelayAsync(Hour * 1.5);
+            await nodes.StartLeaderAsync("node-1", Every("job", 3600, nodes.RecordStart));
+            await world.DelayAsync(Hour * 1.5);
 
-        Assert.Equal([3600], nodes.StartTimes.Select(at => Math.Round(at)));
-    }, Hour * 2);
+            Assert.Equal([3600], nodes.StartTimes.Select(at => Math.Round(at)));
+        }, Hour * 2);
 
     [Fact]
     public void After_three_interrupted_runs_a_job_backs_off_as_if_it_had_failed() => SimulatedWorld.Run(async world =>
@@ -109,7 +125,10 @@ public sealed class InterruptedJobsTests
     {
         var nodes = new JobNodes(world);
         InterceptedStore? interceptor = null;
-        var (node, created) = nodes.CreateIntercepted("node-1", world.Clock, Once("job", _ => interceptor!.Failure = new StoreUnavailableException("unavailable")));
+        var (node, created) = nodes.CreateIntercepted(
+            "node-1",
+            world.Clock,
+            Once("job", _ => interceptor!.Failure = new StoreUnavailableException("unavailable")));
         interceptor = created;
         await node.UntilLeadingAsync();
         await world.DelayAsync(TimeSpan.FromSeconds(2));
@@ -121,18 +140,19 @@ public sealed class InterruptedJobsTests
     });
 
     [Fact]
-    public void A_frequent_job_keeps_running_during_a_store_outage_and_every_run_is_counted() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var runs = 0;
-        var (node, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, Every("job", 1, () => runs++));
-        await node.UntilLeadingAsync();
-        await world.DelayAsync(TimeSpan.FromSeconds(3.5));
-        interceptor.Failure = new StoreUnavailableException("unavailable");
-        await world.DelayAsync(TimeSpan.FromSeconds(4));
-        interceptor.Failure = null;
-        await world.DelayAsync(TimeSpan.FromSeconds(2));
-        Assert.Equal(10, runs);
-        Assert.Equal(10, (await nodes.StateAsync()).Runs);
-    });
+    public void A_frequent_job_keeps_running_during_a_store_outage_and_every_run_is_counted() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var runs = 0;
+            var (node, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, Every("job", 1, () => runs++));
+            await node.UntilLeadingAsync();
+            await world.DelayAsync(TimeSpan.FromSeconds(3.5));
+            interceptor.Failure = new StoreUnavailableException("unavailable");
+            await world.DelayAsync(TimeSpan.FromSeconds(4));
+            interceptor.Failure = null;
+            await world.DelayAsync(TimeSpan.FromSeconds(2));
+            Assert.Equal(10, runs);
+            Assert.Equal(10, (await nodes.StateAsync()).Runs);
+        });
 }

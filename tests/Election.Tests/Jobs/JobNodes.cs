@@ -12,7 +12,8 @@ internal sealed class JobNodes(SimulatedWorld world)
     /// <summary>The start time of each run, in simulated seconds.</summary>
     public List<double> StartTimes { get; } = [];
 
-    public Candidate Create(string nodeId, params ILeaderJob[] jobs) => CreateIntercepted(nodeId, world.Clock, jobs).Candidate;
+    public Candidate Create(string nodeId, params ILeaderJob[] jobs) =>
+        CreateIntercepted(nodeId, world.Clock, jobs).Candidate;
 
     public async Task<Candidate> StartLeaderAsync(string nodeId, params ILeaderJob[] jobs)
     {
@@ -25,11 +26,15 @@ internal sealed class JobNodes(SimulatedWorld world)
     /// <param name="nodeId">The ID of the node.</param>
     /// <param name="clock">The clock that schedules the jobs.</param>
     /// <param name="jobs">The jobs that the node runs while it leads.</param>
-    public (Candidate Candidate, InterceptedStore Interceptor) CreateIntercepted(string nodeId, TimeProvider clock, params ILeaderJob[] jobs)
+    public (Candidate Candidate, InterceptedStore Interceptor) CreateIntercepted(
+        string nodeId, TimeProvider clock, params ILeaderJob[] jobs)
     {
         var (candidate, interceptor) = Nodes.New(nodeId);
-        var runs = jobs.Select(job => new JobRun(job, interceptor, candidate.Telemetry, clock, world.Threads, NullLogger.Instance)).ToList();
-        candidate.JobClient.Jobs = new LeaderJobs(runs, interceptor, clock, TimeSpan.FromSeconds(1), NullLogger.Instance);
+        var runs = jobs.Select(job =>
+            new JobRun(job, interceptor, candidate.Telemetry, clock, world.Threads, NullLogger.Instance))
+            .ToList();
+        candidate.JobClient.Jobs =
+            new LeaderJobs(runs, interceptor, clock, TimeSpan.FromSeconds(1), NullLogger.Instance);
         candidate.AddWork(candidate.JobClient.Jobs.RunAsync);
         return (candidate, interceptor);
     }
@@ -60,7 +65,8 @@ internal sealed class JobNodes(SimulatedWorld world)
         new(name, JobSchedule.Every(TimeSpan.FromSeconds(seconds)), run);
 }
 
-internal sealed record TestJob(string Name, JobSchedule Schedule, Func<JobContext, CancellationToken, Task<JobOutcome>> Run) : ILeaderJob
+internal sealed record TestJob(
+    string Name, JobSchedule Schedule, Func<JobContext, CancellationToken, Task<JobOutcome>> Run) : ILeaderJob
 {
     public JobRetry Retry { get; init; } = JobRetry.Default;
 

@@ -27,7 +27,12 @@ public sealed class JobTimingTests
     [Fact]
     public void A_job_can_configure_its_retry_count_and_delays()
     {
-        var retry = new JobRetry { InitialDelay = TimeSpan.FromSeconds(10), MaxDelay = TimeSpan.FromSeconds(30), MaxRetries = 4 };
+        var retry = new JobRetry
+        {
+            InitialDelay = TimeSpan.FromSeconds(10),
+            MaxDelay = TimeSpan.FromSeconds(30),
+            MaxRetries = 4,
+        };
         AssertFailsAt([0, 10, 30, 60, 90], period: 3600, retry, within: TimeSpan.FromMinutes(59));
     }
 
@@ -48,7 +53,8 @@ public sealed class JobTimingTests
         await nodes.StartLeaderAsync("node-1", Every("job", 60, nodes.RunFor(Day)) with { Retry = retry });
         await world.DelayAsync(TimeSpan.FromSeconds(30));
         var state = await nodes.StateAsync();
-        Assert.Equal(("failed", "The run exceeded its time limit of 5 s.", 2L), (state.State, state.LastError, state.Runs));
+        Assert.Equal(
+            ("failed", "The run exceeded its time limit of 5 s.", 2L), (state.State, state.LastError, state.Runs));
     }, Day);
 
     [Fact]
@@ -95,7 +101,8 @@ public sealed class JobTimingTests
     [InlineData("30 2 * * *", "2026-10-24T12:00:00Z", "2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z")]
     [InlineData("0 12 * * *", "2026-03-28T12:00:00Z", "2026-03-29T10:00:00Z", "2026-03-30T10:00:00Z")]
     [InlineData("30 0 12 * * *", "2026-03-28T12:00:00Z", "2026-03-29T10:00:30Z", "2026-03-30T10:00:30Z")]
-    public void A_daily_schedule_uses_its_time_zone_and_is_due_once_across_daylight_saving_changes(string expression, string after, string first, string second)
+    public void A_daily_schedule_uses_its_time_zone_and_is_due_once_across_daylight_saving_changes(
+        string expression, string after, string first, string second)
     {
         var schedule = JobSchedule.Cron(expression, "Europe/Berlin");
         var next = schedule.NextAfter(Time(after))!.Value;
@@ -108,46 +115,54 @@ public sealed class JobTimingTests
     [InlineData("0 25 * * *", "UTC", "'0 25 * * *' is not a valid cron expression: ")]
     [InlineData("often", "UTC", "'often' is not a valid cron expression: ")]
     [InlineData("0 2 * * *", "Europe/Atlantis", "The time zone 'Europe/Atlantis' was not found")]
-    public void An_invalid_cron_expression_or_time_zone_is_rejected(string expression, string zone, string expectedMessage) =>
-        Assert.StartsWith(expectedMessage, Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression, zone)).Message, StringComparison.Ordinal);
+    public void An_invalid_cron_expression_or_time_zone_is_rejected(
+        string expression, string zone, string expectedMessage) =>
+        Assert.StartsWith(
+            expectedMessage,
+            Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression, zone)).Message,
+            StringComparison.Ordinal);
 
     [Fact]
-    public void Cron_occurrences_missed_without_a_leader_cause_a_single_catch_up_run() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var startTimes = new List<DateTimeOffset>();
-        var job = new TestJob("job", JobSchedule.Cron("0 2 * * *"), (_, _) =>
+    public void Cron_occurrences_missed_without_a_leader_cause_a_single_catch_up_run() =>
+        SimulatedWorld.Run(async world =>
         {
-            startTimes.Add(world.Clock.GetUtcNow());
-            return Task.FromResult(JobOutcome.Done);
-        });
-        var first = await nodes.StartLeaderAsync("node-1", job);
-        await world.DelayAsync(TimeSpan.FromMinutes(1));
-        Assert.Empty(startTimes);
-        await first.StopAsync();
-        await world.DelayAsync(Day * 3);
-        await nodes.StartLeaderAsync("node-2", job);
-        var resumedAt = world.Clock.GetUtcNow();
-        await world.DelayAsync(Day * 1.99);
-        Assert.Equal(3, startTimes.Count);
-        Assert.InRange(startTimes[0] - resumedAt, TimeSpan.Zero, TimeSpan.FromSeconds(1));
-        Assert.All(startTimes.Skip(1), b => Assert.InRange(b.TimeOfDay, TimeSpan.FromHours(2), TimeSpan.FromHours(2) + TimeSpan.FromSeconds(1)));
-    }, Day * 10);
+            var nodes = new JobNodes(world);
+            var startTimes = new List<DateTimeOffset>();
+            var job = new TestJob("job", JobSchedule.Cron("0 2 * * *"), (_, _) =>
+            {
+                startTimes.Add(world.Clock.GetUtcNow());
+                return Task.FromResult(JobOutcome.Done);
+            });
+            var first = await nodes.StartLeaderAsync("node-1", job);
+            await world.DelayAsync(TimeSpan.FromMinutes(1));
+            Assert.Empty(startTimes);
+            await first.StopAsync();
+            await world.DelayAsync(Day * 3);
+            await nodes.StartLeaderAsync("node-2", job);
+            var resumedAt = world.Clock.GetUtcNow();
+            await world.DelayAsync(Day * 1.99);
+            Assert.Equal(3, startTimes.Count);
+            Assert.InRange(startTimes[0] - resumedAt, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+            Assert.All(startTimes.Skip(1), b =>
+                Assert.InRange(b.TimeOfDay, TimeSpan.FromHours(2), TimeSpan.FromHours(2) + TimeSpan.FromSeconds(1)));
+        }, Day * 10);
 
-    private static void AssertFailsAt(double[] seconds, int period, JobRetry retry, TimeSpan within) => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var job = Every("job", period, () =>
+    private static void AssertFailsAt(double[] seconds, int period, JobRetry retry, TimeSpan within) =>
+        SimulatedWorld.Run(async world =>
         {
-            nodes.RecordStart();
-            throw new InvalidOperationException("the job failed");
-        });
-        await nodes.StartLeaderAsync("node-1", job with { Retry = retry });
-        await world.DelayAsync(within);
-        Assert.Equal(seconds, nodes.StartTimes.Select(at => Math.Round(at)));
-    }, Day);
+            var nodes = new JobNodes(world);
+            var job = Every("job", period, () =>
+            {
+                nodes.RecordStart();
+                throw new InvalidOperationException("the job failed");
+            });
+            await nodes.StartLeaderAsync("node-1", job with { Retry = retry });
+            await world.DelayAsync(within);
+            Assert.Equal(seconds, nodes.StartTimes.Select(at => Math.Round(at)));
+        }, Day);
 
-    private static DateTimeOffset Time(string text) => DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
+    private static DateTimeOffset Time(string text) =>
+        DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
 
     /// <summary>A clock whose timers fire two milliseconds late, like those of a real machine.</summary>
     private sealed class LateClock(TimeProvider clock) : TimeProvider
@@ -161,7 +176,8 @@ public sealed class JobTimingTests
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             new LateTimer(clock.CreateTimer(callback, state, AddLatency(dueTime), period));
 
-        private static TimeSpan AddLatency(TimeSpan dueTime) => dueTime > TimeSpan.Zero ? dueTime + TimeSpan.FromMilliseconds(2) : dueTime;
+        private static TimeSpan AddLatency(TimeSpan dueTime) =>
+            dueTime > TimeSpan.Zero ? dueTime + TimeSpan.FromMilliseconds(2) : dueTime;
 
         private sealed class LateTimer(ITimer timer) : ITimer
         {

@@ -12,40 +12,53 @@ public sealed class JobsTests
     [InlineData("1", false)]
     [InlineData("0", true)]
     [InlineData(null, true)]
-    public void A_late_start_record_does_not_undo_a_success_of_the_same_version(string? version, bool runsAgain) => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var (term, startedAt) = (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
-        var result = new PastRun { Started = startedAt, Node = "old", Term = 1, Outcome = "done", Version = version };
-        var startRecord = new JobState { Job = "migrations", Schedule = "once", State = "running", LastRun = startedAt, LastTerm = 1, LastNode = "old" };
-        await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations/runs", PastRun.ToJson([result]), default);
-        await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations", startRecord.ToJson(), default);
-        var ran = false;
-        await nodes.StartLeaderAsync("node-1", Once("migrations", _ => ran = true));
-        await world.DelayAsync(TimeSpan.FromSeconds(1));
-        Assert.Equal(runsAgain, ran);
-        Assert.Equal("1", Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default)).DoneVersion);
-    });
+    public void A_late_start_record_does_not_undo_a_success_of_the_same_version(string? version, bool runsAgain) =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var (term, startedAt) =
+                (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
+            var result =
+                new PastRun { Started = startedAt, Node = "old", Term = 1, Outcome = "done", Version = version };
+            var startRecord = new JobState
+            {
+                Job = "migrations", Schedule = "once", State = "running", LastRun = startedAt, LastTerm = 1,
+                LastNode = "old",
+            };
+            await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations/runs", PastRun.ToJson([result]), default);
+            await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations", startRecord.ToJson(), default);
+            var ran = false;
+            await nodes.StartLeaderAsync("node-1", Once("migrations", _ => ran = true));
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
+            Assert.Equal(runsAgain, ran);
+            Assert.Equal(
+                "1",
+                Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default)).DoneVersion);
+        });
 
     [Fact]
-    public void A_failing_run_once_job_shows_its_error_and_is_retried_until_it_succeeds() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var attempts = new List<long>();
-        await nodes.StartLeaderAsync("node-1", Once("migrations", _ =>
+    public void A_failing_run_once_job_shows_its_error_and_is_retried_until_it_succeeds() =>
+        SimulatedWorld.Run(async world =>
         {
-            attempts.Add(world.Clock.Now);
-            if (attempts.Count <= 4)
-                throw new InvalidOperationException("relation\n\"products\" exists");
-        }));
-        await world.UntilAsync(() => attempts.Count == 4, TimeSpan.FromSeconds(10), "the job is retried");
-        var failed = await nodes.StateAsync("migrations");
-        Assert.Equal(("failed", "relation \"products\" exists"), (failed.State, failed.LastError));
-        await world.DelayAsync(TimeSpan.FromMinutes(1));
-        Assert.Equal([1, 2, 4, 8], attempts.Zip(attempts.Skip(1)).Select(t => Math.Round(TimeSpan.FromTicks(t.Second - t.First).TotalSeconds)));
-        var done = await nodes.StateAsync("migrations");
-        Assert.Equal(("done", null, 5L), (done.State, done.LastError, done.Runs));
-    });
+            var nodes = new JobNodes(world);
+            var attempts = new List<long>();
+            await nodes.StartLeaderAsync("node-1", Once("migrations", _ =>
+            {
+                attempts.Add(world.Clock.Now);
+                if (attempts.Count <= 4)
+                    throw new InvalidOperationException("relation\n\"products\" exists");
+            }));
+            await world.UntilAsync(() => attempts.Count == 4, TimeSpan.FromSeconds(10), "the job is retried");
+            var failed = await nodes.StateAsync("migrations");
+            Assert.Equal(("failed", "relation \"products\" exists"), (failed.State, failed.LastError));
+            await world.DelayAsync(TimeSpan.FromMinutes(1));
+            Assert.Equal(
+                [1, 2, 4, 8],
+                attempts.Zip(attempts.Skip(1))
+                    .Select(t => Math.Round(TimeSpan.FromTicks(t.Second - t.First).TotalSeconds)));
+            var done = await nodes.StateAsync("migrations");
+            Assert.Equal(("done", null, 5L), (done.State, done.LastError, done.Runs));
+        });
 
     [Fact]
     public void A_failed_run_once_job_without_retries_is_left_to_the_next_leader() => SimulatedWorld.Run(async world =>
@@ -88,36 +101,40 @@ public sealed class JobsTests
         var nodes = new JobNodes(world);
         var ran = false;
         var (writer, _) = await nodes.Nodes.LeaderAsync("node-0");
-        await nodes.Nodes.Store.WriteAsync(writer.Leadership!.Term, JobState.KeyPrefix + "migrations", "{ no state", default);
+        await nodes.Nodes.Store.WriteAsync(
+            writer.Leadership!.Term, JobState.KeyPrefix + "migrations", "{ no state", default);
         await writer.StopAsync();
         await nodes.StartLeaderAsync("node-1", Once("migrations", _ => ran = true));
         await world.UntilAsync(() => ran, TimeSpan.FromSeconds(1), "the job runs");
     });
 
     [Fact]
-    public void A_job_is_canceled_on_resignation_and_its_state_is_written_before_the_release() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var canceledWhileTrusted = false;
-        var node = await nodes.StartLeaderAsync("node-1", Every("cache-warming", 60, async (context, stopping) =>
+    public void A_job_is_canceled_on_resignation_and_its_state_is_written_before_the_release() =>
+        SimulatedWorld.Run(async world =>
         {
-            try
+            var nodes = new JobNodes(world);
+            var canceledWhileTrusted = false;
+            var node = await nodes.StartLeaderAsync("node-1", Every("cache-warming", 60, async (context, stopping) =>
             {
-                await Task.Delay(TimeSpan.FromHours(1), world.Clock, stopping);
-            }
-            catch (OperationCanceledException)
-            {
-                canceledWhileTrusted = context.Leadership.IsTrusted;
-                throw;
-            }
+                try
+                {
+                    await Task.Delay(TimeSpan.FromHours(1), world.Clock, stopping);
+                }
+                catch (OperationCanceledException)
+                {
+                    canceledWhileTrusted = context.Leadership.IsTrusted;
+                    throw;
+                }
 
-            return JobOutcome.Done;
-        }));
-        await world.DelayAsync(TimeSpan.FromSeconds(1));
-        await node.StopAsync();
-        Assert.True(canceledWhileTrusted);
-        Assert.Equal("waiting", Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default)).State);
-    });
+                return JobOutcome.Done;
+            }));
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
+            await node.StopAsync();
+            Assert.True(canceledWhileTrusted);
+            Assert.Equal(
+                "waiting",
+                Assert.Single(await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default)).State);
+        });
 
     [Fact]
     public void The_job_state_contains_the_recent_durations_and_the_next_run() => SimulatedWorld.Run(async world =>
@@ -130,7 +147,9 @@ public sealed class JobsTests
             Every("cache-warming", 60, async (_, stopping) =>
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(++run), world.Clock, stopping);
-                return run % 7 == 0 ? throw new InvalidOperationException(new string('x', JobState.MaxErrorLength * 2)) : JobOutcome.Done;
+                return run % 7 == 0
+                    ? throw new InvalidOperationException(new string('x', JobState.MaxErrorLength * 2))
+                    : JobOutcome.Done;
             }) with
             { Retry = JobRetry.Never });
         await world.DelayAsync(TimeSpan.FromMinutes(20.5));
@@ -147,7 +166,9 @@ public sealed class JobsTests
     [Theory]
     [InlineData("""{"job":"a","schedule":"once"}""", "waiting")]
     [InlineData("""{"job":"a","schedule":"once","state":null,"durationsMs":null}""", "waiting")]
-    [InlineData("""{"job":"a","schedule":"every 1s","state":"failed","lastRun":"9999-12-31T23:59:59Z","nextRun":"0001-01-01T00:00:00Z"}""", "failed")]
+    [InlineData(
+        """{"job":"a","schedule":"every 1s","state":"failed","lastRun":"9999-12-31T23:59:59Z","nextRun":"0001-01-01T00:00:00Z"}""",
+        "failed")]
     [InlineData("""{"job":"a","schedule":null}""", null)]
     [InlineData("""{"job":"a"}""", null)]
     [InlineData("[]", null)]
@@ -160,20 +181,28 @@ public sealed class JobsTests
     }
 
     [Fact]
-    public void A_job_does_not_start_if_the_term_ended_while_its_state_was_being_written() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var (candidate, interceptor) = nodes.Nodes.New("node-1");
-        var ran = false;
-        var ledger = new StuckLedger(interceptor, world);
-        var job = new JobRun(Once("migrations", _ => ran = true), ledger, candidate.Telemetry, world.Clock, world.Threads, NullLogger.Instance);
-        candidate.AddWork(new LeaderJobs([job], ledger, world.Clock, TimeSpan.FromSeconds(1), NullLogger.Instance).RunAsync);
-        await candidate.UntilLeadingAsync();
-        interceptor.Failure = new StoreUnavailableException("unavailable");
-        await world.DelayAsync(Nodes.LeaseDuration);
-        Assert.False(candidate.IsLeader);
-        Assert.False(ran);
-    });
+    public void A_job_does_not_start_if_the_term_ended_while_its_state_was_being_written() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var (candidate, interceptor) = nodes.Nodes.New("node-1");
+            var ran = false;
+            var ledger = new StuckLedger(interceptor, world);
+            var job = new JobRun(
+                Once("migrations", _ => ran = true),
+                ledger,
+                candidate.Telemetry,
+                world.Clock,
+                world.Threads,
+                NullLogger.Instance);
+            candidate.AddWork(
+                new LeaderJobs([job], ledger, world.Clock, TimeSpan.FromSeconds(1), NullLogger.Instance).RunAsync);
+            await candidate.UntilLeadingAsync();
+            interceptor.Failure = new StoreUnavailableException("unavailable");
+            await world.DelayAsync(Nodes.LeaseDuration);
+            Assert.False(candidate.IsLeader);
+            Assert.False(ran);
+        });
 
     [Theory]
     [InlineData(null)]
@@ -190,16 +219,19 @@ public sealed class JobsTests
     /// <summary>A ledger whose writes hang until they are canceled.</summary>
     private sealed class StuckLedger(ILedger ledger, SimulatedWorld world) : ILedger
     {
-        public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
+        public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
+            string election, string prefix, CancellationToken cancellationToken) =>
             ledger.ReadAsync(election, prefix, cancellationToken);
 
         public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
             await Task.Delay(Timeout.InfiniteTimeSpan, world.Clock, cancellationToken);
 
-        public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
+        public ValueTask AppendAsync(
+            Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
             ledger.AppendAsync(term, log, entry, keep, cancellationToken);
 
-        public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
+        public ValueTask<IReadOnlyList<string>> ReadLogAsync(
+            string election, string log, CancellationToken cancellationToken) =>
             ledger.ReadLogAsync(election, log, cancellationToken);
     }
 }

@@ -27,9 +27,16 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         await first.StopAsync();
         await _journal.UntilAsync("node-2 begins");
         await second.StopAsync();
-        Assert.Equal(["node-1 begins", "node-1 drained", "node-1 disposed", "node-2 begins", "node-2 drained", "node-2 disposed"], _journal.Lines);
+        Assert.Equal(
+            [
+                "node-1 begins", "node-1 drained", "node-1 disposed", "node-2 begins", "node-2 drained",
+                "node-2 disposed",
+            ],
+            _journal.Lines);
         var state = Assert.Single(await JobState.ReadAllAsync(_store, "shop", default));
-        Assert.Equal(("Consumer", "while leading", "waiting", "node-2"), (state.Job, state.Schedule, state.State, state.LastNode));
+        Assert.Equal(
+            ("Consumer", "while leading", "waiting", "node-2"),
+            (state.Job, state.Schedule, state.State, state.LastNode));
     }
 
     [Fact]
@@ -38,9 +45,13 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         using var host = await StartAsync("node-1", election => election.AddLeaderService<FlakyService>("unsteady"));
         await _journal.UntilAsync("start 3");
         await Wait.UntilAsync(
-            async () => Assert.Single(await JobState.ReadAllAsync(_store, "shop", default)) is { State: "running", LastRuns.Count: 2 }, "the service keeps running");
+            async () =>
+                Assert.Single(await JobState.ReadAllAsync(_store, "shop", default))
+                    is { State: "running", LastRuns.Count: 2 },
+            "the service keeps running");
         var state = Assert.Single(await JobState.ReadAllAsync(_store, "shop", default));
-        Assert.Equal([("failed", "the queue is unavailable"), ("done", null)], state.LastRuns.Select(r => (r.Outcome, r.Error)));
+        Assert.Equal(
+            [("failed", "the queue is unavailable"), ("done", null)], state.LastRuns.Select(r => (r.Outcome, r.Error)));
         await host.StopAsync();
     }
 
@@ -51,7 +62,8 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         var running = 0L;
         using var meters = Metrics.Listen((name, delta, tags) =>
         {
-            if (name == "election.job.running" && tags["election.node.id"] is Node && tags["election.job"] is "Consumer")
+            if (name == "election.job.running" && tags["election.node.id"] is Node &&
+                tags["election.job"] is "Consumer")
                 Interlocked.Add(ref running, (long)delta);
         });
         using var host = await StartAsync(Node, election => election.AddLeaderService<Consumer>());
@@ -81,11 +93,15 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Fact]
     public async Task A_service_that_blocks_in_StartAsync_delays_neither_other_jobs_nor_shutdown()
     {
-        using var host = await StartAsync("node-1", election => election.AddLeaderService<BlockingStartService>().AddLeaderJob<JournalingJob>());
+        using var host = await StartAsync("node-1", election =>
+            election.AddLeaderService<BlockingStartService>().AddLeaderJob<JournalingJob>());
         await _journal.UntilAsync("start is blocked");
         await _journal.UntilAsync("other");
         await host.StopAsync();
-        Assert.Equal("waiting", (await JobState.ReadAllAsync(_store, "shop", default)).Single(s => s.Job == nameof(BlockingStartService)).State);
+        Assert.Equal(
+            "waiting",
+            (await JobState.ReadAllAsync(_store, "shop", default))
+                .Single(s => s.Job == nameof(BlockingStartService)).State);
     }
 
     [Fact]
@@ -104,15 +120,20 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     [Theory]
     [InlineData("Production")]
     [InlineData("Development")]
-    public async Task A_job_with_a_scoped_service_is_recreated_for_each_run_and_other_jobs_are_reused(string environment)
+    public async Task A_job_with_a_scoped_service_is_recreated_for_each_run_and_other_jobs_are_reused(
+        string environment)
     {
-        using var host = await StartAsync("node-1", election => election.AddLeaderJob<ScopedJob>().AddLeaderJob<CountingJob>(), environment);
-        await Wait.UntilAsync(() => _journal.Lines.Count(l => l.StartsWith("run with", StringComparison.Ordinal)) >= 2, "the scoped job runs twice");
+        using var host = await StartAsync(
+            "node-1", election => election.AddLeaderJob<ScopedJob>().AddLeaderJob<CountingJob>(), environment);
+        await Wait.UntilAsync(
+            () => _journal.Lines.Count(l => l.StartsWith("run with", StringComparison.Ordinal)) >= 2,
+            "the scoped job runs twice");
         await _journal.UntilAsync("run 2 of one object");
         await host.StopAsync();
         var runs = _journal.Lines.Where(l => l.StartsWith("run with", StringComparison.Ordinal)).ToList();
         Assert.Equal(runs.Count, runs.Distinct().Count());
-        Assert.All(runs, run => Assert.Contains(run.Replace("run with", "context disposed", StringComparison.Ordinal), _journal.Lines));
+        Assert.All(runs, run =>
+            Assert.Contains(run.Replace("run with", "context disposed", StringComparison.Ordinal), _journal.Lines));
     }
 
     [Fact]
@@ -131,19 +152,23 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         await stopped;
         await Wait.UntilAsync(() => second.IsLeader, "the second node leads");
 
-        Candidate CreateCandidate(string nodeId) => new("held", _store, new ElectionOptions { NodeId = nodeId, DrainLimit = TimeSpan.FromMinutes(1) });
+        Candidate CreateCandidate(string nodeId) =>
+            new("held", _store, new ElectionOptions { NodeId = nodeId, DrainLimit = TimeSpan.FromMinutes(1) });
     }
 
     [Fact]
     public async Task Canceling_the_token_of_ResignAsync_or_StopAsync_cancels_only_the_wait()
     {
-        await using var candidate = new Candidate("held", _store, new ElectionOptions { NodeId = "node-1", DrainLimit = TimeSpan.FromMinutes(1) });
+        await using var candidate = new Candidate(
+            "held", _store, new ElectionOptions { NodeId = "node-1", DrainLimit = TimeSpan.FromMinutes(1) });
         var held = await candidate.CampaignAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => candidate.ResignAsync(new CancellationToken(true)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            candidate.ResignAsync(new CancellationToken(true)));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => candidate.StopAsync(new CancellationToken(true)));
         await held.DisposeAsync();
         await candidate.StopAsync(CancellationToken.None);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => candidate.StartAsync(new CancellationToken(true)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            candidate.StartAsync(new CancellationToken(true)));
     }
 
     [Fact]
@@ -174,13 +199,20 @@ public sealed class LeaderServiceTests : IAsyncDisposable
         builder.AddElection("shop", options => options.DrainLimit = limit).UseInProcess(_store);
         builder.AddElection("jobs").UseInProcess(_store);
         using var host = builder.Build();
-        Assert.InRange(host.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout, limit + TimeSpan.FromSeconds(1), limit + TimeSpan.FromMinutes(1));
+        Assert.InRange(
+            host.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout,
+            limit + TimeSpan.FromSeconds(1),
+            limit + TimeSpan.FromMinutes(1));
     }
 
     private async Task<IHost> StartAsync(string nodeId, Action<ElectionBuilder> add, string environment = "Production")
     {
-        var builder = Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
-        builder.Services.AddSingleton(_journal).AddSingleton(new NodeName(nodeId)).AddScoped<Context>().AddTransient<Repository>();
+        var builder =
+            Host.CreateApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = environment });
+        builder.Services.AddSingleton(_journal)
+            .AddSingleton(new NodeName(nodeId))
+            .AddScoped<Context>()
+            .AddTransient<Repository>();
         add(builder.AddElection("shop", options => options.NodeId = nodeId).UseInProcess(_store));
         var host = builder.Build();
         await host.StartAsync();
@@ -302,7 +334,8 @@ public sealed class LeaderServiceTests : IAsyncDisposable
 
     private sealed class ThreadReportingJob(Journal journal) : FrequentJob
     {
-        protected override void Run(CancellationToken stopping) => journal.Write($"on the pool: {Thread.CurrentThread.IsThreadPoolThread}");
+        protected override void Run(CancellationToken stopping) =>
+            journal.Write($"on the pool: {Thread.CurrentThread.IsThreadPoolThread}");
     }
 
     private sealed class JournalingJob(Journal journal) : FrequentJob

@@ -16,7 +16,8 @@ public sealed class OnceJobTests
 
         foreach (var version in versions.Concat(versions))
         {
-            var node = await nodes.StartLeaderAsync("node", Once("job", _ => runs.Add(version)) with { Schedule = JobSchedule.Once(version) });
+            var node = await nodes.StartLeaderAsync(
+                "node", Once("job", _ => runs.Add(version)) with { Schedule = JobSchedule.Once(version) });
             await world.DelayAsync(TimeSpan.FromSeconds(1));
             await node.StopAsync();
         }
@@ -29,28 +30,34 @@ public sealed class OnceJobTests
         Assert.Equal(JobRecord.MaxVersions, JobRecord.Recent(Enumerable.Range(0, 1000).Select(i => $"v{i}")).Count);
 
     [Fact]
-    public void A_job_waits_for_the_one_before_it_to_succeed_and_periodic_jobs_do_not() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        List<string> runs = [];
-        var failsTwice = Once("first", _ =>
+    public void A_job_waits_for_the_one_before_it_to_succeed_and_periodic_jobs_do_not() =>
+        SimulatedWorld.Run(async world =>
         {
-            runs.Add("first");
-            if (runs.Count(run => run == "first") <= 2)
-                throw new InvalidOperationException("The database is starting.");
+            var nodes = new JobNodes(world);
+            List<string> runs = [];
+            var failsTwice = Once("first", _ =>
+            {
+                runs.Add("first");
+                if (runs.Count(run => run == "first") <= 2)
+                    throw new InvalidOperationException("The database is starting.");
+            });
+
+            await nodes.StartLeaderAsync(
+                "node",
+                failsTwice,
+                Once("second", _ => runs.Add("second")),
+                Every("periodic", 3600, () => runs.Add("periodic")));
+            await world.DelayAsync(TimeSpan.FromSeconds(10));
+
+            Assert.Equal(["first", "periodic", "first", "first", "second"], runs);
         });
-
-        await nodes.StartLeaderAsync("node", failsTwice, Once("second", _ => runs.Add("second")), Every("periodic", 3600, () => runs.Add("periodic")));
-        await world.DelayAsync(TimeSpan.FromSeconds(10));
-
-        Assert.Equal(["first", "periodic", "first", "first", "second"], runs);
-    });
 
     [Fact]
     public void A_skipped_job_does_not_block_the_next() => SimulatedWorld.Run(async world =>
     {
         var ran = false;
-        var skipped = new TestJob("first", JobSchedule.Once("1"), (_, _) => Task.FromResult(JobOutcome.Skipped("no database")));
+        var skipped =
+            new TestJob("first", JobSchedule.Once("1"), (_, _) => Task.FromResult(JobOutcome.Skipped("no database")));
 
         await new JobNodes(world).StartLeaderAsync("node", skipped, Once("second", _ => ran = true));
 

@@ -16,24 +16,26 @@ public sealed class ScheduleTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void An_interrupted_job_that_is_never_retried_waits_until_it_is_next_due(bool isCron, bool isKilled) => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var schedule = isCron ? JobSchedule.Cron("0 * * * *") : JobSchedule.Every(Hour);
-        var job = new TestJob("job", schedule, nodes.RunFor(TimeSpan.FromMinutes(1))) { Retry = JobRetry.Never };
-        var (first, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, job);
-        await first.UntilLeadingAsync();
-        await nodes.Create("node-2", job).StartAsync();
-        await world.UntilAsync(() => nodes.StartTimes.Count == 1, Hour * 2, "the job runs", step: TimeSpan.FromSeconds(1));
+    public void An_interrupted_job_that_is_never_retried_waits_until_it_is_next_due(bool isCron, bool isKilled) =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var schedule = isCron ? JobSchedule.Cron("0 * * * *") : JobSchedule.Every(Hour);
+            var job = new TestJob("job", schedule, nodes.RunFor(TimeSpan.FromMinutes(1))) { Retry = JobRetry.Never };
+            var (first, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, job);
+            await first.UntilLeadingAsync();
+            await nodes.Create("node-2", job).StartAsync();
+            await world.UntilAsync(
+                () => nodes.StartTimes.Count == 1, Hour * 2, "the job runs", step: TimeSpan.FromSeconds(1));
 
-        if (isKilled)
-            interceptor.Failure = new StoreUnavailableException("killed");
-        else
-            await first.StopAsync();
-        await world.DelayAsync(Hour * 1.5);
+            if (isKilled)
+                interceptor.Failure = new StoreUnavailableException("killed");
+            else
+                await first.StopAsync();
+            await world.DelayAsync(Hour * 1.5);
 
-        Assert.Equal([0, 3600], nodes.StartTimes.Select(at => Math.Round(at - nodes.StartTimes[0])));
-    }, Hour * 4);
+            Assert.Equal([0, 3600], nodes.StartTimes.Select(at => Math.Round(at - nodes.StartTimes[0])));
+        }, Hour * 4);
 
     [Fact]
     public void A_changed_schedule_takes_effect_within_seconds() => SimulatedWorld.Run(async world =>
@@ -69,13 +71,21 @@ public sealed class ScheduleTests
     {
         await using var store = new InProcessStore();
         var (journal, period) = (new Journal(), 20);
-        var job = new Configured(() => JobSchedule.Every(TimeSpan.FromMilliseconds(period)), () => journal.Write("run"));
-        await using var replica = await new Replica("one", store, election => election.Services.AddKeyedSingleton<ILeaderJob>(Replica.Election, job)).LeadAsync();
+        var job =
+            new Configured(() => JobSchedule.Every(TimeSpan.FromMilliseconds(period)), () => journal.Write("run"));
+        await using var replica = await new Replica("one", store, election =>
+            election.Services.AddKeyedSingleton<ILeaderJob>(Replica.Election, job))
+            .LeadAsync();
 
         period = 0;
         await journal.UntilAsync("run", times: journal.Count("run") + 5);
 
-        Assert.Single(replica.Log, line => line.Contains("the schedule of job 'job' could not be read; 'every 0.02s' remains in effect", StringComparison.Ordinal));
+        Assert.Single(
+            replica.Log,
+            line =>
+                line.Contains(
+                    "the schedule of job 'job' could not be read; 'every 0.02s' remains in effect",
+                    StringComparison.Ordinal));
     }
 
     [Theory]
@@ -88,9 +98,13 @@ public sealed class ScheduleTests
     public async Task A_suspicious_expression_is_accepted_with_a_warning(string expression, string? warning)
     {
         await using var store = new InProcessStore();
-        await using var replica = await new Replica("one", store, election => election.AddJob("report", JobSchedule.Cron(expression), () => { })).StartAsync();
+        await using var replica = await new Replica("one", store, election =>
+            election.AddJob("report", JobSchedule.Cron(expression), () => { }))
+            .StartAsync();
 
-        var warnings = replica.Log.Where(line => line.Contains("job 'report' has the schedule", StringComparison.Ordinal)).ToList();
+        var warnings = replica.Log.Where(line =>
+            line.Contains("job 'report' has the schedule", StringComparison.Ordinal))
+            .ToList();
 
         Assert.Equal(warning is null ? 0 : 1, warnings.Count);
         Assert.All(warnings, line => Assert.Contains(warning!, line, StringComparison.Ordinal));
@@ -101,19 +115,25 @@ public sealed class ScheduleTests
     [InlineData("0\t8 * * monday-Thursday", "2026-01-01T08:00:00Z")]
     [InlineData("0 8 1 March *", "2026-03-01T08:00:00Z")]
     [InlineData("0 8 13 * FRI", "2026-02-13T08:00:00Z")]
-    public void White_space_and_full_names_are_accepted_and_both_day_fields_must_match(string expression, string next) =>
+    public void White_space_and_full_names_are_accepted_and_both_day_fields_must_match(
+        string expression, string next) =>
         Assert.Equal(Time(next), JobSchedule.Cron(expression).NextAfter(Time("2026-01-01T00:00:00Z")));
 
     [Fact]
     public void An_interval_runs_in_both_passes_of_the_repeated_autumn_hour() =>
-        Assert.Equal(Time("2026-10-25T01:00:00Z"), JobSchedule.Cron("*/30 * * * *", "Europe/Berlin").NextAfter(Time("2026-10-25T00:30:00Z")));
+        Assert.Equal(
+            Time("2026-10-25T01:00:00Z"),
+            JobSchedule.Cron("*/30 * * * *", "Europe/Berlin").NextAfter(Time("2026-10-25T00:30:00Z")));
 
     [Theory]
     [InlineData("H 2 * * *", "H (a hashed value")]
     [InlineData("H/15 * * * *", "H (a hashed value")]
     [InlineData("0 0 8 ? * MON 2030", "Quartz's seventh field")]
     public void Unsupported_syntax_is_explained(string expression, string explanation) =>
-        Assert.Contains(explanation, Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            explanation,
+            Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression)).Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public async Task A_job_that_the_leader_does_not_have_is_shown_as_removed_until_a_build_has_it_again()
@@ -123,15 +143,21 @@ public sealed class ScheduleTests
             await old.WaitForAsync("report");
 
         await using (var without = await new Replica("without", store, _ => { }).LeadAsync())
-            await Wait.UntilAsync(async () => await without.StateAsync("report") is { State: JobState.Removed, NextRun: null }, "the job is shown as removed");
+            await Wait.UntilAsync(
+                async () => await without.StateAsync("report") is { State: JobState.Removed, NextRun: null },
+                "the job is shown as removed");
 
         await using var rolledBack = await WithJob().LeadAsync();
-        await Wait.UntilAsync(async () => await rolledBack.StateAsync("report") is { State: "waiting", NextRun: not null, Runs: 1 }, "the job keeps its schedule");
+        await Wait.UntilAsync(
+            async () => await rolledBack.StateAsync("report") is { State: "waiting", NextRun: not null, Runs: 1 },
+            "the job keeps its schedule");
 
-        Replica WithJob() => new("with", store, election => election.AddJob("report", JobSchedule.Every(Hour), () => { }));
+        Replica WithJob() =>
+            new("with", store, election => election.AddJob("report", JobSchedule.Every(Hour), () => { }));
     }
 
-    private static DateTimeOffset Time(string text) => DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
+    private static DateTimeOffset Time(string text) =>
+        DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture);
 
     private sealed class Configured(Func<JobSchedule> schedule, Action run) : ILeaderJob
     {

@@ -19,7 +19,9 @@ public sealed partial class DocumentTests
         "README.md",
         "CONTRIBUTING.md",
         "SECURITY.md",
-        .. Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "docs"), "*.md").Select(f => Path.GetRelativePath(SourceFolder.Root, f)).Order(StringComparer.Ordinal),
+        .. Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "docs"), "*.md")
+            .Select(f => Path.GetRelativePath(SourceFolder.Root, f))
+            .Order(StringComparer.Ordinal),
     ];
 
     [Theory]
@@ -41,7 +43,10 @@ public sealed partial class DocumentTests
     {
         var file = Path.Combine(SourceFolder.Root, page);
         Assert.All(
-            Link().Matches(File.ReadAllText(file)).Select(m => m.Groups[1].Value).Where(l => !l.StartsWith("http", StringComparison.Ordinal)),
+            Link()
+                .Matches(File.ReadAllText(file))
+                .Select(m => m.Groups[1].Value)
+                .Where(l => !l.StartsWith("http", StringComparison.Ordinal)),
             link =>
             {
                 var (path, anchor) = link.Split('#') is [var before, var after] ? (before, after) : (link, "");
@@ -61,7 +66,13 @@ public sealed partial class DocumentTests
     {
         var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
         Assert.All(SettingsTable.All, setting => Assert.Contains(
-            lines, l => l.StartsWith(setting.Flag is null ? $"|  | `{setting.Variable}` |" : $"| `{setting.Flag}` | `{setting.Variable}` |", StringComparison.Ordinal)));
+            lines,
+            l =>
+                l.StartsWith(
+                    setting.Flag is null
+                        ? $"|  | `{setting.Variable}` |"
+                        : $"| `{setting.Flag}` | `{setting.Variable}` |",
+                    StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -45,7 +45,11 @@ public sealed partial class OperationsPageTests
             },
         };
         listener.Start();
-        Assert.Equal(instruments, new SortedSet<string>(InstrumentRow().Matches(s_page).Select(m => $"{m.Groups[1]} | {m.Groups[2]} | {m.Groups[3]}"), StringComparer.Ordinal));
+        Assert.Equal(
+            instruments,
+            new SortedSet<string>(
+                InstrumentRow().Matches(s_page).Select(m => $"{m.Groups[1]} | {m.Groups[2]} | {m.Groups[3]}"),
+                StringComparer.Ordinal));
 
         static string Kind(Instrument instrument) => instrument.GetType().Name switch
         {
@@ -62,11 +66,16 @@ public sealed partial class OperationsPageTests
     {
         var events = LibraryAssemblies.All.Append(typeof(Alerts).Assembly)
             .SelectMany(assembly => assembly.GetTypes())
-            .SelectMany(type => type.GetMethods(BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
+            .SelectMany(type =>
+                type.GetMethods(
+                    BindingFlags.Static | BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic |
+                    BindingFlags.DeclaredOnly))
             .Select(method => method.GetCustomAttribute<LoggerMessageAttribute>())
             .OfType<LoggerMessageAttribute>()
             .OrderBy(message => message.EventId)
-            .Select(message => string.Create(CultureInfo.InvariantCulture, $"| {message.EventId} | {message.Level} | {message.Message} |"));
+            .Select(message =>
+                string.Create(
+                    CultureInfo.InvariantCulture, $"| {message.EventId} | {message.Level} | {message.Message} |"));
         Assert.Equal(events, s_page.Split('\n').Where(line => LogEvent().IsMatch(line)));
     }
 
@@ -81,7 +90,8 @@ public sealed partial class OperationsPageTests
         static void AssertSameProperties<T>(string example)
         {
             using var shown = JsonDocument.Parse(example);
-            using var real = JsonDocument.Parse(JsonSerializer.Serialize(JsonSerializer.Deserialize<T[]>(example, s_strictJson), s_strictJson));
+            using var real = JsonDocument.Parse(
+                JsonSerializer.Serialize(JsonSerializer.Deserialize<T[]>(example, s_strictJson), s_strictJson));
             Assert.Equal(Names(real.RootElement), Names(shown.RootElement));
         }
 
@@ -102,14 +112,17 @@ public sealed partial class OperationsPageTests
         var lines = s_page.Split('\n');
         foreach (var real in new[]
         {
-            text.Started(default), text.BecameLeader(default, Term), text.LostLeadership(default, Term, LossReason.Stopped),
+            text.Started(default),
+            text.BecameLeader(default, Term),
+            text.LostLeadership(default, Term, LossReason.Stopped),
             text.NewLeader(default, new Leader("node-2", "x", null, Term, default)),
         })
         {
             Assert.Contains(MaskDigits(real), lines.Select(MaskDigits));
         }
 
-        static string MaskDigits(string line) => Digits().Replace(line, digits => new string('0', Math.Min(digits.Length, 3)));
+        static string MaskDigits(string line) =>
+            Digits().Replace(line, digits => new string('0', Math.Min(digits.Length, 3)));
     }
 
     [GeneratedRegex(@"^\| `(election\.[a-z_.]+)` \| ([a-z -]+) \|(?: ([^\s|]+))? \|", RegexOptions.Multiline)]

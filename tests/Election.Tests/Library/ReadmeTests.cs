@@ -30,7 +30,11 @@ public sealed partial class ReadmeTests
 
     /// <summary>Shared, so that the compiler reads the metadata of several hundred assemblies only once.</summary>
     private static readonly Lazy<MetadataReference[]> s_references = new(() =>
-        [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries).Select(path => MetadataReference.CreateFromFile(path))]);
+        [
+            .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
+                .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+                .Select(path => MetadataReference.CreateFromFile(path)),
+        ]);
 
     public static IEnumerable<object[]> All =>
         from page in Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "docs"), "*.md")
@@ -47,42 +51,53 @@ public sealed partial class ReadmeTests
     }
 
     [Fact]
-    public Task The_readme_example_becomes_leader_runs_its_job_and_exits_on_SIGTERM() => RunAsync("README.md", 0, async running =>
-    {
-        await Wait.UntilAsync(() => running.Output.Any(line => Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")), "the job has run");
-        // Windows has no SIGTERM, so only the election is checked there.
-        if (!OperatingSystem.IsWindows())
+    public Task The_readme_example_becomes_leader_runs_its_job_and_exits_on_SIGTERM() =>
+        RunAsync("README.md", 0, async running =>
         {
-            running.Stop();
-            Assert.Equal(0, await running.WaitForExitAsync());
-        }
-    });
+            await Wait.UntilAsync(
+                () =>
+                    running.Output.Any(line =>
+                        Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")),
+                "the job has run");
+            // Windows has no SIGTERM, so only the election is checked there.
+            if (!OperatingSystem.IsWindows())
+            {
+                running.Stop();
+                Assert.Equal(0, await running.WaitForExitAsync());
+            }
+        });
 
     [Fact]
     public Task The_example_without_a_host_becomes_leader_and_resigns() =>
-        RunAsync("docs/getting-started.md", Programs("docs/getting-started.md").FindIndex(p => p.Contains("new Candidate(", StringComparison.Ordinal)), async running =>
-        {
-            Assert.Equal(0, await running.WaitForExitAsync());
-            Assert.Empty(running.Errors);
-            // Callbacks run concurrently with the example's own output, so the order of the lines is not fixed.
-            Assert.Contains(running.Output, line => Regex.IsMatch(line, "^Became leader with token [0-9]+$"));
-            Assert.Contains("node-1 leads", running.Output);
-            Assert.Contains("Leader, led by node-1, alive: 1", running.Output);
-            Assert.Contains("Lost leadership: Resigned", running.Output);
-        });
+        RunAsync(
+            "docs/getting-started.md",
+            Programs("docs/getting-started.md").FindIndex(p => p.Contains("new Candidate(", StringComparison.Ordinal)),
+            async running =>
+            {
+                Assert.Equal(0, await running.WaitForExitAsync());
+                Assert.Empty(running.Errors);
+                // Callbacks run concurrently with the example's own output, so the order of the lines is not fixed.
+                Assert.Contains(running.Output, line => Regex.IsMatch(line, "^Became leader with token [0-9]+$"));
+                Assert.Contains("node-1 leads", running.Output);
+                Assert.Contains("Leader, led by node-1, alive: 1", running.Output);
+                Assert.Contains("Lost leadership: Resigned", running.Output);
+            });
 
     private static async Task RunAsync(string page, int number, Func<WorkerProcess, Task> verify)
     {
-        Assert.SkipWhen(WorkerProcess.IsSelfContained, "Requires the dotnet host, which a self-contained build does not have.");
+        Assert.SkipWhen(
+            WorkerProcess.IsSelfContained, "Requires the dotnet host, which a self-contained build does not have.");
         // The assembly is written next to its dependencies, so that the runtime finds them.
-        var program = Path.Combine(AppContext.BaseDirectory, $"shown-{Environment.ProcessId}-{Path.GetFileNameWithoutExtension(page)}.dll");
+        var program = Path.Combine(
+            AppContext.BaseDirectory, $"shown-{Environment.ProcessId}-{Path.GetFileNameWithoutExtension(page)}.dll");
         using var folder = new LockFolder();
         try
         {
             await using (var file = File.Create(program))
                 Assert.Empty(Compile(Path.GetFileNameWithoutExtension(program), Programs(page)[number], file));
             var configuration = Path.Combine(AppContext.BaseDirectory, "Workers.runtimeconfig.json");
-            var info = new ProcessStartInfo("dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\"") { WorkingDirectory = folder.Path };
+            var info = new ProcessStartInfo(
+                "dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\"") { WorkingDirectory = folder.Path };
             await using var running = new WorkerProcess(info, folder.AsTempDirectory);
             await verify(running);
         }
@@ -101,10 +116,15 @@ public sealed partial class ReadmeTests
             name,
             [CSharpSyntaxTree.ParseText(ImplicitUsings), CSharpSyntaxTree.ParseText(program)],
             s_references.Value,
-            new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
+            new CSharpCompilationOptions(
+                OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
         // Warnings are ignored: several test assemblies can define types with the same name, which the example does not
         // use.
-        return [.. compilation.Emit(output).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString())];
+        return
+        [
+            .. compilation.Emit(output).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error)
+                .Select(d => d.ToString()),
+        ];
     }
 
     [GeneratedRegex(@"^```csharp\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]

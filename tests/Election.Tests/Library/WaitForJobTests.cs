@@ -20,19 +20,25 @@ public sealed class WaitForJobTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_replica_requests_a_handover_for_a_job_the_leader_lacks_without_changing_its_priority(bool runsOnce)
+    public async Task A_replica_requests_a_handover_for_a_job_the_leader_lacks_without_changing_its_priority(
+        bool runsOnce)
     {
-        await using var old = await CreateWithShortLease("old", election => election.AddJob("warm", JobSchedule.Once("v1"), () => { })).LeadAsync();
+        await using var old = await CreateWithShortLease("old", election =>
+            election.AddJob("warm", JobSchedule.Once("v1"), () => { }))
+            .LeadAsync();
         await old.WaitForAsync("warm");
         var job = runsOnce ? "warm" : "other";
-        await using var next = CreateWithShortLease("next", election => election.AddJob(job, runsOnce ? JobSchedule.Once("v2") : Hourly, () => { }));
+        await using var next = CreateWithShortLease("next", election =>
+            election.AddJob(job, runsOnce ? JobSchedule.Once("v2") : Hourly, () => { }));
 
         var overlapping = Task.WhenAll(next.WaitForAsync(job), next.WaitForAsync(job));
         await next.UntilLoggedAsync("this node has requested a handover");
         Assert.Equal(0, next.Node.Priority);
         await overlapping;
 
-        await Wait.UntilAsync(async () => (await _store.ListAsync(Replica.Election, default)).All(member => member.Priority == 0), "the request is withdrawn");
+        await Wait.UntilAsync(
+            async () => (await _store.ListAsync(Replica.Election, default)).All(member => member.Priority == 0),
+            "the request is withdrawn");
     }
 
     [Fact]
@@ -40,7 +46,8 @@ public sealed class WaitForJobTests : IAsyncDisposable
     {
         await using var old = await CreateWithShortLease("old", _ => { }).LeadAsync();
         var firstTerm = old.Node.Snapshot().Term;
-        await using var next = CreateWithShortLease("next", election => election.AddJob("warm", Hourly, () => throw new InvalidOperationException("The cache is full.")));
+        await using var next = CreateWithShortLease("next", election =>
+            election.AddJob("warm", Hourly, () => throw new InvalidOperationException("The cache is full.")));
 
         var waiting = next.WaitForAsync("warm");
         await next.UntilLoggedAsync("resigns so that another node can lead, because job 'warm' failed");
@@ -57,18 +64,27 @@ public sealed class WaitForJobTests : IAsyncDisposable
 
         _ = follower.WaitForAsync("seed");
         await follower.UntilLoggedAsync("it failed on leader: The database is read-only.");
-        await Wait.UntilAsync(async () => await leader.StateAsync("seed") is { Runs: >= 3 }, "the leader has retried for longer than a replica waits for a catalog");
+        await Wait.UntilAsync(
+            async () => await leader.StateAsync("seed") is { Runs: >= 3 },
+            "the leader has retried for longer than a replica waits for a catalog");
 
         Assert.DoesNotContain(follower.Log, line => line.Contains("handover", StringComparison.Ordinal));
 
-        Replica CreateFailing(string node) => new(node, _store, election => election.AddJob("seed", JobSchedule.Once("v1"), () => throw new InvalidOperationException("The database is read-only.")));
+        Replica CreateFailing(string node) => new(
+            node,
+            _store,
+            election =>
+                election.AddJob("seed", JobSchedule.Once("v1"), () =>
+                    throw new InvalidOperationException("The database is read-only.")));
     }
 
     [Fact]
     public async Task A_replica_requests_no_handover_for_a_job_that_is_not_due()
     {
-        await using var old = await new Replica("old", _store, election => election.AddJob("other", Hourly, () => { })).LeadAsync();
-        await using var next = new Replica("next", _store, election => election.AddJob("leap-day", JobSchedule.Cron("0 0 29 2 MON"), () => { }));
+        await using var old =
+            await new Replica("old", _store, election => election.AddJob("other", Hourly, () => { })).LeadAsync();
+        await using var next = new Replica("next", _store, election =>
+            election.AddJob("leap-day", JobSchedule.Cron("0 0 29 2 MON"), () => { }));
 
         _ = next.WaitForAsync("leap-day");
 
@@ -93,7 +109,9 @@ public sealed class WaitForJobTests : IAsyncDisposable
         await replica.StartAsync();
         await Task.WhenAll(_journal.UntilAsync("periodic"), _journal.UntilAsync("function"));
 
-        Assert.Equal(["before", "awaited", "host starts", "after", "periodic"], _journal.Lines.Where(line => line != "function"));
+        Assert.Equal(
+            ["before", "awaited", "host starts", "after", "periodic"],
+            _journal.Lines.Where(line => line != "function"));
         Assert.DoesNotContain("function", _journal.Lines.Take(3));
     }
 
@@ -101,11 +119,13 @@ public sealed class WaitForJobTests : IAsyncDisposable
     [InlineData("GetDocument.Insider", true)]
     [InlineData("ef", true)]
     [InlineData("Shop", false)]
-    public void Build_time_tools_are_recognized_by_their_entry_assembly(string assembly, bool isTool) => Assert.Equal(isTool, BuildTool.Is(assembly));
+    public void Build_time_tools_are_recognized_by_their_entry_assembly(string assembly, bool isTool) =>
+        Assert.Equal(isTool, BuildTool.Is(assembly));
 
     /// <summary>
     /// Creates a replica with a short lease, because a leader yields to a handover request only after the first lease
     /// duration of its term.
     /// </summary>
-    private Replica CreateWithShortLease(string node, Action<ElectionBuilder> add) => new(node, _store, add, options => options.LeaseDuration = TimeSpan.FromSeconds(3));
+    private Replica CreateWithShortLease(string node, Action<ElectionBuilder> add) =>
+        new(node, _store, add, options => options.LeaseDuration = TimeSpan.FromSeconds(3));
 }

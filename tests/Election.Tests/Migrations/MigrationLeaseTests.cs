@@ -27,8 +27,11 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
         await next.UntilLoggedAsync("the last attempt failed and will be retried: A column has nulls.");
 
         Assert.Equal((Role.Observer, 5), (next.Node.Role, next.Node.Priority));
-        Assert.Equal(Role.Observer, (await _store.ListAsync(Replica.Election, default)).Single(member => member.Id == next.Node.Id).Role);
-        Assert.Contains((await old.StateAsync())!.LastRuns, run => run is { Node: "next", Error: "A column has nulls." });
+        Assert.Equal(
+            Role.Observer,
+            (await _store.ListAsync(Replica.Election, default)).Single(member => member.Id == next.Node.Id).Role);
+        Assert.Contains((await old.StateAsync())!.LastRuns, run =>
+            run is { Node: "next", Error: "A column has nulls." });
         _isBroken = false;
         await waiting;
         Assert.True(term.IsTrusted);
@@ -40,11 +43,12 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     {
         await using var old = await HealthyLeaderAsync();
         await using var standby = await CreateReplica("standby", Healthy).StartAsync();
-        await using var next = CreateReplica("next", election => election.AddMigrations<IServiceProvider>((_, stopping) =>
-        {
-            _journal.Write("slow");
-            return Task.Delay(Timeout.Infinite, stopping);
-        }));
+        await using var next = CreateReplica("next", election =>
+            election.AddMigrations<IServiceProvider>((_, stopping) =>
+            {
+                _journal.Write("slow");
+                return Task.Delay(Timeout.Infinite, stopping);
+            }));
         var waiting = next.WaitForAsync();
         await _journal.UntilAsync("slow");
 
@@ -62,7 +66,8 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     {
         for (var start = 1; start <= 2; start++)
         {
-            await using var replica = CreateReplica("one", election => election.AddStep(() => _journal.Write("migrate")));
+            await using var replica =
+                CreateReplica("one", election => election.AddStep(() => _journal.Write("migrate")));
             await replica.WaitForAsync();
             await replica.WaitForAsync();
             Assert.Equal(start, _journal.Count("migrate"));
@@ -72,9 +77,14 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task Replicas_that_start_together_share_a_run()
     {
-        await using var blocker = new Candidate("shop.migrations", _store, new ElectionOptions { NodeId = "blocker", LeaseDuration = TimeSpan.FromMinutes(5) });
+        await using var blocker = new Candidate(
+            "shop.migrations",
+            _store,
+            new ElectionOptions { NodeId = "blocker", LeaseDuration = TimeSpan.FromMinutes(5) });
         await blocker.UntilLeadingAsync();
-        var replicas = Enumerable.Range(1, 10).Select(i => CreateReplica($"n{i}", election => election.AddStep(() => _journal.Write("migrate")))).ToList();
+        var replicas = Enumerable.Range(1, 10)
+            .Select(i => CreateReplica($"n{i}", election => election.AddStep(() => _journal.Write("migrate"))))
+            .ToList();
         var waits = replicas.ConvertAll(replica => replica.WaitForAsync());
         await Task.WhenAll(replicas.Select(replica => replica.UntilLoggedAsync("blocker holds the migration lease")));
 
@@ -109,7 +119,8 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     public async Task A_version_that_an_earlier_release_recorded_is_skipped()
     {
         var done = new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "v1", Runs = 1 };
-        await _store.WriteAsync(new Term(Replica.Election, new CandidateId("old", "gone"), 1), "jobs/migrations", done.ToJson(), default);
+        await _store.WriteAsync(
+            new Term(Replica.Election, new CandidateId("old", "gone"), 1), "jobs/migrations", done.ToJson(), default);
         await using var replica = CreateReplica("one", Healthy);
 
         await replica.WaitForAsync();
@@ -120,20 +131,28 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public async Task A_leader_that_never_waits_migrates_before_its_work_and_mirrors_the_success_for_earlier_releases()
     {
-        await using var replica = await CreateReplica("one", Healthy, options => options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function")))).StartAsync();
+        await using var replica = await CreateReplica("one", Healthy, options =>
+            options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function"))))
+            .StartAsync();
 
         await Task.WhenAll(_journal.UntilAsync("one works"), _journal.UntilAsync("function"));
 
         Assert.Equal("v1", _journal.Lines[0]);
         await Wait.UntilAsync(
-            async () => JobRecord.From(await _store.ReadAsync(Replica.Election, JobState.KeyPrefix, default), "migrations").State?.DoneVersion == "v1", "the main ledger has the success");
+            async () =>
+                JobRecord.From(
+                    await _store.ReadAsync(Replica.Election, JobState.KeyPrefix, default),
+                    "migrations").State?.DoneVersion == "v1",
+            "the main ledger has the success");
     }
 
     [Fact]
     public async Task A_leader_whose_first_migration_fails_resigns_for_a_build_that_has_succeeded()
     {
         await (await HealthyLeaderAsync()).DisposeAsync();
-        await using var next = await CreateReplica("next", Breakable, options => options.LeaseDuration = TimeSpan.FromSeconds(5)).LeadAsync();
+        await using var next = await CreateReplica("next", Breakable, options =>
+            options.LeaseDuration = TimeSpan.FromSeconds(5))
+            .LeadAsync();
         await using var old = await CreateReplica("survivor", Healthy).StartAsync();
 
         await _journal.UntilAsync("survivor works");
@@ -148,7 +167,9 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
         await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
             await first.WaitForAsync();
 
-        await using var second = await CreateReplica("second", election => election.AddStep(() => throw new TimeoutException())).StartAsync();
+        await using var second = await CreateReplica("second", election =>
+            election.AddStep(() => throw new TimeoutException()))
+            .StartAsync();
 
         await _journal.UntilAsync("second works");
     }
@@ -158,9 +179,11 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     {
         await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
             await first.WaitForAsync();
-        await using var second = CreateReplica("second", election => election.AddStep(() => throw new TimeoutException()));
+        await using var second =
+            CreateReplica("second", election => election.AddStep(() => throw new TimeoutException()));
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second.Node.WaitForJobAsync("migrations", new CancellationToken(true)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            second.Node.WaitForJobAsync("migrations", new CancellationToken(true)));
         await second.StartAsync();
 
         await _journal.UntilAsync("second works");
@@ -183,9 +206,14 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     public async Task A_new_step_does_not_inherit_an_old_version_of_another_step()
     {
         var term = new Term(Replica.Election, new CandidateId("old", "gone"), 1);
-        await _store.WriteAsync(term, "jobs/migrations", new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "2" }.ToJson(), default);
+        await _store.WriteAsync(
+            term,
+            "jobs/migrations",
+            new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "2" }.ToJson(),
+            default);
         await _store.WriteAsync(term, "jobs/migrations/versions", JobRecord.ToJson(["1", "2"]), default);
-        await using var replica = CreateReplica("one", election => election.AddStep(() => _journal.Write("shop"), "2").AddStep(() => _journal.Write("users"), "1"));
+        await using var replica = CreateReplica("one", election =>
+            election.AddStep(() => _journal.Write("shop"), "2").AddStep(() => _journal.Write("users"), "1"));
 
         await replica.WaitForAsync();
 
@@ -234,7 +262,8 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     [Fact]
     public void A_derived_name_that_would_be_too_long_is_valid_stable_and_distinct()
     {
-        var (one, other) = (MigrationElection.NameOf(new string('a', 128)), MigrationElection.NameOf(new string('a', 127)));
+        var (one, other) =
+            (MigrationElection.NameOf(new string('a', 128)), MigrationElection.NameOf(new string('a', 127)));
 
         Assert.Equal(new string('a', 100) + "-6836cf13bac400e9.migrations", one);
         Assert.NotEqual(one, other);
@@ -258,6 +287,13 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
         return replica;
     }
 
-    private Replica CreateReplica(string node, Action<ElectionBuilder> addMigrations, Action<ElectionOptions>? configure = null) => new(
-        node, _store, election => addMigrations(election.AddJob($"work-of-{node}", JobSchedule.Every(TimeSpan.FromHours(1)), () => _journal.Write($"{node} works"))), configure);
+    private Replica CreateReplica(
+        string node, Action<ElectionBuilder> addMigrations, Action<ElectionOptions>? configure = null) => new(
+        node,
+        _store,
+        election =>
+            addMigrations(
+                election.AddJob($"work-of-{node}", JobSchedule.Every(TimeSpan.FromHours(1)), () =>
+                    _journal.Write($"{node} works"))),
+        configure);
 }

@@ -13,10 +13,16 @@ public sealed class SqlScriptTests
     [InlineData("START TRANSACTION;\r\nSELECT 1;\r\nCOMMIT;\r\nbegin; select 2; end", 2)]
     [InlineData(@"SELECT 'a;''b', E'c\';', ""d;""; SELECT '\'; SELECT 3", 3)]
     [InlineData("DO $EF$ BEGIN PERFORM $$;$$; COMMIT; END $EF$; SELECT a$b$ FROM t; SELECT $1", 3)]
-    [InlineData("CREATE FUNCTION f(t r) RETURNS int BEGIN ATOMIC SELECT t.end AS case; SELECT CASE WHEN true THEN 1 END; END; SELECT 2", 2)]
+    [InlineData(
+        "CREATE FUNCTION f(t r) RETURNS int BEGIN ATOMIC SELECT t.end AS case; SELECT CASE WHEN true THEN 1 END; " +
+        "END; SELECT 2",
+        2)]
     [InlineData("CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1 AS \"coalesce\"; END; SELECT 2", 2)]
     [InlineData("CREATE RULE r AS ON INSERT TO t DO (SELECT 1; SELECT 2)", 1)]
-    [InlineData("\\restrict abc\nSET client_encoding = 'LATIN1';\nCOPY t (a) FROM stdin;\nit's; here\n\\.\nSELECT 1;\n\\unrestrict abc", 2)]
+    [InlineData(
+        "\\restrict abc\nSET client_encoding = 'LATIN1';\nCOPY t (a) FROM stdin;\nit's; " +
+        "here\n\\.\nSELECT 1;\n\\unrestrict abc",
+        2)]
     [InlineData("SAVEPOINT s; ROLLBACK TO s; REFRESH MATERIALIZED VIEW CONCURRENTLY v", 3)]
     public void A_script_is_split_by_the_rules_of_PostgreSQL(string sql, int statements) =>
         Assert.Equal(statements, SqlScript.Parse(new SqlMigration("1.sql", sql)).Statements.Count);
@@ -30,7 +36,10 @@ public sealed class SqlScriptTests
     [InlineData("COPY t FROM stdin;\n1\n", "COPY data")]
     [InlineData("S\0E\0L\0", "1.sql: it is not valid UTF-8")]
     public void A_script_that_cannot_be_applied_as_written_is_refused_by_name(string sql, string reason) =>
-        Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => SqlScript.Parse(new SqlMigration("1.sql", sql))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            reason,
+            Assert.Throws<InvalidOperationException>(() => SqlScript.Parse(new SqlMigration("1.sql", sql))).Message,
+            StringComparison.Ordinal);
 
     [Fact]
     public void Files_are_ordered_by_number_and_hidden_files_and_subfolders_are_ignored()
@@ -48,9 +57,13 @@ public sealed class SqlScriptTests
     public void A_folder_with_files_only_in_subfolders_is_refused()
     {
         using var folder = new LockFolder();
-        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(folder.Path, "2026")).FullName, "1_a.sql"), "");
+        File.WriteAllText(
+            Path.Combine(Directory.CreateDirectory(Path.Combine(folder.Path, "2026")).FullName, "1_a.sql"), "");
 
-        Assert.Contains("1_a.sql", Assert.Throws<InvalidOperationException>(() => SqlMigration.InFolder(folder.Path)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "1_a.sql",
+            Assert.Throws<InvalidOperationException>(() => SqlMigration.InFolder(folder.Path)).Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -65,6 +78,7 @@ public sealed class SqlScriptTests
 
         var file = Assert.Single(SqlMigration.InFolder(folder.Path));
 
-        Assert.Equal((isValid, isValid), (file.Sql == "SELECT 'Köln'", Record.Exception(() => SqlScript.Parse(file)) is null));
+        Assert.Equal(
+            (isValid, isValid), (file.Sql == "SELECT 'Köln'", Record.Exception(() => SqlScript.Parse(file)) is null));
     }
 }

@@ -10,8 +10,8 @@ using Microsoft.CodeAnalysis.Text;
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>
-/// Compiles a project of the library again, in memory, by the command line of the build that these tests belong to: same compiler,
-/// sources, references, generated code and embedded scripts. Only the mistake is different.
+/// Compiles a project of the library again, in memory, by the command line of the build that these tests belong to:
+/// same compiler, sources, references, generated code and embedded scripts. Only the mistake is different.
 /// </summary>
 internal sealed class LibraryCompiler
 {
@@ -35,7 +35,8 @@ internal sealed class LibraryCompiler
             _resources.Add((NameOf(Path.Combine(s_library, project, parts[0])), parts[1]));
         }
 
-        _sources = _arguments.SourceFiles.ToDictionary(f => NameOf(f.Path), f => Parse(f.Path, File.ReadAllText(f.Path)));
+        _sources =
+            _arguments.SourceFiles.ToDictionary(f => NameOf(f.Path), f => Parse(f.Path, File.ReadAllText(f.Path)));
         var compilation = CSharpCompilation.Create(
             Path.GetFileNameWithoutExtension(_arguments.OutputFileName),
             _sources.Values,
@@ -47,15 +48,20 @@ internal sealed class LibraryCompiler
         _right = (CSharpCompilation)generated;
     }
 
-    /// <summary>Which mistakes have lost their place in the sources, all at once and before anything is compiled.</summary>
-    public static IEnumerable<string> Misplaced(IEnumerable<Mistake> mistakes) => mistakes.Select(m => Of(m).WhyMisplaced(m)).OfType<string>();
+    /// <summary>
+    /// Which mistakes have lost their place in the sources, all at once and before anything is compiled.
+    /// </summary>
+    public static IEnumerable<string> Misplaced(IEnumerable<Mistake> mistakes) =>
+        mistakes.Select(m => Of(m).WhyMisplaced(m)).OfType<string>();
 
     /// <summary>The assembly that has the mistake in it, and its name.</summary>
-    public static (string Name, byte[] Assembly) Compile(Mistake mistake) => (Of(mistake)._right.AssemblyName!, Of(mistake).CompileWith(mistake));
+    public static (string Name, byte[] Assembly) Compile(Mistake mistake) =>
+        (Of(mistake)._right.AssemblyName!, Of(mistake).CompileWith(mistake));
 
     /// <summary>That of the folder in which the mistake is.</summary>
     private static LibraryCompiler Of(Mistake mistake) =>
-        s_projects.GetOrAdd(mistake.Edits is [var edit, ..] ? edit.File.Split('/')[0] : "Core", project => new(() => new LibraryCompiler(project))).Value;
+        s_projects.GetOrAdd(mistake.Edits is [var edit, ..] ? edit.File.Split('/')[0] : "Core", project =>
+            new(() => new LibraryCompiler(project))).Value;
 
     private byte[] CompileWith(Mistake mistake)
     {
@@ -66,26 +72,32 @@ internal sealed class LibraryCompiler
             if (_sources.TryGetValue(edit.File, out var before))
             {
                 var tree = wrong.SyntaxTrees.First(t => t.FilePath == before.FilePath);
-                wrong = wrong.ReplaceSyntaxTree(tree, Parse(tree.FilePath, edit.ApplyTo(tree.ToString(), mistake.Name)));
+                wrong =
+                    wrong.ReplaceSyntaxTree(tree, Parse(tree.FilePath, edit.ApplyTo(tree.ToString(), mistake.Name)));
             }
             else if (_resources.Any(r => r.File == edit.File))
             {
-                scripts[edit.File] = edit.ApplyTo(scripts.GetValueOrDefault(edit.File) ?? ReadScript(edit.File), mistake.Name);
+                scripts[edit.File] =
+                    edit.ApplyTo(scripts.GetValueOrDefault(edit.File) ?? ReadScript(edit.File), mistake.Name);
             }
             else
             {
-                throw new InvalidOperationException($"The mistake '{mistake.Name}' no longer applies: there is no Election/{edit.File}.");
+                throw new InvalidOperationException(
+                    $"The mistake '{mistake.Name}' no longer applies: there is no Election/{edit.File}.");
             }
         }
 
         var resources = _resources.Select(r => new ResourceDescription(
-            r.Name, () => new MemoryStream(Encoding.UTF8.GetBytes(scripts.GetValueOrDefault(r.File) ?? ReadScript(r.File))), isPublic: true));
+            r.Name,
+            () => new MemoryStream(Encoding.UTF8.GetBytes(scripts.GetValueOrDefault(r.File) ?? ReadScript(r.File))),
+            isPublic: true));
         using var assembly = new MemoryStream();
         var result = wrong.Emit(assembly, manifestResources: resources);
         if (!result.Success)
         {
             var errors = result.Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error);
-            throw new InvalidOperationException($"The mistake '{mistake.Name}' does not compile:\n{string.Join('\n', errors)}");
+            throw new InvalidOperationException(
+                $"The mistake '{mistake.Name}' does not compile:\n{string.Join('\n', errors)}");
         }
 
         return assembly.ToArray();
@@ -96,7 +108,9 @@ internal sealed class LibraryCompiler
         try
         {
             foreach (var edit in mistake.Edits)
-                edit.ApplyTo(_sources.TryGetValue(edit.File, out var source) ? source.ToString() : ReadScript(edit.File), mistake.Name);
+                edit.ApplyTo(
+                    _sources.TryGetValue(edit.File, out var source) ? source.ToString() : ReadScript(edit.File),
+                    mistake.Name);
             return null;
         }
         catch (Exception exception) when (exception is InvalidOperationException or IOException)
@@ -122,14 +136,17 @@ internal sealed class LibraryCompiler
         ];
     }
 
-    /// <summary>The build leaves it beside the project's other intermediate files: see Election/Directory.Build.targets.</summary>
+    /// <summary>
+    /// The build leaves it beside the project's other intermediate files: see Election/Directory.Build.targets.
+    /// </summary>
     private static string CommandLineFile(string project)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar));
         var file = Path.Combine(output.Parent!.Parent!.Parent!.FullName, "obj", project, output.Name, "compiler.rsp");
         return File.Exists(file)
             ? file
-            : throw new InvalidOperationException($"{file} is missing, which a build of the library leaves behind: build anew with --no-incremental.");
+            : throw new InvalidOperationException(
+                $"{file} is missing, which a build of the library leaves behind: build anew with --no-incremental.");
     }
 
     private sealed class FromFile : IAnalyzerAssemblyLoader

@@ -17,7 +17,8 @@ internal sealed class MistakenWorld : AssemblyLoadContext, IDisposable
         : base(mistake.Name, isCollectible: true) => _mistaken = LibraryCompiler.Compile(mistake);
 
     /// <summary>The fresh copy of a type of a test assembly.</summary>
-    public Type Copy(Type type) => LoadFromAssemblyName(type.Assembly.GetName()).GetType(type.FullName!, throwOnError: true)!;
+    public Type Copy(Type type) =>
+        LoadFromAssemblyName(type.Assembly.GetName()).GetType(type.FullName!, throwOnError: true)!;
 
     public void Dispose() => Unload();
 
@@ -26,6 +27,8 @@ internal sealed class MistakenWorld : AssemblyLoadContext, IDisposable
         if (assemblyName.Name == _mistaken.Name)
             return LoadFromStream(new MemoryStream(_mistaken.Assembly));
         var shared = GetLoadContext(typeof(MistakenWorld).Assembly)!.LoadFromAssemblyName(assemblyName);
-        return shared.GetReferencedAssemblies().Any(a => a.Name!.StartsWith(Library, StringComparison.Ordinal)) ? LoadFromAssemblyPath(shared.Location) : shared;
+        return shared.GetReferencedAssemblies().Any(a => a.Name!.StartsWith(Library, StringComparison.Ordinal))
+            ? LoadFromAssemblyPath(shared.Location)
+            : shared;
     }
 }

@@ -13,7 +13,8 @@ public sealed class PlatformTests
     [InlineData(false, false, false, "Install the tzdata package")]
     [InlineData(false, true, false, "Install the tzdata package")]
     [InlineData(false, true, true, "check its spelling")]
-    public void The_error_for_a_missing_time_zone_names_the_cause(bool isWindows, bool isInvariant, bool resolvesIanaIds, string cause)
+    public void The_error_for_a_missing_time_zone_names_the_cause(
+        bool isWindows, bool isInvariant, bool resolvesIanaIds, string cause)
     {
         var message = new TimeZoneSupport(isWindows, isInvariant, resolvesIanaIds).ExplainMissing("Asia/Tokyo");
 
@@ -30,14 +31,17 @@ public sealed class PlatformTests
     [InlineData(@"\\server\share", true)]
     [InlineData(@"\\?\UNC\server\share", true)]
     public void Only_UNC_paths_and_mapped_drives_are_Windows_shares(string path, bool isShare) =>
-        Assert.Equal(isShare, NetworkFolder.IsWindowsShare(path, drive => drive[0] == 'N' ? DriveType.Network : DriveType.Fixed));
+        Assert.Equal(
+            isShare,
+            NetworkFolder.IsWindowsShare(path, drive => drive[0] == 'N' ? DriveType.Network : DriveType.Fixed));
 
     [Theory]
     [InlineData("apfs", false)]
     [InlineData("smbfs", true)]
     [InlineData("afpfs", true)]
     [InlineData("webdav", true)]
-    public void The_network_file_systems_of_macOS_are_recognized(string type, bool isNetwork) => Assert.Equal(isNetwork, NetworkFolder.IsNetworkType(type));
+    public void The_network_file_systems_of_macOS_are_recognized(string type, bool isNetwork) =>
+        Assert.Equal(isNetwork, NetworkFolder.IsNetworkType(type));
 
     [Theory]
     [InlineData("web-1.shop_a", "web-1.shop_a")]

@@ -15,7 +15,8 @@ public sealed class SharedFileTests : FolderFixture
     public void A_file_that_is_open_for_writing_can_be_read()
     {
         var path = Create("term", "");
-        using var writer = new FileStream(path, FileMode.Open, FileAccess.Write, SharedFile.Unrestricted, bufferSize: 0);
+        using var writer =
+            new FileStream(path, FileMode.Open, FileAccess.Write, SharedFile.Unrestricted, bufferSize: 0);
         writer.Write("content"u8);
 
         Assert.Equal("content", SharedFile.TryRead(path));
@@ -23,7 +24,10 @@ public sealed class SharedFileTests : FolderFixture
 
     [Fact]
     public void A_folder_below_a_file_is_reported_as_unusable() =>
-        Assert.Contains("cannot be used", FileStore.FindFolderProblem(Path.Combine(Create("file", ""), "locks")), StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be used",
+            FileStore.FindFolderProblem(Path.Combine(Create("file", ""), "locks")),
+            StringComparison.Ordinal);
 
     [Fact]
     public void A_missing_file_or_directory_reads_as_null()
@@ -44,9 +48,15 @@ public sealed class SharedFileTests : FolderFixture
     [Fact]
     public void A_busy_operation_is_retried_until_it_succeeds()
     {
-        var failures = new Queue<Exception>([new IOException("busy", SharingViolation), new UnauthorizedAccessException()]);
+        var failures =
+            new Queue<Exception>([new IOException("busy", SharingViolation), new UnauthorizedAccessException()]);
 
-        Assert.Equal("done", SharedFile.Retry(() => failures.TryDequeue(out var failure) ? throw failure : "done", SharedFile.IsBusyOnWindows, _ => { }));
+        Assert.Equal(
+            "done",
+            SharedFile.Retry(
+                () => failures.TryDequeue(out var failure) ? throw failure : "done",
+                SharedFile.IsBusyOnWindows,
+                _ => { }));
     }
 
     [Fact]
@@ -54,13 +64,17 @@ public sealed class SharedFileTests : FolderFixture
     {
         var delays = new List<int>();
 
-        Assert.Throws<UnauthorizedAccessException>(() => SharedFile.Retry<bool>(() => throw new UnauthorizedAccessException(), SharedFile.IsBusyOnWindows, delays.Add));
+        Assert.Throws<UnauthorizedAccessException>(() =>
+            SharedFile.Retry<bool>(
+                () => throw new UnauthorizedAccessException(), SharedFile.IsBusyOnWindows, delays.Add));
         Assert.InRange(delays.Sum(), 900, 1100);
     }
 
     [Fact]
     public void A_full_disk_is_not_retried() =>
-        Assert.Throws<IOException>(() => SharedFile.Retry<bool>(() => throw new IOException("full", DiskFull), SharedFile.IsBusyOnWindows, _ => Assert.Fail("The operation was retried.")));
+        Assert.Throws<IOException>(() =>
+            SharedFile.Retry<bool>(() => throw new IOException("full", DiskFull), SharedFile.IsBusyOnWindows, _ =>
+                Assert.Fail("The operation was retried.")));
 
     [Fact]
     public async Task A_concurrent_reader_sees_only_complete_versions_while_a_file_is_replaced()
@@ -93,7 +107,8 @@ public sealed class SharedFileTests : FolderFixture
     {
         var store = CreateStore();
         await store.ReleaseAsync((await Acquire(store, CreateCandidacy("node-1"))).Term, TestCancellation);
-        using var scanner = new FileStream(Directory.GetFiles(LeaseDirectory, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read);
+        using var scanner = new FileStream(
+            Directory.GetFiles(LeaseDirectory, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read);
 
         for (var term = 0; term < 12; term++)
             await store.ReleaseAsync((await Acquire(store, CreateCandidacy("node-1"))).Term, TestCancellation);
@@ -106,8 +121,10 @@ public sealed class SharedFileTests : FolderFixture
         var store = CreateStore();
         var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
 
-        using (new FileStream(Directory.GetFiles(LeaseDirectory, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read))
-            await Assert.ThrowsAsync<StoreUnavailableException>(async () => await store.RenewAsync(term, LongLease, TestCancellation));
+        using (new FileStream(
+            Directory.GetFiles(LeaseDirectory, "*.term").Single(), FileMode.Open, FileAccess.Read, FileShare.Read))
+            await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
+                await store.RenewAsync(term, LongLease, TestCancellation));
 
         Assert.Empty(Directory.GetFiles(Path.Combine(Layout.Root, "tmp")));
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
@@ -118,7 +135,8 @@ public sealed class SharedFileTests : FolderFixture
     {
         Assert.SkipWhen(IsWine(), "Wine 8 does not implement renames with POSIX semantics.");
         var path = Create("term", "old");
-        using var suspended = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, SharedFile.Unrestricted));
+        using var suspended =
+            new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, SharedFile.Unrestricted));
 
         SharedFile.Replace(Create("next", "new"), path);
 
@@ -140,7 +158,9 @@ public sealed class SharedFileTests : FolderFixture
         Assert.Equal("new", SharedFile.TryRead(path));
     }
 
-    private static bool IsWine() => OperatingSystem.IsWindows() && NativeLibrary.TryGetExport(NativeLibrary.Load("ntdll.dll"), "wine_get_version", out _);
+    private static bool IsWine() =>
+        OperatingSystem.IsWindows() &&
+        NativeLibrary.TryGetExport(NativeLibrary.Load("ntdll.dll"), "wine_get_version", out _);
 
     private string Create(string name, string content)
     {

@@ -51,7 +51,8 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
             : await store.AcquireAsync(candidacy, cancellationToken);
     }
 
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    public async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
         Renewals++;
         ThrowIfFailing();
@@ -80,7 +81,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
         ThrowIfFailing();
         if (HeartbeatsHang)
             return new ValueTask<IReadOnlyList<Member>>(new TaskCompletionSource<IReadOnlyList<Member>>().Task);
-        return HeartbeatResult is { } heartbeatResult ? new ValueTask<IReadOnlyList<Member>>(heartbeatResult(self)) : store.HeartbeatAsync(self, cancellationToken);
+        return HeartbeatResult is { } heartbeatResult
+            ? new ValueTask<IReadOnlyList<Member>>(heartbeatResult(self))
+            : store.HeartbeatAsync(self, cancellationToken);
     }
 
     public async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken)
@@ -103,7 +106,8 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
         return store.RemoveStaleAsync(election, nodeTimeout, cancellationToken);
     }
 
-    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken)
+    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
+        string election, string prefix, CancellationToken cancellationToken)
     {
         ThrowIfFailing();
         return store.ReadAsync(election, prefix, cancellationToken);
@@ -118,7 +122,8 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, I
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
         store.AppendAsync(term, log, entry, keep, cancellationToken);
 
-    public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken)
+    public ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken)
     {
         OnReadLog?.Invoke();
         return store.ReadLogAsync(election, log, cancellationToken);

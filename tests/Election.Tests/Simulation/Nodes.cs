@@ -22,7 +22,8 @@ internal sealed class Nodes(SimulatedWorld world, ILogger? log = null)
     /// <summary>Deletes all data of the store.</summary>
     public void Wipe() => _store.Wipe();
 
-    public (Candidate Candidate, InterceptedStore Interceptor) New(string nodeId, Action<ElectionOptions>? configure = null)
+    public (Candidate Candidate, InterceptedStore Interceptor) New(
+        string nodeId, Action<ElectionOptions>? configure = null)
     {
         var options = new ElectionOptions { NodeId = nodeId, LeaseDuration = LeaseDuration };
         configure?.Invoke(options);
@@ -30,14 +31,16 @@ internal sealed class Nodes(SimulatedWorld world, ILogger? log = null)
         return (world.CreateCandidate(Election, interceptor, options, log, _random), interceptor);
     }
 
-    public async Task<(Candidate Candidate, InterceptedStore Interceptor)> StartAsync(string nodeId, Action<ElectionOptions>? configure = null)
+    public async Task<(Candidate Candidate, InterceptedStore Interceptor)> StartAsync(
+        string nodeId, Action<ElectionOptions>? configure = null)
     {
         var node = New(nodeId, configure);
         await node.Candidate.StartAsync();
         return node;
     }
 
-    public async Task<(Candidate Candidate, InterceptedStore Interceptor)> LeaderAsync(string nodeId, Action<ElectionOptions>? configure = null)
+    public async Task<(Candidate Candidate, InterceptedStore Interceptor)> LeaderAsync(
+        string nodeId, Action<ElectionOptions>? configure = null)
     {
         var node = New(nodeId, configure);
         await node.Candidate.UntilLeadingAsync();

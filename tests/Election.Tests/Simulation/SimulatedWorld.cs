@@ -49,7 +49,8 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     public Task DelayAsync(TimeSpan duration) => Task.Delay(duration, Clock);
 
     /// <summary>Creates a candidate that is stopped when the test ends, even if faults are still active.</summary>
-    public Candidate CreateCandidate(string election, IElectionStore store, ElectionOptions options, ILogger? log, Random random)
+    public Candidate CreateCandidate(
+        string election, IElectionStore store, ElectionOptions options, ILogger? log, Random random)
     {
         _candidates.Add(new Candidate(election, store, options, log, Clock, Threads, random));
         return _candidates[^1];

@@ -55,7 +55,13 @@ public sealed class AcquireScheduleTests
     {
         _schedule.StartAttempt();
         Assert.True(_schedule.OnMessage(CreateState(LeaseStatus.Reserved, "next#1", 2)));
-        _schedule.OnRejected(own ? CreateState(LeaseStatus.Reserved, s_self.ToString(), 1) : CreateState(LeaseStatus.Free, string.Empty, 1), _clock.Now, 0, 0);
+        _schedule.OnRejected(
+            own
+                ? CreateState(LeaseStatus.Reserved, s_self.ToString(), 1)
+                : CreateState(LeaseStatus.Free, string.Empty, 1),
+            _clock.Now,
+            0,
+            0);
         Assert.InRange(_schedule.Window.DueAt(_clock), s_grace.Ticks, s_grace.Ticks * 2);
     }
 
@@ -69,5 +75,6 @@ public sealed class AcquireScheduleTests
     }
 
     private static LeaseState CreateState(LeaseStatus kind, string holder, long sequence) => new(
-        kind, kind == LeaseStatus.Free ? TimeSpan.Zero : s_grace, 7, holder, null, default, TimeSpan.FromSeconds(10), 0, sequence, 0, []);
+        kind, kind == LeaseStatus.Free ? TimeSpan.Zero : s_grace, 7, holder, null, default, TimeSpan.FromSeconds(10), 0,
+        sequence, 0, []);
 }

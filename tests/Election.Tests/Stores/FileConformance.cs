@@ -19,10 +19,12 @@ public sealed class FileConformance : StoreConformance<FileStore>
 
     protected override TimeSpan ShortLease => TimeSpan.FromMilliseconds(600);
 
-    protected override Task<FileStore> CreateStoreAsync() => Task.FromResult(new FileStore(_directory, BootClock.Instance));
+    protected override Task<FileStore> CreateStoreAsync() =>
+        Task.FromResult(new FileStore(_directory, BootClock.Instance));
 
     protected override Task<int> CountWaitingAsync(string election) => Task.FromResult(
-        StoreFolder.Names(new StoreFolder(_directory, BootClock.Instance).LeaseOf(election), WaitQueue.Extension).Count);
+        StoreFolder.Names(
+            new StoreFolder(_directory, BootClock.Instance).LeaseOf(election), WaitQueue.Extension).Count);
 
     private Task WipeAsync()
     {
@@ -30,7 +32,8 @@ public sealed class FileConformance : StoreConformance<FileStore>
         {
             // Windows does not rename a directory that is watched or contains an open file, and waiters keep their
             // files open.
-            foreach (var file in Directory.GetFiles(_directory, "*", SearchOption.AllDirectories).Where(f => Path.GetExtension(f) != WaitQueue.Extension))
+            foreach (var file in Directory.GetFiles(_directory, "*", SearchOption.AllDirectories)
+                .Where(f => Path.GetExtension(f) != WaitQueue.Extension))
                 SharedFile.Delete(file);
             return Task.CompletedTask;
         }

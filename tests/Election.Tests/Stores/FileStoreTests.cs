@@ -10,14 +10,21 @@ public sealed class FileStoreTests : FolderFixture
     [Fact]
     public async Task Leases_and_tokens_are_correct_when_the_clocks_of_processes_disagree()
     {
-        var (ahead, behind) = (new OffsetClock(TimeSpan.FromDays(9), TimeSpan.FromHours(5)), new OffsetClock(default, -TimeSpan.FromHours(5)));
+        var (ahead, behind) = (
+            new OffsetClock(TimeSpan.FromDays(9), TimeSpan.FromHours(5)),
+            new OffsetClock(default, -TimeSpan.FromHours(5)));
         var (one, two) = (CreateStore(ahead), CreateStore(behind));
         var sent = BootClock.Instance.GetTimestamp();
-        var first = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(0.5))).WaitAsync(WaitTimeout);
-        var second = await Campaign(two, CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(0.5))).WaitAsync(WaitTimeout);
-        Assert.True(BootClock.Instance.GetElapsedTime(sent) >= TimeSpan.FromSeconds(0.5), "The lease expired early, so its expiry depends on a wall clock.");
+        var first = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(0.5)))
+            .WaitAsync(WaitTimeout);
+        var second = await Campaign(two, CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(0.5)))
+            .WaitAsync(WaitTimeout);
+        Assert.True(
+            BootClock.Instance.GetElapsedTime(sent) >= TimeSpan.FromSeconds(0.5),
+            "The lease expired early, so its expiry depends on a wall clock.");
         Assert.True(second.Term.Token > first.Term.Token);
-        var third = await Campaign(one, CreateCandidacy("node-3", leaseDuration: TimeSpan.FromSeconds(0.5))).WaitAsync(WaitTimeout);
+        var third = await Campaign(one, CreateCandidacy("node-3", leaseDuration: TimeSpan.FromSeconds(0.5)))
+            .WaitAsync(WaitTimeout);
         Assert.True(third.Term.Token > second.Term.Token);
     }
 
@@ -26,12 +33,14 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("{\"version\":1,\"tok")]
     [InlineData("{}")]
     [InlineData("null")]
-    public async Task An_incomplete_term_file_of_a_crashed_process_blocks_acquisition_for_one_lease_duration(string content)
+    public async Task An_incomplete_term_file_of_a_crashed_process_blocks_acquisition_for_one_lease_duration(
+        string content)
     {
         Directory.CreateDirectory(LeaseDirectory);
         File.WriteAllText(TermFile(7), content);
         var startedAt = BootClock.Instance.GetTimestamp();
-        var grant = await Campaign(CreateStore(), CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(0.3))).WaitAsync(WaitTimeout);
+        var grant = await Campaign(CreateStore(), CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(0.3)))
+            .WaitAsync(WaitTimeout);
         Assert.True(BootClock.Instance.GetElapsedTime(startedAt, grant.AnchoredAt) >= TimeSpan.FromSeconds(0.3));
         Assert.True(File.Exists(TermFile(8)));
     }
@@ -49,8 +58,13 @@ public sealed class FileStoreTests : FolderFixture
     {
         var folder = new StoreFolder(Folder, BootClock.Instance) { TypeOf = _ => type };
         var exception = Record.Exception(() => folder.Use(() => true));
-        Assert.Equal(isRejected ? $"the election folder '{folder.Root}' is on a network file system ({type}), which could cause two leaders. "
-            + "Choose a folder on a local disk, or another store." : null, exception?.Message);
+        Assert.Equal(
+            isRejected
+                ? $"the election folder '{folder.Root}' is on a network file system ({type}), "
+                + "which could cause two leaders. "
+                    + "Choose a folder on a local disk, or another store."
+                : null,
+            exception?.Message);
     }
 
     [Fact]
@@ -60,26 +74,37 @@ public sealed class FileStoreTests : FolderFixture
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no Unix file modes.");
         var privateFolder = Path.Combine(Folder, "own");
         PrivateFolder.Ensure(privateFolder);
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(privateFolder));
+        Assert.Equal(
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute,
+            File.GetUnixFileMode(privateFolder));
         File.SetUnixFileMode(privateFolder, File.GetUnixFileMode(privateFolder) | UnixFileMode.OtherWrite);
         PrivateFolder.Ensure(privateFolder);
         Assert.False(File.GetUnixFileMode(privateFolder).HasFlag(UnixFileMode.OtherWrite));
         var link = Directory.CreateSymbolicLink(Path.Combine(Folder, "link"), privateFolder).FullName;
-        Assert.Contains($"'{link}' is a link", Assert.Throws<StoreUnavailableException>(() => PrivateFolder.Ensure(link)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"'{link}' is a link",
+            Assert.Throws<StoreUnavailableException>(() => PrivateFolder.Ensure(link)).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_default_folder_owned_by_another_user_is_rejected()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux() && !Environment.IsPrivilegedProcess, "Requires Linux and a user other than root.");
-        Assert.Contains("belongs to another user", Assert.Throws<StoreUnavailableException>(() => PrivateFolder.Ensure("/usr")).Message, StringComparison.Ordinal);
+        Assert.SkipUnless(
+            OperatingSystem.IsLinux() && !Environment.IsPrivilegedProcess,
+            "Requires Linux and a user other than root.");
+        Assert.Contains(
+            "belongs to another user",
+            Assert.Throws<StoreUnavailableException>(() => PrivateFolder.Ensure("/usr")).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_waiter_is_notified_of_a_release_without_polling()
     {
         var (one, two) = (CreateStore(), CreateStore());
-        var leader = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(3600))).WaitAsync(WaitTimeout);
+        var leader = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(3600)))
+            .WaitAsync(WaitTimeout);
         // With this lease duration the waiter polls only after minutes, so a timely grant proves that it was notified.
         var waiting = Campaign(two, CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(3600)));
         await UntilWaiting(1);
@@ -109,7 +134,10 @@ public sealed class FileStoreTests : FolderFixture
         var store = CreateStore();
         var leader = await Campaign(store, CreateCandidacy("node-1")).WaitAsync(WaitTimeout);
         using var hungWaiter = new FileStream(
-            Path.Combine(LeaseDirectory, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
+            Path.Combine(LeaseDirectory, "0000000000~node-0~0~1.1.waiter"),
+            FileMode.CreateNew,
+            FileAccess.Write,
+            FileShare.None);
         var waiting = Campaign(CreateStore(), CreateCandidacy("node-2"));
         await UntilWaiting(2);
         var released = BootClock.Instance.GetTimestamp();
@@ -152,7 +180,8 @@ public sealed class FileStoreTests : FolderFixture
         await AssertErrorNamesPathAsync(() => store.AcquireAsync(CreateCandidacy("node-1"), default).AsTask());
         await AssertErrorNamesPathAsync(() => store.HeartbeatAsync(member, default).AsTask());
         await AssertErrorNamesPathAsync(() => store.WriteAsync(term, "key", "value", default).AsTask());
-        await AssertErrorNamesPathAsync(() => store.ObserveAsync("jobs", default).GetAsyncEnumerator().MoveNextAsync().AsTask());
+        await AssertErrorNamesPathAsync(() =>
+            store.ObserveAsync("jobs", default).GetAsyncEnumerator().MoveNextAsync().AsTask());
 
         async Task AssertErrorNamesPathAsync(Func<Task> operation)
         {

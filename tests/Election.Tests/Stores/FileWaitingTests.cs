@@ -24,10 +24,12 @@ public sealed class FileWaitingTests : FolderFixture
             Assert.True(await watching.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
             Assert.Equal(leader.Term.Token, watching.Current.Leader?.Term);
             var next = watching.MoveNextAsync().AsTask();
-            var waiting = Campaign(CreateStore(), new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))
-            {
-                RetryPeriod = TimeSpan.FromMilliseconds(50),
-            });
+            var waiting = Campaign(
+                CreateStore(),
+                new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))
+                {
+                    RetryPeriod = TimeSpan.FromMilliseconds(50),
+                });
             await UntilWaiting(1);
             await store.ReleaseAsync(leader.Term, default);
             Assert.Equal("node-2", (await waiting.WaitAsync(WaitTimeout)).Term.Candidate.NodeId);
@@ -43,14 +45,21 @@ public sealed class FileWaitingTests : FolderFixture
     public async Task When_a_lease_expires_the_second_waiter_waits_one_time_slot_for_the_first()
     {
         var leaseDuration = TimeSpan.FromSeconds(1);
-        var unresponsive = await Campaign(CreateStore(), CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(1)));
+        var unresponsive =
+            await Campaign(CreateStore(), CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(1)));
         // Simulates a suspended process at the head of the queue: its file lock shows that it is alive, but it never
         // acquires the lease.
         using var first = new FileStream(
-            Path.Combine(LeaseDirectory, "0000000000~node-0~0~1.1.waiter"), FileMode.CreateNew, FileAccess.Write, FileShare.None);
-        var second = await Campaign(CreateStore(), CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(1))).WaitAsync(WaitTimeout);
+            Path.Combine(LeaseDirectory, "0000000000~node-0~0~1.1.waiter"),
+            FileMode.CreateNew,
+            FileAccess.Write,
+            FileShare.None);
+        var second = await Campaign(CreateStore(), CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(1)))
+            .WaitAsync(WaitTimeout);
         var slot = leaseDuration / 4 / 5;
-        Assert.True(second.AnchoredAt >= unresponsive.AnchoredAt + (leaseDuration + slot).ToTicksOf(BootClock.Instance), "The second waiter did not wait for the first.");
+        Assert.True(
+            second.AnchoredAt >= unresponsive.AnchoredAt + (leaseDuration + slot).ToTicksOf(BootClock.Instance),
+            "The second waiter did not wait for the first.");
     }
 
     [Fact]
@@ -66,9 +75,13 @@ public sealed class FileWaitingTests : FolderFixture
         File.Delete(GetLastTermFile());
         await Campaign(two, CreateCandidacy("node-2", leaseDuration: TimeSpan.FromSeconds(1)));
         var written = BootClock.Instance.GetTimestamp();
-        await File.WriteAllTextAsync(TermFile(GetTermNumber(GetLastTermFile()) + 2), delayedRecord.Replace("\"version\":1", "\"version\":2", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(
+            TermFile(GetTermNumber(GetLastTermFile()) + 2),
+            delayedRecord.Replace("\"version\":1", "\"version\":2", StringComparison.Ordinal));
         var next = await Campaign(one, old).WaitAsync(WaitTimeout);
-        Assert.True(next.AnchoredAt >= written + leaseDuration.ToTicksOf(BootClock.Instance), "The candidate acquired the lease while another node still held it.");
+        Assert.True(
+            next.AnchoredAt >= written + leaseDuration.ToTicksOf(BootClock.Instance),
+            "The candidate acquired the lease while another node still held it.");
     }
 
     [Fact]
@@ -102,7 +115,8 @@ public sealed class FileWaitingTests : FolderFixture
     [InlineData("jobs", "JOBS")]
     [InlineData("a.b", "A.b")]
     [InlineData("con", "CON")]
-    public void Names_that_differ_only_by_case_get_distinct_paths_on_a_case_insensitive_file_system(string one, string other)
+    public void Names_that_differ_only_by_case_get_distinct_paths_on_a_case_insensitive_file_system(
+        string one, string other)
     {
         foreach (var path in (Func<string, string>[])[Layout.LeaseOf, Layout.MembersOf, Layout.LedgerOf])
             Assert.NotEqual(path(one), path(other), StringComparer.OrdinalIgnoreCase);
@@ -124,5 +138,6 @@ public sealed class FileWaitingTests : FolderFixture
 
     private string GetLastTermFile() => Directory.GetFiles(LeaseDirectory, "*.term").Max(StringComparer.Ordinal)!;
 
-    private static long GetTermNumber(string file) => long.Parse(Path.GetFileNameWithoutExtension(file), CultureInfo.InvariantCulture);
+    private static long GetTermNumber(string file) =>
+        long.Parse(Path.GetFileNameWithoutExtension(file), CultureInfo.InvariantCulture);
 }

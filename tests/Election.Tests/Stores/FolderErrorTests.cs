@@ -13,9 +13,11 @@ public sealed class FolderErrorTests : FolderFixture
     [Fact]
     public void A_read_only_folder_causes_a_single_line_error_with_its_path()
     {
-        var exception = AssertThrowsWithoutWriteAccess(() => CreateStore().AcquireAsync(CreateCandidacy("node-1"), default).AsTask().GetAwaiter().GetResult());
+        var exception = AssertThrowsWithoutWriteAccess(() =>
+            CreateStore().AcquireAsync(CreateCandidacy("node-1"), default).AsTask().GetAwaiter().GetResult());
         Assert.Contains($"'{Layout.Root}' cannot be used", exception.Message, StringComparison.Ordinal);
-        Assert.Contains("Choose a folder that this user may create and write", exception.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Choose a folder that this user may create and write", exception.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', exception.Message);
     }
 
@@ -24,7 +26,8 @@ public sealed class FolderErrorTests : FolderFixture
     {
         var store = CreateStore();
         var grant = await Campaign(store, CreateCandidacy("node-1"));
-        var exception = AssertThrowsWithoutWriteAccess(() => store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), default).AsTask().GetAwaiter().GetResult());
+        var exception = AssertThrowsWithoutWriteAccess(() =>
+            store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), default).AsTask().GetAwaiter().GetResult());
         Assert.Contains(Layout.Root, exception.Message, StringComparison.Ordinal);
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), default));
     }
@@ -33,7 +36,8 @@ public sealed class FolderErrorTests : FolderFixture
     public async Task A_full_disk_is_reported_leaves_no_partial_files_and_renewal_resumes_once_space_is_freed()
     {
         Assert.SkipUnless(
-            OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess && Run("mount", "-t", "tmpfs", "-o", "size=128k", "none", Folder),
+            OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess &&
+            Run("mount", "-t", "tmpfs", "-o", "size=128k", "none", Folder),
             "Requires Linux and permission to mount a small tmpfs.");
         try
         {
@@ -102,7 +106,9 @@ public sealed class FolderErrorTests : FolderFixture
     /// </summary>
     private StoreUnavailableException AssertThrowsWithoutWriteAccess(Action operation)
     {
-        Assert.SkipWhen(Environment.IsPrivilegedProcess && !OperatingSystem.IsLinux(), "Only Linux lets one thread of a privileged process drop its file permissions.");
+        Assert.SkipWhen(
+            Environment.IsPrivilegedProcess && !OperatingSystem.IsLinux(),
+            "Only Linux lets one thread of a privileged process drop its file permissions.");
         Exception? thrown = null;
         SetWritable(false);
         var thread = new Thread(() =>
@@ -125,10 +131,15 @@ public sealed class FolderErrorTests : FolderFixture
         }
         else
         {
-            foreach (var path in Directory.GetFileSystemEntries(Folder, "*", SearchOption.AllDirectories).Append(Folder))
+            foreach (var path in Directory.GetFileSystemEntries(Folder, "*", SearchOption.AllDirectories)
+                .Append(Folder))
             {
                 var mode = File.GetUnixFileMode(path);
-                File.SetUnixFileMode(path, writable ? mode | UnixFileMode.UserWrite : mode & ~(UnixFileMode.UserWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite));
+                File.SetUnixFileMode(
+                    path,
+                    writable
+                        ? mode | UnixFileMode.UserWrite
+                        : mode & ~(UnixFileMode.UserWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite));
             }
         }
     }

@@ -19,10 +19,13 @@ public abstract class FolderFixture() : StoreTestBase("jobs")
         SharedFile.Retry(() => Directory.Delete(Folder, recursive: true));
     }
 
-    protected FileStore CreateStore(TimeProvider? clock = null) => DisposeAfterTest(new FileStore(Folder, clock ?? Clock));
+    protected FileStore CreateStore(TimeProvider? clock = null) =>
+        DisposeAfterTest(new FileStore(Folder, clock ?? Clock));
 
     protected string TermFile(long number) => Path.Combine(LeaseDirectory, $"{number:D16}.term");
 
     protected Task UntilWaiting(int count) =>
-        Until(() => Directory.Exists(LeaseDirectory) && Directory.GetFiles(LeaseDirectory, "*.waiter").Length == count, $"{count} candidates are in the wait queue");
+        Until(
+            () => Directory.Exists(LeaseDirectory) && Directory.GetFiles(LeaseDirectory, "*.waiter").Length == count,
+            $"{count} candidates are in the wait queue");
 }

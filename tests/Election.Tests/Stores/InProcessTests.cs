@@ -85,7 +85,8 @@ public sealed class InProcessTests
         Assert.Null(slow.Current.Leader);
         var leader = await store.AcquireAsync(CreateCandidacy("node-1"), default);
         for (var renewal = 0; renewal < 20; renewal++)
-            Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(leader.Term, TimeSpan.FromSeconds(10 + renewal), default));
+            Assert.Equal(
+                RenewAnswer.Renewed, await store.RenewAsync(leader.Term, TimeSpan.FromSeconds(10 + renewal), default));
 
         // The grant and twenty renewals produce 21 sightings, of which the newest four are kept.
         Assert.Equal(21 - 4, dropped.Count);

@@ -11,7 +11,8 @@ public sealed class LedgerFilesTests : FolderFixture
         var store = CreateStore();
         await store.WriteAsync(CreateTerm(5), "key", "kept", _none);
         File.WriteAllText(Path.Combine(Layout.LedgerOf("jobs"), $"{6:D16}~dead.fence"), string.Empty);
-        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(CreateTerm(5), "key", "stale", _none).AsTask());
+        await Assert.ThrowsAsync<StaleTermException>(() =>
+            store.WriteAsync(CreateTerm(5), "key", "stale", _none).AsTask());
         Assert.Equal("kept", (await store.ReadAsync("jobs", "", _none))["key"]);
         await store.WriteAsync(CreateTerm(7), "other", "x", _none);
         Assert.Equal(["key", "other"], (await store.ReadAsync("jobs", "", _none)).Keys.Order());
@@ -41,10 +42,12 @@ public sealed class LedgerFilesTests : FolderFixture
         await store.WriteAsync(CreateTerm(5), "key", "1", _none);
         var document = Assert.Single(Directory.GetFiles(Layout.LedgerOf("jobs"), "*.ledger"));
         File.WriteAllText(document, "{\"values\":");
-        var exception = await Assert.ThrowsAsync<StoreUnavailableException>(() => store.ReadAsync("jobs", "", _none).AsTask());
+        var exception =
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => store.ReadAsync("jobs", "", _none).AsTask());
         Assert.Contains(document, exception.Message, StringComparison.Ordinal);
         Assert.Contains("Restore the file", exception.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.WriteAsync(CreateTerm(6), "key", "2", _none).AsTask());
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            store.WriteAsync(CreateTerm(6), "key", "2", _none).AsTask());
     }
 
     [Fact]
@@ -55,7 +58,9 @@ public sealed class LedgerFilesTests : FolderFixture
         File.WriteAllText(Path.Combine(Layout.MembersOf("jobs"), "x.member"), "{");
         Assert.Empty(await store.ListAsync("jobs", _none));
         var removed = 0;
-        await Until(async () => (removed += await store.RemoveStaleAsync("jobs", TimeSpan.FromMilliseconds(20), _none)) > 0, "the corrupt member file is removed");
+        await Until(
+            async () => (removed += await store.RemoveStaleAsync("jobs", TimeSpan.FromMilliseconds(20), _none)) > 0,
+            "the corrupt member file is removed");
         Assert.Empty(Directory.GetFiles(Layout.MembersOf("jobs")));
     }
 

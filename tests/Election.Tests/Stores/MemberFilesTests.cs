@@ -16,17 +16,21 @@ public sealed class MemberFilesTests : FolderFixture
     [InlineData(5, 10)]
     // A timestamp from a clock that is behind is trusted only as far back as the previous read.
     [InlineData(-5, 1)]
-    public async Task The_member_timeout_starts_at_the_heartbeat_bounded_by_the_reads_before_and_after_it(int hoursAhead, int countedFrom)
+    public async Task The_member_timeout_starts_at_the_heartbeat_bounded_by_the_reads_before_and_after_it(
+        int hoursAhead, int countedFrom)
     {
-        var (clock, memberClock) = (new SimulatedClock(), new SimulatedClock { WallOffset = TimeSpan.FromHours(hoursAhead) });
+        var (clock, memberClock) =
+            (new SimulatedClock(), new SimulatedClock { WallOffset = TimeSpan.FromHours(hoursAhead) });
         var (observer, dying) = (CreateStore(clock), CreateStore(memberClock));
         await HeartbeatAsync(dying, "dying");
         await AtAsync(1, () => HeartbeatAsync(observer, "alive"));
         await AtAsync(4, () => HeartbeatAsync(dying, "dying"));
         await AtAsync(10, () => HeartbeatAsync(observer, "alive"));
         await AtAsync(20, () => HeartbeatAsync(observer, "alive"));
-        await AtAsync(countedFrom + 30, async () => Assert.Equal(0, await observer.RemoveStaleAsync("jobs", s_timeout, default)));
-        await AtAsync(countedFrom + 30.01, async () => Assert.Equal(1, await observer.RemoveStaleAsync("jobs", s_timeout, default)));
+        await AtAsync(countedFrom + 30, async () =>
+            Assert.Equal(0, await observer.RemoveStaleAsync("jobs", s_timeout, default)));
+        await AtAsync(countedFrom + 30.01, async () =>
+            Assert.Equal(1, await observer.RemoveStaleAsync("jobs", s_timeout, default)));
         Assert.Equal("alive", Assert.Single(await observer.ListAsync("jobs", default)).Id.NodeId);
 
         async Task AtAsync(double second, Func<Task> action)

@@ -52,9 +52,12 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         var staleSnapshot = suspended.Read();
         for (var term = 0; term < 30; term++)
             grant = terms.TryAcquire(terms.Read(), CreateCandidacy("node-1"))!;
-        Assert.False(File.Exists(TermFile(staleSnapshot.Number + 1)), "The next term file still exists, so the suspended candidate could not create it.");
+        Assert.False(
+            File.Exists(TermFile(staleSnapshot.Number + 1)),
+            "The next term file still exists, so the suspended candidate could not create it.");
         Assert.Null(suspended.TryAcquire(staleSnapshot, CreateCandidacy("node-2")));
-        Assert.False(File.Exists(TermFile(staleSnapshot.Number + 1)), "The suspended candidate did not delete its term file.");
+        Assert.False(
+            File.Exists(TermFile(staleSnapshot.Number + 1)), "The suspended candidate did not delete its term file.");
         Assert.True(terms.Rewrite(grant.Term, r => r));
     }
 
@@ -79,7 +82,9 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         Assert.True(previousLeader.Rewrite(old.Term, r => r with { Released = true }));
         var release = File.ReadAllText(file);
         // The first term number in an empty folder is derived from the clock, with a resolution of 100 ms.
-        Assert.True(SpinWait.SpinUntil(() => TermFiles.FirstNumber(0, DateTimeOffset.UtcNow) > previousLeader.Read().Number, WaitTimeout));
+        Assert.True(
+            SpinWait.SpinUntil(
+                () => TermFiles.FirstNumber(0, DateTimeOffset.UtcNow) > previousLeader.Read().Number, WaitTimeout));
         Directory.Delete(LeaseDirectory, recursive: true);
         Directory.CreateDirectory(LeaseDirectory);
         var grant = holder.TryAcquire(holder.Read(), CreateCandidacy("node-2"))!;
@@ -129,7 +134,9 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         using var barrier = new Barrier(2);
         var started = Clock.GetTimestamp();
         // On a busy machine the scheduler can favor one side for hundreds of rounds.
-        for (var round = 0; round < 400 || ((renewals == 0 || takeovers == 0) && Clock.GetElapsedTime(started) < WaitTimeout); round++)
+        for (var round = 0;
+            round < 400 || ((renewals == 0 || takeovers == 0) && Clock.GetElapsedTime(started) < WaitTimeout);
+            round++)
         {
             var snapshot = challenger.Read();
             var takeover = Task.Factory.StartNew(() =>
@@ -153,7 +160,10 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         Assert.True(renewals > 0 && takeovers > 0, "One side never won, so the race was not exercised.");
     }
 
-    private BlockingTermFiles CreateTerms() => new(new TermFiles(new LeaseFolder("jobs", Layout, () => throw new NotSupportedException("These tests do not use the wait queue.")), BootClock.Instance));
+    private BlockingTermFiles CreateTerms() => new(new TermFiles(
+        new LeaseFolder("jobs", Layout, () =>
+            throw new NotSupportedException("These tests do not use the wait queue.")),
+        BootClock.Instance));
 
     /// <summary>
     /// A synchronous wrapper. Blocking is safe because all operations on a disk complete synchronously.
@@ -162,8 +172,10 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     {
         public LastTerm Read() => files.ReadLatestAsync().AsTask().GetAwaiter().GetResult();
 
-        public Grant? TryAcquire(LastTerm last, Candidacy candidacy) => files.TryAcquireAsync(last, candidacy).AsTask().GetAwaiter().GetResult();
+        public Grant? TryAcquire(LastTerm last, Candidacy candidacy) =>
+            files.TryAcquireAsync(last, candidacy).AsTask().GetAwaiter().GetResult();
 
-        public bool Rewrite(Term term, Func<TermRecord, TermRecord> change) => files.RewriteAsync(term, change).AsTask().GetAwaiter().GetResult();
+        public bool Rewrite(Term term, Func<TermRecord, TermRecord> change) =>
+            files.RewriteAsync(term, change).AsTask().GetAwaiter().GetResult();
     }
 }

@@ -10,7 +10,9 @@ public sealed class AlertTests
     [Fact]
     public async Task A_leaderless_gap_longer_than_the_lease_duration_is_reported_once_by_the_next_leader()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows requires a privilege to create a symbolic link, and cannot move a directory that is in use.");
+        Assert.SkipWhen(
+            OperatingSystem.IsWindows(),
+            "Windows requires a privilege to create a symbolic link, and cannot move a directory that is in use.");
         using var folder = new LockFolder();
         var election = $"alert-{Guid.NewGuid():N}";
         var counted = 0L;
@@ -36,7 +38,9 @@ public sealed class AlertTests
         // Make the store unavailable for longer than the lease duration, so that the leader steps down.
         var candidate = worker.Services.GetRequiredKeyedService<Candidate>(election);
         Directory.Move(disk, $"{disk}.away");
-        await Wait.UntilAsync(() => candidate.StoreOutage > candidate.LeaseDuration * 3, "the store is unavailable for three lease durations");
+        await Wait.UntilAsync(
+            () => candidate.StoreOutage > candidate.LeaseDuration * 3,
+            "the store is unavailable for three lease durations");
         Directory.Move($"{disk}.away", disk);
         await worker.WaitUntilLeaderAsync();
         await Wait.UntilAsync(() => Alerts().Any(), "the alert");
@@ -47,12 +51,14 @@ public sealed class AlertTests
         Assert.Matches($@"^Election '{election}': there was no leader for [0-9]+\.[0-9] s before term [0-9]+$", line);
         Assert.Equal(countedBefore + 1, Interlocked.Read(ref counted));
 
-        IEnumerable<string> Alerts() => log.Lines.Where(l => l.Contains("there was no leader", StringComparison.Ordinal));
+        IEnumerable<string> Alerts() =>
+            log.Lines.Where(l => l.Contains("there was no leader", StringComparison.Ordinal));
 
         async Task<long> RunsAsync() => (await worker.GetAsync("/jobs")).Status == 200
             ? (await worker.JobAsync("alerts")).GetProperty("runs").GetInt64()
             : 0;
 
-        Task UntilRunsAsync(long more) => Wait.UntilAsync(async () => await RunsAsync() > more, $"more than {more} runs");
+        Task UntilRunsAsync(long more) =>
+            Wait.UntilAsync(async () => await RunsAsync() > more, $"more than {more} runs");
     }
 }

@@ -13,19 +13,25 @@ public sealed partial class DemoTests
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The test expects the SIGTERM that the demo sends on Unix.");
         using var temporary = new LockFolder();
         // Worker settings in the user's environment must not affect the demo.
-        await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}", "PORT=1", "NODE_PRIORITY=high", "RENEW_PERIOD=1h");
+        await using var demo =
+            new WorkerProcess("demo", $"TMPDIR={temporary.Path}", "PORT=1", "NODE_PRIORITY=high", "RENEW_PERIOD=1h");
         Assert.Equal(0, await demo.WaitForExitAsync());
         var lines = demo.Output;
         Assert.Empty(demo.Errors);
         Assert.All(lines, l => Assert.DoesNotContain('\e', l));
         Assert.All(lines, l => Assert.Matches(@"^(▶|n[123] │) ", l));
-        Assert.All(["n1", "n2", "n3"], n => Assert.Contains(lines, l => l.StartsWith($"{n} │", StringComparison.Ordinal) && l.Contains('✅')));
+        Assert.All(["n1", "n2", "n3"], n =>
+            Assert.Contains(lines, l => l.StartsWith($"{n} │", StringComparison.Ordinal) && l.Contains('✅')));
 
         var stopped = IndexOfLine(lines, "SIGTERM to process");
         var first = Node().Match(lines[stopped]).Value;
         Assert.Contains(lines.Take(stopped), l => l.Contains($"👑 [{first}] Status: LEADER", StringComparison.Ordinal));
         Assert.Contains(lines.Take(stopped), l => l.Contains("👥", StringComparison.Ordinal));
-        Assert.Contains(lines.Skip(stopped), l => l.Contains($"[{first}] LOST LEADERSHIP", StringComparison.Ordinal) && l.EndsWith("reason=stopped", StringComparison.Ordinal));
+        Assert.Contains(
+            lines.Skip(stopped),
+            l =>
+                l.Contains($"[{first}] LOST LEADERSHIP", StringComparison.Ordinal) &&
+                l.EndsWith("reason=stopped", StringComparison.Ordinal));
         var takeover = lines[IndexOfLine(lines, "took over")];
         var next = Node().Match(takeover).Value;
         Assert.NotEqual(first, next);
@@ -38,7 +44,8 @@ public sealed partial class DemoTests
     [Fact]
     public async Task A_demo_worker_stops_gracefully_when_its_standard_input_closes()
     {
-        var info = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "Workers.dll"), "--store", "memory", "--node-id", "n1"])
+        var info = new ProcessStartInfo(
+            "dotnet", [Path.Combine(AppContext.BaseDirectory, "Workers.dll"), "--store", "memory", "--node-id", "n1"])
         {
             RedirectStandardInput = true,
         };
@@ -58,12 +65,16 @@ public sealed partial class DemoTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Finds leftover processes through /proc.");
         using var temporary = new LockFolder();
         await using var demo = new WorkerProcess("demo", $"TMPDIR={temporary.Path}");
-        await Wait.UntilAsync(() => CountWorkersWithOutput(demo) == 3, "three workers have printed output", within: WorkerProcess.StartTimeout);
+        await Wait.UntilAsync(
+            () => CountWorkersWithOutput(demo) == 3,
+            "three workers have printed output",
+            within: WorkerProcess.StartTimeout);
         var folder = Assert.Single(Directory.GetDirectories(temporary.Path, "election-demo-*"));
         demo.Stop();
         Assert.Equal(0, await demo.WaitForExitAsync());
         Assert.False(Directory.Exists(folder));
-        Assert.DoesNotContain(Process.GetProcesses(), p => CommandLine(p.Id).Contains(folder, StringComparison.Ordinal));
+        Assert.DoesNotContain(Process.GetProcesses(), p =>
+            CommandLine(p.Id).Contains(folder, StringComparison.Ordinal));
     }
 
     [Fact, IntegrationTier]

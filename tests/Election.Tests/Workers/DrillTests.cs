@@ -16,8 +16,10 @@ public sealed class DrillTests : IDisposable
     [Fact]
     public async Task Resign_requires_the_admin_token_and_is_accepted_only_by_the_leader()
     {
-        await using var first = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{_folder.Path}\" --node-id n2 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var first = await WorkerInProcess.StartLeaderAsync(
+            $"--lock-dir \"{_folder.Path}\" --node-id n1 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var second = await WorkerInProcess.StartAsync(
+            $"--lock-dir \"{_folder.Path}\" --node-id n2 --lease-duration 5s", $"ELECTION_ADMIN_TOKEN={Token}");
         const string Resign = "/election/leader-election-demo/resign";
         await first.WaitForMembersAsync(2);
 
@@ -29,8 +31,12 @@ public sealed class DrillTests : IDisposable
         Assert.Equal(202, await first.PostAsync(Resign, Token));
 
         await second.WaitUntilLeaderAsync();
-        await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("📣 [n1] NEW LEADER n2", StringComparison.Ordinal)), "the NEW LEADER line");
-        var events = first.Output.Lines.Where(l => l.StartsWith("20", StringComparison.Ordinal)).Select(l => l.Split(' ', 2)[1]).ToList();
+        await Wait.UntilAsync(
+            () => first.Output.Lines.Any(l => l.Contains("📣 [n1] NEW LEADER n2", StringComparison.Ordinal)),
+            "the NEW LEADER line");
+        var events = first.Output.Lines.Where(l => l.StartsWith("20", StringComparison.Ordinal))
+            .Select(l => l.Split(' ', 2)[1])
+            .ToList();
         Assert.Equal("✅ [n1] Leader election started. Press Ctrl+C to stop", events[0]);
         Assert.StartsWith("🎉 [n1] BECAME LEADER term=", events[1], StringComparison.Ordinal);
         Assert.EndsWith("reason=resigned", events[2], StringComparison.Ordinal);
@@ -40,7 +46,8 @@ public sealed class DrillTests : IDisposable
     private static async Task AssertRunJobAsync(WorkerInProcess leader, WorkerInProcess follower)
     {
         const string Run = "/election/leader-election-demo/jobs/migrations/run";
-        await Wait.UntilAsync(async () => (await StateAsync()).StartsWith("skipped", StringComparison.Ordinal), "the job has run once");
+        await Wait.UntilAsync(
+            async () => (await StateAsync()).StartsWith("skipped", StringComparison.Ordinal), "the job has run once");
         Assert.Equal(401, await leader.PostAsync(Run, null));
         Assert.Equal(409, await follower.PostAsync(Run, Token));
         Assert.Equal(404, await leader.PostAsync("/election/leader-election-demo/jobs/other/run", Token));
@@ -54,21 +61,26 @@ public sealed class DrillTests : IDisposable
     {
         const string Election = "leader-election-demo";
         const string Pause = $"/election/{Election}/pause?for=1ms";
-        await using var worker = await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var worker =
+            await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
         var node = $"n1#{(await worker.ElectionAsync()).GetProperty("instanceId").GetString()}";
         Assert.Equal(HttpStatusCode.Accepted, await SendAsync(node, Token));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("n2#another", Token));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(node, "another token of length"));
 
         var nonce = (await worker.GetAsync($"/election/{Election}/number")).Text;
-        Assert.Equal([HttpStatusCode.Accepted, HttpStatusCode.Unauthorized], [await SendWithSameNonceAsync(), await SendWithSameNonceAsync()]);
+        Assert.Equal(
+            [HttpStatusCode.Accepted, HttpStatusCode.Unauthorized],
+            [await SendWithSameNonceAsync(), await SendWithSameNonceAsync()]);
 
-        Task<HttpStatusCode> SendAsync(string to, string token) => DrillProof.SendAsync(worker.Http, worker.Http.BaseAddress!, Election, Pause, to, token, default);
+        Task<HttpStatusCode> SendAsync(string to, string token) =>
+            DrillProof.SendAsync(worker.Http, worker.Http.BaseAddress!, Election, Pause, to, token, default);
 
         async Task<HttpStatusCode> SendWithSameNonceAsync()
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, Pause);
-            request.Headers.Authorization = new(DrillProof.Scheme, $"{nonce}:{DrillProof.ComputeSignature(Token, nonce, node, Pause)}");
+            request.Headers.Authorization =
+                new(DrillProof.Scheme, $"{nonce}:{DrillProof.ComputeSignature(Token, nonce, node, Pause)}");
             using var response = await worker.Http.SendAsync(request);
             return response.StatusCode;
         }
@@ -89,15 +101,23 @@ public sealed class DrillTests : IDisposable
         await using var first = await StartAsync("n1");
         await first.WaitUntilLeaderAsync();
         await using var second = await StartAsync("n2");
-        await Wait.UntilAsync(async () => (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null, "the second worker observes the leader");
+        await Wait.UntilAsync(
+            async () =>
+                (await second.ElectionAsync()).GetProperty("leader").ValueKind != System.Text.Json.JsonValueKind.Null,
+            "the second worker observes the leader");
         Assert.Equal(drill == "pause" ? 409 : 202, await second.PostAsync($"{Drills}/{drill}?for=1ms", Token));
 
         Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=6s", Token));
         await second.WaitUntilLeaderAsync();
         Assert.Equal(503, (await first.GetAsync("/leader")).Status);
-        await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.EndsWith("reason=expired", StringComparison.Ordinal)), "the first reports the expiry");
-        await Wait.UntilAsync(() => first.Output.Lines.Any(l => l.Contains("NEW LEADER n2", StringComparison.Ordinal)), "the first sees the second lead");
-        await Wait.UntilAsync(async () => (await first.GetAsync("/health")).Status == 200, "the first worker is healthy again");
+        await Wait.UntilAsync(
+            () => first.Output.Lines.Any(l => l.EndsWith("reason=expired", StringComparison.Ordinal)),
+            "the first reports the expiry");
+        await Wait.UntilAsync(
+            () => first.Output.Lines.Any(l => l.Contains("NEW LEADER n2", StringComparison.Ordinal)),
+            "the first sees the second lead");
+        await Wait.UntilAsync(
+            async () => (await first.GetAsync("/health")).Status == 200, "the first worker is healthy again");
     }
 
     [Theory]
@@ -108,14 +128,16 @@ public sealed class DrillTests : IDisposable
     [InlineData("?for=soon", 400)]
     public async Task A_pause_must_be_positive_and_at_most_five_minutes(string query, int status)
     {
-        await using var worker = await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var worker =
+            await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
         Assert.Equal(status, await worker.PostAsync($"{Drills}/pause{query}", Token));
     }
 
     [Fact]
     public async Task Kill_terminates_the_process_without_resigning()
     {
-        await using var worker = new WorkerProcess($"--node-id n1 --lock-dir \"{_folder.Path}\"", $"ELECTION_ADMIN_TOKEN={Token}");
+        await using var worker =
+            new WorkerProcess($"--node-id n1 --lock-dir \"{_folder.Path}\"", $"ELECTION_ADMIN_TOKEN={Token}");
         await worker.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
         using var http = new HttpClient();

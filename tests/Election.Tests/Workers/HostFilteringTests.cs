@@ -6,8 +6,13 @@ public sealed class HostFilteringTests
     [Fact]
     public async Task Election_details_are_served_only_for_allowed_host_names()
     {
-        await using var worker = await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1 --address node.example.net --hosts *.example.org");
-        foreach (var allowed in new[] { "localhost:80", "127.0.0.1", "10.1.2.3:8080", "[::1]:80", "worker-1", "worker.dev.localhost", "node.example.net", "a.example.org" })
+        await using var worker = await WorkerInProcess.StartLeaderAsync(
+            "--store memory --node-id n1 --address node.example.net --hosts *.example.org");
+        foreach (var allowed in new[]
+        {
+            "localhost:80", "127.0.0.1", "10.1.2.3:8080", "[::1]:80", "worker-1", "worker.dev.localhost",
+            "node.example.net", "a.example.org",
+        })
             Assert.Equal((allowed, 200), (allowed, await GetStatusAsync("/election", allowed)));
         Assert.Equal(400, await GetStatusAsync("/election", ""));
         foreach (var foreign in new[] { "elsewhere.example", "127.0.0.1.example", "example.org" })

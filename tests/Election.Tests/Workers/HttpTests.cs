@@ -9,14 +9,21 @@ public sealed class HttpTests
     public async Task The_status_endpoints_report_the_leader_and_the_members()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s --priority 3");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s --observer true");
+        await using var first = await WorkerInProcess.StartLeaderAsync(
+            $"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s --priority 3");
+        await using var second = await WorkerInProcess.StartAsync(
+            $"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s --observer true");
         await second.WaitForMembersAsync(2);
-        await Wait.UntilAsync(async () => (await second.GetAsync("/")).Text != "I am a follower and there is no leader", "a leader is seen");
+        await Wait.UntilAsync(
+            async () => (await second.GetAsync("/")).Text != "I am a follower and there is no leader",
+            "a leader is seen");
 
         var followerView = await second.ElectionAsync();
         Assert.Equal(
-            ["election", "store", "nodeId", "instanceId", "role", "term", "isLeader", "leader", "leaseRemainingMs", "priority", "transitions", "members", "version", "storeRoundTripMs"],
+            [
+                "election", "store", "nodeId", "instanceId", "role", "term", "isLeader", "leader", "leaseRemainingMs",
+                "priority", "transitions", "members", "version", "storeRoundTripMs",
+            ],
             PropertyNames(followerView));
         Assert.Matches("^[0-9]+[.][0-9]", followerView.GetProperty("version").GetString());
         Assert.True(followerView.GetProperty("storeRoundTripMs").GetDouble() > 0);
@@ -31,7 +38,9 @@ public sealed class HttpTests
         Assert.Equal(first.Http.BaseAddress, new Uri(leader.GetProperty("address").GetString()!));
         Assert.Equal(followerView.GetProperty("term").GetInt64(), leader.GetProperty("term").GetInt64());
         var member = followerView.GetProperty("members")[0];
-        Assert.Equal(["nodeId", "instanceId", "address", "role", "priority", "term", "joined", "lastHeartbeat"], PropertyNames(member));
+        Assert.Equal(
+            ["nodeId", "instanceId", "address", "role", "priority", "term", "joined", "lastHeartbeat"],
+            PropertyNames(member));
         Assert.Equal(3, member.GetProperty("priority").GetInt32());
 
         Assert.Contains("election: leader-election-demo on file", first.Output.Lines);
@@ -39,7 +48,9 @@ public sealed class HttpTests
         Assert.True(leaderView.GetProperty("isLeader").GetBoolean());
         Assert.Equal("leader", leaderView.GetProperty("role").GetString());
         Assert.Equal("I am the leader", (await first.GetAsync("/")).Text);
-        Assert.Equal($"I am a follower and the leader is on port {first.Http.BaseAddress!.Port}", (await second.GetAsync("/")).Text);
+        Assert.Equal(
+            $"I am a follower and the leader is on port {first.Http.BaseAddress!.Port}",
+            (await second.GetAsync("/")).Text);
         Assert.Equal(503, (await second.GetAsync("/leader")).Status);
         Assert.Equal(200, (await second.GetAsync("/health")).Status);
         Assert.Equal(200, (await first.GetAsync("/alive")).Status);
@@ -49,13 +60,24 @@ public sealed class HttpTests
     public async Task Any_node_reports_the_jobs_and_why_they_were_skipped()
     {
         using var folder = new LockFolder();
-        await using var first = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s");
-        await using var second = await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s");
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs"))[1].GetProperty("state").GetString() == "skipped: no database", "cache warming is skipped");
+        await using var first =
+            await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\" --node-id n1 --lease-duration 5s");
+        await using var second =
+            await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s");
+        await Wait.UntilAsync(
+            async () => (await second.JsonAsync("/jobs"))[1].GetProperty("state").GetString() == "skipped: no database",
+            "cache warming is skipped");
 
         var jobs = await second.JsonAsync("/jobs");
-        Assert.Equal(["migrations", "cache-warming", "stale-members", "alerts"], jobs.EnumerateArray().Select(j => j.GetProperty("job").GetString()));
-        Assert.Equal(["job", "schedule", "state", "lastRun", "lastTerm", "lastNode", "lastError", "runs", "nextRun", "lastDurationMs", "lastRuns"], PropertyNames(jobs[0]));
+        Assert.Equal(
+            ["migrations", "cache-warming", "stale-members", "alerts"],
+            jobs.EnumerateArray().Select(j => j.GetProperty("job").GetString()));
+        Assert.Equal(
+            [
+                "job", "schedule", "state", "lastRun", "lastTerm", "lastNode", "lastError", "runs", "nextRun",
+                "lastDurationMs", "lastRuns",
+            ],
+            PropertyNames(jobs[0]));
         Assert.Equal("skipped: no database", jobs[0].GetProperty("state").GetString());
         Assert.Equal("once", jobs[0].GetProperty("schedule").GetString());
         Assert.Equal(0, jobs[0].GetProperty("runs").GetInt64());
@@ -65,8 +87,10 @@ public sealed class HttpTests
     public async Task A_worker_with_an_unavailable_store_reports_the_outage_and_keeps_responding()
     {
         using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Path.Combine(folder.Path, new string('x', 300))}\" --lease-duration 100ms");
-        await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
+        await using var worker = await WorkerInProcess.StartAsync(
+            $"--lock-dir \"{Path.Combine(folder.Path, new string('x', 300))}\" --lease-duration 100ms");
+        await Wait.UntilAsync(
+            async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
 
         var (_, health) = await worker.GetAsync("/health");
         Assert.StartsWith("Unhealthy; the file store has been unavailable for ", health, StringComparison.Ordinal);
@@ -78,5 +102,6 @@ public sealed class HttpTests
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);
     }
 
-    private static IEnumerable<string> PropertyNames(JsonElement element) => element.EnumerateObject().Select(p => p.Name);
+    private static IEnumerable<string> PropertyNames(JsonElement element) =>
+        element.EnumerateObject().Select(p => p.Name);
 }

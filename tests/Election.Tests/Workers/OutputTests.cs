@@ -6,7 +6,8 @@ namespace AspireElection.Workers;
 /// <summary>Tests the format and delivery of event lines.</summary>
 public sealed class OutputTests
 {
-    private static readonly DateTimeOffset At = new DateTimeOffset(2026, 3, 4, 6, 7, 8, TimeSpan.FromHours(1)).AddMicroseconds(123456);
+    private static readonly DateTimeOffset At =
+        new DateTimeOffset(2026, 3, 4, 6, 7, 8, TimeSpan.FromHours(1)).AddMicroseconds(123456);
 
     [Fact]
     public void Event_lines_have_the_documented_format()
@@ -15,7 +16,9 @@ public sealed class OutputTests
         const string Time = "2026-03-04T05:07:08.123456Z";
         Assert.Equal($"{Time} ✅ [n1] Leader election started. Press Ctrl+C to stop", text.Started(At));
         Assert.Equal($"{Time} 🎉 [n1] BECAME LEADER term=7", text.BecameLeader(At, 7));
-        Assert.Equal($"{Time} ⚠️ [n1] LOST LEADERSHIP term=7 reason=preempted", text.LostLeadership(At, 7, LossReason.Preempted));
+        Assert.Equal(
+            $"{Time} ⚠️ [n1] LOST LEADERSHIP term=7 reason=preempted",
+            text.LostLeadership(At, 7, LossReason.Preempted));
         Assert.Equal($"{Time} 📣 [n1] NEW LEADER n2 term=8", text.NewLeader(At, new Leader("n2", "x", null, 8, At)));
         Assert.Equal("👑 [n1] Status: LEADER - Heartbeat at 05:07:08", text.Status(At, isLeader: true));
         Assert.Equal("👥 [n1] Status: FOLLOWER - Heartbeat at 05:07:08", text.Status(At, isLeader: false));

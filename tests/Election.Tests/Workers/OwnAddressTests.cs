@@ -17,20 +17,28 @@ public sealed class OwnAddressTests
         using var folder = new LockFolder();
         await using var worker = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\" {flag}");
         var leader = (await worker.ElectionAsync()).GetProperty("leader");
-        Assert.Equal(address.Replace("PORT", $"{worker.Http.BaseAddress!.Port}", StringComparison.Ordinal), leader.GetProperty("address").GetString());
+        Assert.Equal(
+            address.Replace("PORT", $"{worker.Http.BaseAddress!.Port}", StringComparison.Ordinal),
+            leader.GetProperty("address").GetString());
     }
 
     [Fact]
     public async Task A_node_with_a_wildcard_binding_advertises_an_address_of_its_host()
     {
         using var folder = new LockFolder();
-        await using var worker = await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\"", "ASPNETCORE_HTTP_PORTS=0");
-        var advertised = new Uri((await worker.ElectionAsync()).GetProperty("leader").GetProperty("address").GetString()!);
+        await using var worker =
+            await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{folder.Path}\"", "ASPNETCORE_HTTP_PORTS=0");
+        var advertised =
+            new Uri((await worker.ElectionAsync()).GetProperty("leader").GetProperty("address").GetString()!);
         Assert.Equal(worker.Http.BaseAddress!.Port, advertised.Port);
-        var localAddresses = NetworkInterface.GetAllNetworkInterfaces().SelectMany(i => i.GetIPProperties().UnicastAddresses).Select(a => a.Address).ToList();
+        var localAddresses = NetworkInterface.GetAllNetworkInterfaces()
+            .SelectMany(i => i.GetIPProperties().UnicastAddresses)
+            .Select(a => a.Address)
+            .ToList();
         Assert.Contains(IPAddress.Parse(advertised.Host), localAddresses);
         // A machine without a network has only loopback addresses.
-        Assert.Equal(localAddresses.TrueForAll(a => IPAddress.IsLoopback(a) || a.IsIPv6LinkLocal), advertised.IsLoopback);
+        Assert.Equal(
+            localAddresses.TrueForAll(a => IPAddress.IsLoopback(a) || a.IsIPv6LinkLocal), advertised.IsLoopback);
         Assert.Equal(advertised.IsLoopback, HostInterface.FindAddress() is null);
     }
 }

@@ -16,7 +16,8 @@ public sealed class ProcessTests
         Assert.Equal(3, worker.Errors.Count);
         Assert.StartsWith("--bogus is not a known flag; allowed: ", worker.Errors[0], StringComparison.Ordinal);
         Assert.StartsWith("NODE_PRIORITY is 'high'; allowed: ", worker.Errors[1], StringComparison.Ordinal);
-        Assert.Equal("--store is 'floppy'; allowed: redis, postgres, etcd, kubernetes, file, quorum, memory", worker.Errors[2]);
+        Assert.Equal(
+            "--store is 'floppy'; allowed: redis, postgres, etcd, kubernetes, file, quorum, memory", worker.Errors[2]);
     }
 
     [Fact]
@@ -29,7 +30,9 @@ public sealed class ProcessTests
         await using var worker = new WorkerProcess($"--lock-dir \"{path}\" --node-id n1");
         Assert.Equal(2, await worker.WaitForExitAsync());
         Assert.StartsWith(
-            $"--lock-dir is '{path}': the election folder '{Path.Combine(path, "aspire-election")}' cannot be used: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
+            $"--lock-dir is '{path}': the election folder '{Path.Combine(path, "aspire-election")}' cannot be used: ",
+            Assert.Single(worker.Errors),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -48,7 +51,10 @@ public sealed class ProcessTests
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         await using var worker = new WorkerProcess($"--store memory --port {port}");
         Assert.Equal(1, await worker.WaitForExitAsync());
-        Assert.StartsWith($"--port: cannot listen on http://127.0.0.1:{port}: ", Assert.Single(worker.Errors), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"--port: cannot listen on http://127.0.0.1:{port}: ",
+            Assert.Single(worker.Errors),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -57,7 +63,10 @@ public sealed class ProcessTests
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has inotify.");
         await using var worker = new WorkerProcess("--store memory --node-id n1");
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads", within: WorkerProcess.StartTimeout);
-        var open = new DirectoryInfo($"/proc/{worker.Id}/fd").EnumerateFiles().Select(f => f.LinkTarget ?? string.Empty).ToList();
+        var open = new DirectoryInfo($"/proc/{worker.Id}/fd")
+            .EnumerateFiles()
+            .Select(f => f.LinkTarget ?? string.Empty)
+            .ToList();
         Assert.Contains(open, target => target.StartsWith("socket:", StringComparison.Ordinal));
         Assert.DoesNotContain("anon_inode:inotify", open);
     }
@@ -69,12 +78,16 @@ public sealed class ProcessTests
         using var folder = new LockFolder();
         var flags = $"--store quorum --peers a=http://127.0.0.1:{FreePorts.Next()} --data-dir \"{folder.Path}\"";
         await using var first = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
-        await Wait.UntilAsync(() => first.Address is not null, "the first worker has claimed the only peer", within: WorkerProcess.StartTimeout);
+        await Wait.UntilAsync(
+            () => first.Address is not null,
+            "the first worker has claimed the only peer",
+            within: WorkerProcess.StartTimeout);
         // The second worker waits several seconds for a free peer before it starts its host.
         await using var second = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
         using var process = Process.GetProcessById(second.Id);
         var (cpuTime, idleTime) = (TimeSpan.Zero, Stopwatch.StartNew());
-        await Wait.UntilAsync(() => IsIdle(), "the second worker handles signals and is idle", within: WorkerProcess.StartTimeout);
+        await Wait.UntilAsync(
+            () => IsIdle(), "the second worker handles signals and is idle", within: WorkerProcess.StartTimeout);
         second.Stop();
         Assert.Equal(0, await second.WaitForExitAsync());
         Assert.Empty(second.Errors);
@@ -85,23 +98,26 @@ public sealed class ProcessTests
         {
             process.Refresh();
             // A process that is starved of CPU uses none either, but its threads are runnable.
-            if (process.TotalProcessorTime != cpuTime || ThreadStats(second).Any(stat => !stat.Contains(") S ", StringComparison.Ordinal)))
+            if (process.TotalProcessorTime != cpuTime ||
+                ThreadStats(second).Any(stat => !stat.Contains(") S ", StringComparison.Ordinal)))
                 (cpuTime, idleTime) = (process.TotalProcessorTime, Stopwatch.StartNew());
-            return idleTime.Elapsed > TimeSpan.FromMilliseconds(200) && ThreadStats(second).Any(stat => stat.Contains("(.NET SigHandler", StringComparison.Ordinal));
+            return idleTime.Elapsed > TimeSpan.FromMilliseconds(200) &&
+                ThreadStats(second).Any(stat => stat.Contains("(.NET SigHandler", StringComparison.Ordinal));
         }
 
-        static IEnumerable<string> ThreadStats(WorkerProcess worker) => Directory.GetDirectories($"/proc/{worker.Id}/task").Select(thread =>
-        {
-            try
+        static IEnumerable<string> ThreadStats(WorkerProcess worker) =>
+            Directory.GetDirectories($"/proc/{worker.Id}/task").Select(thread =>
             {
-                return File.ReadAllText(Path.Combine(thread, "stat"));
-            }
-            catch (IOException)
-            {
-                // The thread has exited.
-                return string.Empty;
-            }
-        });
+                try
+                {
+                    return File.ReadAllText(Path.Combine(thread, "stat"));
+                }
+                catch (IOException)
+                {
+                    // The thread has exited.
+                    return string.Empty;
+                }
+            });
     }
 
     [Theory, IntegrationTier]
@@ -129,7 +145,8 @@ public sealed class ProcessTests
         Assert.Equal(0, await help.WaitForExitAsync());
 
         WorkerProcess Start(string flags) => new(new ProcessStartInfo(
-            "/bin/sh", ["-c", $"exec dotnet \"$0\" {flags} {closed}", Path.Combine(AppContext.BaseDirectory, "Workers.dll")]), []);
+            "/bin/sh",
+            ["-c", $"exec dotnet \"$0\" {flags} {closed}", Path.Combine(AppContext.BaseDirectory, "Workers.dll")]), []);
 
         async Task<bool> LeadsAsync()
         {

@@ -31,7 +31,9 @@ public sealed class ProcessTimesTests
             durations.Add(stopwatch.Elapsed);
         }
 
-        Assert.True(durations.Skip(1).Min() < MaxFirstResponseTime, $"The first responses took {string.Join(", ", durations)}.");
+        Assert.True(
+            durations.Skip(1).Min() < MaxFirstResponseTime,
+            $"The first responses took {string.Join(", ", durations)}.");
     }
 
     [Fact]

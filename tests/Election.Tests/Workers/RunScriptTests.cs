@@ -20,7 +20,9 @@ public sealed class RunScriptTests : IDisposable
     public void Dispose() => Directory.Delete(_tools, recursive: true);
 
     [Theory]
-    [InlineData("run --stor etcd", "Unknown flag --stor: see ./run --help. Put flags for Aspire after --, as in ./run -- --stor")]
+    [InlineData(
+        "run --stor etcd",
+        "Unknown flag --stor: see ./run --help. Put flags for Aspire after --, as in ./run -- --stor")]
     [InlineData("run tricks", "Unknown command 'tricks': see ./run --help")]
     [InlineData("test --onyl Election.Tests", "Unknown flag --onyl: see ./test --help")]
     [InlineData("test --filter", "--filter needs a value: see ./test --help")]
@@ -40,8 +42,14 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("run bench --quick", "/tests/Benchmarks --configuration Release -- --quick")]
     [InlineData("test --once", "dotnet test AspireElection.sln")]
     [InlineData("test --only Stores.Tests --filter Name=A", "dotnet test tests/Stores.Tests --filter Name=A")]
-    [InlineData("test integration --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --no-build --blame-hang-timeout 9m --blame-hang-dump-type none --filter (Name=A)&Run=integration&Run!=all")]
-    [InlineData("test all --filter Name=A", "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- xUnit.MaxParallelThreads=2")]
+    [InlineData(
+        "test integration --filter Name=A",
+        "dotnet test AspireElection.sln -maxCpuCount:1 --no-build --blame-hang-timeout 9m --blame-hang-dump-type " +
+        "none --filter (Name=A)&Run=integration&Run!=all")]
+    [InlineData(
+        "test all --filter Name=A",
+        "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- " +
+        "xUnit.MaxParallelThreads=2")]
     public async Task Valid_arguments_are_passed_to_dotnet(string command, string expectedCommand)
     {
         var (code, output, errors) = await RunAsync(command);

@@ -33,7 +33,12 @@ public sealed class SecretsTests
     public void ToString_of_worker_settings_contains_no_secret()
     {
         var settings = SettingsReader.Read([], ConfiguredVariables.GetValueOrDefault, _ => null).Settings!;
-        AssertNoSecretInToString([settings, settings.Quorum!.ToOptions("a"), SettingValues.Read(SettingsTable.All, [], ConfiguredVariables.GetValueOrDefault, _ => null, [])]);
+        AssertNoSecretInToString(
+        [
+            settings,
+            settings.Quorum!.ToOptions("a"),
+            SettingValues.Read(SettingsTable.All, [], ConfiguredVariables.GetValueOrDefault, _ => null, []),
+        ]);
     }
 
     [Fact]
@@ -68,7 +73,9 @@ public sealed class SecretsTests
             if (!visited.Add(next))
                 continue;
             Assert.DoesNotContain("geheim", next.ToString()!, StringComparison.Ordinal);
-            var children = next is IEnumerable items ? [.. items.Cast<object?>()] : FieldsOf(next.GetType()).Select(field => field.GetValue(next)).ToList();
+            var children = next is IEnumerable items
+                ? [.. items.Cast<object?>()]
+                : FieldsOf(next.GetType()).Select(field => field.GetValue(next)).ToList();
             if (children.OfType<string>().Any(text => text.Contains("geheim", StringComparison.Ordinal)))
                 holders.Add(next.GetType().Name);
             foreach (var item in children.Where(ShouldVisit))
@@ -80,14 +87,16 @@ public sealed class SecretsTests
     }
 
     private static bool ShouldVisit(object? item) => item is IEnumerable and not string
-        || (item is not null and not Enum && (item.GetType().Name.StartsWith(nameof(KeyValuePair), StringComparison.Ordinal)
-            || item.GetType().Namespace?.StartsWith("AspireElection", StringComparison.Ordinal) == true));
+        || (item is not null and not Enum
+            && (item.GetType().Name.StartsWith(nameof(KeyValuePair), StringComparison.Ordinal)
+                || item.GetType().Namespace?.StartsWith("AspireElection", StringComparison.Ordinal) == true));
 
     private static IEnumerable<FieldInfo> FieldsOf(Type? type)
     {
         for (; type is not null; type = type.BaseType)
         {
-            foreach (var field in type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
+            foreach (var field in type.GetFields(
+                BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly))
                 yield return field;
         }
     }

@@ -21,39 +21,110 @@ public sealed class SettingsTests
         { "--lease-duration 00:61:00", $"--lease-duration is '00:61:00'; allowed: {Durations}" },
         { "--lease-duration 99ms", "--lease-duration is '99ms'; allowed: at least 100ms" },
         { "--margin 10s", "--margin is '10s'; allowed: from 0 to below the lease duration of 10s" },
-        { "--renew-period 5s", "--renew-period is '5s'; allowed: above 0, at most 4.5s: half of the lease duration minus the margin" },
-        { "--renew-period 0s", "--renew-period is '0s'; allowed: above 0, at most 4.5s: half of the lease duration minus the margin" },
-        { "--margin 4s", "--renew-period (by default) is 3.333s; allowed: above 0, at most 3s: half of the lease duration minus the margin" },
+        {
+            "--renew-period 5s",
+            "--renew-period is '5s'; allowed: above 0, at most 4.5s: half of the lease duration minus the margin"
+        },
+        {
+            "--renew-period 0s",
+            "--renew-period is '0s'; allowed: above 0, at most 4.5s: half of the lease duration minus the margin"
+        },
+        {
+            "--margin 4s",
+            "--renew-period (by default) is 3.333s; allowed: above 0, at most 3s: " +
+            "half of the lease duration minus the margin"
+        },
         { "--retry-period 10s", "--retry-period is '10s'; allowed: above 0, below the lease duration of 10s" },
         { "--node-timeout 10s", "--node-timeout is '10s'; allowed: above the lease duration of 10s" },
         { "--drain-limit soon", $"--drain-limit is 'soon'; allowed: {Durations}" },
         { "--observer yes", "--observer is 'yes'; allowed: true or false" },
         { "--status-line 1", "--status-line is '1'; allowed: true or false" },
         { "--port 65536", "--port is '65536'; allowed: 0 to 65535, where 0 selects a free port" },
-        { "--urls https://127.0.0.1:1", "--urls is 'https://127.0.0.1:1'; allowed: http://ADDRESS:PORT, or a list separated by ';'" },
-        { "--urls http://example.org:80", "--urls is 'http://example.org:80'; allowed: http://ADDRESS:PORT, or a list separated by ';'" },
-        { "--urls http://127.0.0.1:80/x", "--urls is 'http://127.0.0.1:80/x'; allowed: http://ADDRESS:PORT, or a list separated by ';'" },
+        {
+            "--urls https://127.0.0.1:1",
+            "--urls is 'https://127.0.0.1:1'; allowed: http://ADDRESS:PORT, or a list separated by ';'"
+        },
+        {
+            "--urls http://example.org:80",
+            "--urls is 'http://example.org:80'; allowed: http://ADDRESS:PORT, or a list separated by ';'"
+        },
+        {
+            "--urls http://127.0.0.1:80/x",
+            "--urls is 'http://127.0.0.1:80/x'; allowed: http://ADDRESS:PORT, or a list separated by ';'"
+        },
         { "--port 1 --urls http://127.0.0.1:2", "--port is '1' together with --urls; specify only one of them" },
-        { "--address 0.0.0.0", "--address is '0.0.0.0'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
-        { "--address https://a", "--address is 'https://a'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
-        { "--address http://a/b", "--address is 'http://a/b'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
+        {
+            "--address 0.0.0.0",
+            "--address is '0.0.0.0'; allowed: host, host:port or http://host:port, such as 10.0.0.7"
+        },
+        {
+            "--address https://a",
+            "--address is 'https://a'; allowed: host, host:port or http://host:port, such as 10.0.0.7"
+        },
+        {
+            "--address http://a/b",
+            "--address is 'http://a/b'; allowed: host, host:port or http://host:port, such as 10.0.0.7"
+        },
         { "--address a:0", "--address is 'a:0'; allowed: host, host:port or http://host:port, such as 10.0.0.7" },
         { "--store mongo", $"--store is 'mongo'; allowed: {Stores}" },
-        { "--store etcd", "--store is 'etcd' but there is no connection string; set ConnectionStrings__etcd, for example to http://localhost:2379" },
-        { "--store redis", "--store is 'redis' but there is no connection string; set ConnectionStrings__redis, for example to localhost:6379" },
-        { "--store postgres", "--store is 'postgres' but there is no connection string; set DATABASE_URL or ConnectionStrings__postgres" },
-        { "--peers a=http://h:1,a=http://h:2", "--peers is 'a=http://h:1,a=http://h:2'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
-        { "--peers a=http://h:1,b=http://H:1/", "--peers is 'a=http://h:1,b=http://H:1/'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
-        { "--peers a=http://h:1 --initial-leader b", "--initial-leader is 'b'; allowed: comma-separated IDs from --peers" },
-        { "--store quorum --peers host=http://127.0.0.1:1 --node-id host", "ELECTION_CLUSTER_KEY is required with --store quorum; allowed: a secret of at least 16 characters, the same on every node" },
-        { "--peers a=http://h:1/x", "--peers is 'a=http://h:1/x'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
-        { "--peers a=https://h:1", "--peers is 'a=https://h:1'; allowed: a comma-separated list of id=http://host:port with unique IDs and addresses" },
+        {
+            "--store etcd",
+            "--store is 'etcd' but there is no connection string; set ConnectionStrings__etcd, " +
+            "for example to http://localhost:2379"
+        },
+        {
+            "--store redis",
+            "--store is 'redis' but there is no connection string; set ConnectionStrings__redis, " +
+            "for example to localhost:6379"
+        },
+        {
+            "--store postgres",
+            "--store is 'postgres' but there is no connection string; set DATABASE_URL or ConnectionStrings__postgres"
+        },
+        {
+            "--peers a=http://h:1,a=http://h:2",
+            "--peers is 'a=http://h:1,a=http://h:2'; allowed: " +
+            "a comma-separated list of id=http://host:port with unique IDs and addresses"
+        },
+        {
+            "--peers a=http://h:1,b=http://H:1/",
+            "--peers is 'a=http://h:1,b=http://H:1/'; allowed: " +
+            "a comma-separated list of id=http://host:port with unique IDs and addresses"
+        },
+        {
+            "--peers a=http://h:1 --initial-leader b",
+            "--initial-leader is 'b'; allowed: comma-separated IDs from --peers"
+        },
+        {
+            "--store quorum --peers host=http://127.0.0.1:1 --node-id host",
+            "ELECTION_CLUSTER_KEY is required with --store quorum; allowed: a secret of at least 16 characters, " +
+            "the same on every node"
+        },
+        {
+            "--peers a=http://h:1/x",
+            "--peers is 'a=http://h:1/x'; allowed: " +
+            "a comma-separated list of id=http://host:port with unique IDs and addresses"
+        },
+        {
+            "--peers a=https://h:1",
+            "--peers is 'a=https://h:1'; allowed: " +
+            "a comma-separated list of id=http://host:port with unique IDs and addresses"
+        },
         { "--priority 1 --priority=2", "--priority is specified twice, the second time as '2'; specify it only once" },
         { "--priority 1 --priority", "--priority is specified twice; specify it only once" },
         { "--peers a=http://h:1 --peers a=http://u:geheim@h:2", "--peers is specified twice; specify it only once" },
-        { "--priority --store file", "--priority has no value; expected: an integer; the node with the highest priority becomes the leader" },
-        { "--priority", "--priority has no value; expected: an integer; the node with the highest priority becomes the leader" },
-        { "--priority=", "--priority is empty; expected: an integer; the node with the highest priority becomes the leader" },
+        {
+            "--priority --store file",
+            "--priority has no value; expected: an integer; the node with the highest priority becomes the leader"
+        },
+        {
+            "--priority",
+            "--priority has no value; expected: an integer; the node with the highest priority becomes the leader"
+        },
+        {
+            "--priority=",
+            "--priority is empty; expected: an integer; the node with the highest priority becomes the leader"
+        },
     };
 
     [Theory]
@@ -68,19 +139,29 @@ public sealed class SettingsTests
     [InlineData("nope")]
     [InlineData("-x")]
     public void An_unknown_flag_is_rejected(string flags) =>
-        Assert.StartsWith($"{flags.Split(' ', '=')[0]} is not a known flag; allowed: --store --node-id ", Assert.Single(Read(flags).Problems), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{flags.Split(' ', '=')[0]} is not a known flag; allowed: --store --node-id ",
+            Assert.Single(Read(flags).Problems),
+            StringComparison.Ordinal);
 
     [Fact]
     public void An_invalid_variable_is_reported_under_its_variable_name() => Assert.Equal(
-        ["NODE_PRIORITY is 'x'; allowed: a whole number from -2147483648 to 2147483647", "LOCK_NAME is 'a b'; allowed: " + Names],
+        [
+            "NODE_PRIORITY is 'x'; allowed: a whole number from -2147483648 to 2147483647",
+            "LOCK_NAME is 'a b'; allowed: " + Names,
+        ],
         Read("", ("NODE_PRIORITY", "x"), ("LOCK_NAME", "a b")).Problems);
 
     [Fact]
     public void Connection_strings_for_two_stores_require_the_store_flag()
     {
-        var addresses = new[] { ("ConnectionStrings__redis", "localhost:6379"), ("DATABASE_URL", "postgres://localhost/db") };
+        var addresses =
+            new[] { ("ConnectionStrings__redis", "localhost:6379"), ("DATABASE_URL", "postgres://localhost/db") };
         Assert.Equal(
-            [$"--store is required because ConnectionStrings__redis and DATABASE_URL are set; allowed: one of {Stores}"],
+            [
+                "--store is required because ConnectionStrings__redis and DATABASE_URL are set; allowed: " +
+                $"one of {Stores}",
+            ],
             Read("", addresses).Problems);
         var chosen = Read("--store file", addresses).Settings!;
         Assert.Equal("file", chosen.Store.Kind);
@@ -115,7 +196,8 @@ public sealed class SettingsTests
     [InlineData("0123456789abcdef ")]
     [InlineData("0123456789abcdef\r")]
     public void An_admin_token_with_leading_or_trailing_whitespace_is_rejected(string token) => Assert.Equal(
-        ["ELECTION_ADMIN_TOKEN has leading or trailing whitespace; remove it"], Read("", ("ELECTION_ADMIN_TOKEN", token)).Problems);
+        ["ELECTION_ADMIN_TOKEN has leading or trailing whitespace; remove it"],
+        Read("", ("ELECTION_ADMIN_TOKEN", token)).Problems);
 
     [Fact]
     public void An_admin_token_may_contain_inner_spaces() =>
@@ -136,7 +218,8 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void A_negative_number_is_parsed_as_a_value_and_not_as_a_flag() => Assert.Equal(-5, Read("--priority -5").Settings!.Election.Priority);
+    public void A_negative_number_is_parsed_as_a_value_and_not_as_a_flag() =>
+        Assert.Equal(-5, Read("--priority -5").Settings!.Election.Priority);
 
     [Theory]
     [InlineData("500ms", 500)]
@@ -147,7 +230,8 @@ public sealed class SettingsTests
     [InlineData("24:00:00", 86_400_000)]
     [InlineData("1440m", 86_400_000)]
     public void Durations_are_parsed_in_all_supported_formats(string text, int milliseconds) =>
-        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), Read($"--lease-duration {text}").Settings!.Election.LeaseDuration);
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(milliseconds), Read($"--lease-duration {text}").Settings!.Election.LeaseDuration);
 
     [Theory]
     [InlineData("", "", "http://127.0.0.1:0")]
@@ -165,7 +249,8 @@ public sealed class SettingsTests
     [InlineData("81")]
     [InlineData("tcp://10.0.0.1:80")]
     public void An_inherited_PORT_does_not_override_ASPNETCORE_URLS(string port) =>
-        Assert.Equal("http://127.0.0.1:82", Read("", ("PORT", port), ("ASPNETCORE_URLS", "http://127.0.0.1:82")).Settings!.Urls);
+        Assert.Equal(
+            "http://127.0.0.1:82", Read("", ("PORT", port), ("ASPNETCORE_URLS", "http://127.0.0.1:82")).Settings!.Urls);
 
     [Theory]
     [InlineData("8080", "", "", "http://*:8080", "ASPNETCORE_HTTP_PORTS")]
@@ -176,9 +261,11 @@ public sealed class SettingsTests
     [InlineData("8080", "--port 85", "", "http://127.0.0.1:85", "--port")]
     // An overridden value is not validated.
     [InlineData("none", "--port 85", "", "http://127.0.0.1:85", "--port")]
-    public void ASPNETCORE_HTTP_PORTS_applies_unless_a_URL_or_the_port_flag_is_set(string ports, string flags, string variable, string urls, string source)
+    public void ASPNETCORE_HTTP_PORTS_applies_unless_a_URL_or_the_port_flag_is_set(
+        string ports, string flags, string variable, string urls, string source)
     {
-        var settings = Read(flags, ("ASPNETCORE_HTTP_PORTS", ports), (variable.Split('=')[0], variable.Split('=')[^1])).Settings!;
+        var settings =
+            Read(flags, ("ASPNETCORE_HTTP_PORTS", ports), (variable.Split('=')[0], variable.Split('=')[^1])).Settings!;
         Assert.Equal((urls, source), (settings.Urls, settings.UrlsSource));
     }
 
@@ -187,7 +274,8 @@ public sealed class SettingsTests
     [InlineData("80;65536")]
     [InlineData(";")]
     public void An_invalid_ASPNETCORE_HTTP_PORTS_is_reported(string ports) => Assert.Equal(
-        [$"ASPNETCORE_HTTP_PORTS is '{ports}'; allowed: 0 to 65535, or a list separated by ';'"], Read("", ("ASPNETCORE_HTTP_PORTS", ports)).Problems);
+        [$"ASPNETCORE_HTTP_PORTS is '{ports}'; allowed: 0 to 65535, or a list separated by ';'"],
+        Read("", ("ASPNETCORE_HTTP_PORTS", ports)).Problems);
 
     [Fact]
     public void The_peer_list_overrides_ASPNETCORE_HTTP_PORTS()
@@ -217,17 +305,25 @@ public sealed class SettingsTests
     [InlineData("worker", "", "HOST")]
     [InlineData("worker", "service.instance.id=", "HOST")]
     [InlineData("worker", "service.instance.id=a%2Fb", "HOST")]
-    public void The_default_node_ID_is_the_Aspire_replica_name_or_else_the_host_name(string service, string attributes, string node)
+    public void The_default_node_ID_is_the_Aspire_replica_name_or_else_the_host_name(
+        string service, string attributes, string node)
     {
         (string, string)[] environment = [("OTEL_SERVICE_NAME", service), ("OTEL_RESOURCE_ATTRIBUTES", attributes)];
-        Assert.Equal(node.Replace("HOST", Environment.MachineName, StringComparison.Ordinal), Read("", environment).Settings!.Election.NodeId);
+        Assert.Equal(
+            node.Replace("HOST", Environment.MachineName, StringComparison.Ordinal),
+            Read("", environment).Settings!.Election.NodeId);
         Assert.Equal("n1", Read("--node-id n1", environment).Settings!.Election.NodeId);
     }
 
     [Fact]
     public void In_a_pod_the_node_ID_is_the_pod_name_and_the_location_is_its_namespace_and_node()
     {
-        var pod = new Dictionary<string, string> { ["POD_NAME"] = "worker-7d9-x", ["POD_NAMESPACE"] = "shop", ["NODE_NAME"] = "machine-3" };
+        var pod = new Dictionary<string, string>
+        {
+            ["POD_NAME"] = "worker-7d9-x",
+            ["POD_NAMESPACE"] = "shop",
+            ["NODE_NAME"] = "machine-3",
+        };
         Assert.Equal("worker-7d9-x", Read("", [.. pod.Select(v => (v.Key, v.Value))]).Settings!.Election.NodeId);
         // These variables also occur outside Kubernetes, so they alone are not enough.
         Assert.Null(DefaultNodeId.GetPodLocation(pod.GetValueOrDefault));
@@ -240,15 +336,22 @@ public sealed class SettingsTests
     {
         var problem = Assert.Single(Read("--store kubernetes --kubeconfig /no/such/file").Problems);
         Assert.StartsWith("--kubeconfig is '/no/such/file': no usable Kubernetes configuration was found (", problem);
-        Assert.EndsWith("); run in a pod with a service account, or name a kubeconfig (KUBECONFIG, or ~/.kube/config)", problem);
+        Assert.EndsWith(
+            "); run in a pod with a service account, or name a kubeconfig (KUBECONFIG, or ~/.kube/config)", problem);
     }
 
     [Theory]
     [InlineData("--node-id d", "--node-id is 'd'; allowed: one of the peer IDs a, b")]
-    [InlineData("--node-id a --port 7109", "--port is '7109'; omit it or use port 7101, which --peers assigns to a", "http://127.0.0.1:7101")]
+    [InlineData(
+        "--node-id a --port 7109",
+        "--port is '7109'; omit it or use port 7101, which --peers assigns to a",
+        "http://127.0.0.1:7101")]
     [InlineData("--node-id a --port 7109", "--port is '7109'; omit it or use port 7101, which --peers assigns to a")]
-    [InlineData("--node-id a --urls http://127.0.0.1:7102", "--urls is 'http://127.0.0.1:7102'; omit it or use port 7101, which --peers assigns to a")]
-    public void A_node_ID_or_port_that_contradicts_the_peer_list_is_rejected(string flags, string line, string urls = "") => Assert.Equal([line], Read(
+    [InlineData(
+        "--node-id a --urls http://127.0.0.1:7102",
+        "--urls is 'http://127.0.0.1:7102'; omit it or use port 7101, which --peers assigns to a")]
+    public void A_node_ID_or_port_that_contradicts_the_peer_list_is_rejected(
+        string flags, string line, string urls = "") => Assert.Equal([line], Read(
         $"--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102 {flags}",
         ("ELECTION_CLUSTER_KEY", "0123456789abcdef"), ("ASPNETCORE_URLS", urls)).Problems);
 
@@ -257,10 +360,12 @@ public sealed class SettingsTests
     [InlineData("--node-id b --port 7102", "b", "http://127.0.0.1:7102", false)]
     [InlineData("--node-id c", "c", "http://*:7103", false)]
     [InlineData("", null, "http://127.0.0.1:0", true)]
-    public void A_named_peer_listens_on_its_listed_address_and_an_unnamed_one_claims_a_free_peer(string flags, string? node, string urls, bool claims)
+    public void A_named_peer_listens_on_its_listed_address_and_an_unnamed_one_claims_a_free_peer(
+        string flags, string? node, string urls, bool claims)
     {
         var settings = Read(
-            $"--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102,c=http://peer-c:7103 --initial-leader a,b {flags}",
+            "--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102,c=http://peer-c:7103 " +
+            $"--initial-leader a,b {flags}",
             ("ELECTION_CLUSTER_KEY", "0123456789abcdef")).Settings!;
         Assert.Equal(claims, settings.ClaimsPeer);
         Assert.Equal(urls, settings.Urls);
@@ -273,7 +378,8 @@ public sealed class SettingsTests
     public void Help_lists_every_setting()
     {
         Assert.True(Read("--help --nope").Help);
-        Assert.All(SettingsTable.All, s => Assert.Contains(s.Flag ?? s.Variable, SettingsTable.Help(), StringComparison.Ordinal));
+        Assert.All(SettingsTable.All, s =>
+            Assert.Contains(s.Flag ?? s.Variable, SettingsTable.Help(), StringComparison.Ordinal));
     }
 
     private static (WorkerSettings? Settings, IReadOnlyList<string> Problems, bool Help) Read(

@@ -24,7 +24,8 @@ public sealed class TracesTests
         Assert.Equal(["/jobs"], WorkerRequests().Where(a => a.Recorded).Select(Path).Distinct());
         Assert.Contains("/jobs", WorkerRequests().First(a => a.Recorded).DisplayName, StringComparison.Ordinal);
 
-        IEnumerable<Activity> WorkerRequests() => activities.Where(a => a.GetTagItem("server.port") is int serverPort && serverPort == port);
+        IEnumerable<Activity> WorkerRequests() =>
+            activities.Where(a => a.GetTagItem("server.port") is int serverPort && serverPort == port);
 
         static string? Path(Activity request) => request.GetTagItem("url.path") as string;
     }

@@ -68,10 +68,12 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     /// <summary>Returns the first election in the response to <c>GET /election</c>.</summary>
     public async Task<JsonElement> ElectionAsync() => (await JsonAsync("/election"))[0];
 
-    public async Task<JsonElement> JobAsync(string job) => (await JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
+    public async Task<JsonElement> JobAsync(string job) =>
+        (await JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
 
     public Task WaitForMembersAsync(int count) =>
-        Wait.UntilAsync(async () => (await ElectionAsync()).GetProperty("members").GetArrayLength() == count, $"{count} members");
+        Wait.UntilAsync(
+            async () => (await ElectionAsync()).GetProperty("members").GetArrayLength() == count, $"{count} members");
 
     public async Task<(int Status, string Text)> GetAsync(string path)
     {
@@ -88,7 +90,8 @@ internal sealed class WorkerInProcess : IAsyncDisposable
         return (int)response.StatusCode;
     }
 
-    public Task WaitUntilLeaderAsync() => Wait.UntilAsync(async () => (await GetAsync("/leader")).Status == 200, "the worker leads");
+    public Task WaitUntilLeaderAsync() =>
+        Wait.UntilAsync(async () => (await GetAsync("/leader")).Status == 200, "the worker leads");
 
     public Task StopAsync() => _app.StopAsync();
 
@@ -105,7 +108,10 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     /// Splits at spaces outside double quotes, because the path of the temporary directory can contain spaces.
     /// </summary>
     private static string[] SplitArguments(string flags) =>
-        [.. flags.Split('"').SelectMany((part, index) => index % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
+        [
+            .. flags.Split('"').SelectMany((part, index) =>
+                index % 2 == 1 ? [part] : part.Split(' ', StringSplitOptions.RemoveEmptyEntries)),
+        ];
 }
 
 /// <summary>A stream that captures a worker's standard output as lines.</summary>
@@ -115,5 +121,6 @@ internal sealed class CapturedOutput : MemoryStream
 
     public IReadOnlyList<string> Lines => [.. _lines];
 
-    public override void Write(ReadOnlySpan<byte> buffer) => _lines.Enqueue(Encoding.UTF8.GetString(buffer).TrimEnd('\n'));
+    public override void Write(ReadOnlySpan<byte> buffer) =>
+        _lines.Enqueue(Encoding.UTF8.GetString(buffer).TrimEnd('\n'));
 }

@@ -54,7 +54,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
     }
 
     /// <summary>Whether the tests were published with their own runtime, as they are for Wine.</summary>
-    public static bool IsSelfContained { get; } = File.Exists(Path.Combine(AppContext.BaseDirectory, "System.Private.CoreLib.dll"));
+    public static bool IsSelfContained { get; } =
+        File.Exists(Path.Combine(AppContext.BaseDirectory, "System.Private.CoreLib.dll"));
 
     public int Id => _process.Id;
 
@@ -65,9 +66,10 @@ internal sealed class WorkerProcess : IAsyncDisposable
     public IReadOnlyList<string> Errors => [.. _errors];
 
     /// <summary>The address that the worker listens on, or null until it has printed it.</summary>
-    public string? Address => Output.FirstOrDefault(l => l.Contains(AddressPrefix, StringComparison.Ordinal)) is { } line
-        ? line[line.IndexOf(AddressPrefix, StringComparison.Ordinal)..].Split(' ')[0]
-        : null;
+    public string? Address =>
+        Output.FirstOrDefault(l => l.Contains(AddressPrefix, StringComparison.Ordinal)) is { } line
+            ? line[line.IndexOf(AddressPrefix, StringComparison.Ordinal)..].Split(' ')[0]
+            : null;
 
     public bool BecameLeader => Output.Any(l => l.Contains("BECAME LEADER", StringComparison.Ordinal));
 

@@ -18,6 +18,7 @@ internal sealed class RedisRegister(string connectionString) : IRegister
     public async Task WriteAsync(Term term, CancellationToken cancellationToken)
     {
         var client = await _client.Value.WaitAsync(cancellationToken);
-        await RedisFence.SetAsync(client.GetDatabase(), term, KeyOf(term.Election), term.Token, null, cancellationToken);
+        await RedisFence.SetAsync(
+            client.GetDatabase(), term, KeyOf(term.Election), term.Token, null, cancellationToken);
     }
 }

@@ -52,11 +52,15 @@ internal sealed class BaseImageRegistry : IDisposable
             {
                 var context = await _listener.GetContextAsync();
                 var path = context.Request.Url!.AbsolutePath;
-                var content = path.Contains("/manifests/", StringComparison.Ordinal) ? _manifest : _blobs.GetValueOrDefault(path.Split('/')[^1]);
+                var content = path.Contains("/manifests/", StringComparison.Ordinal)
+                    ? _manifest
+                    : _blobs.GetValueOrDefault(path.Split('/')[^1]);
                 context.Response.StatusCode = content is null ? 404 : 200;
                 if (content is not null)
                 {
-                    context.Response.ContentType = content == _manifest ? ManifestMediaType : "application/octet-stream";
+                    context.Response.ContentType = content == _manifest
+                        ? ManifestMediaType
+                        : "application/octet-stream";
                     context.Response.Headers["Docker-Content-Digest"] = Digest(content);
                     await context.Response.OutputStream.WriteAsync(content);
                 }

@@ -14,14 +14,16 @@ internal static class Command
     public static string Configuration { get; } = new DirectoryInfo(AppContext.BaseDirectory).Name;
 
     /// <summary>Returns the path of the assembly that another project of the solution builds.</summary>
-    public static string AssemblyPath(string project) => Path.Combine(SourceFolder.Root, "artifacts", "bin", project, Configuration, $"{project}.dll");
+    public static string AssemblyPath(string project) =>
+        Path.Combine(SourceFolder.Root, "artifacts", "bin", project, Configuration, $"{project}.dll");
 
     /// <summary>
     /// The path of a tool that <c>eng/servers.sh</c> can fetch. Skips the test if the tool is unavailable.
     /// </summary>
     public static string Tool(string name) => Programs.Require(name, () => ServerExecutable.Find(name)).Path;
 
-    public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(string executable, string[] arguments, params (string Name, string? Value)[] variables)
+    public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(
+        string executable, string[] arguments, params (string Name, string? Value)[] variables)
     {
         var info = new ProcessStartInfo(executable, arguments)
         {
@@ -48,10 +50,13 @@ internal static class Command
     }
 
     /// <summary>Runs a command, asserts that it succeeds, and returns its output.</summary>
-    public static async Task<string> SucceedAsync(string executable, string[] arguments, params (string Name, string? Value)[] variables)
+    public static async Task<string> SucceedAsync(
+        string executable, string[] arguments, params (string Name, string? Value)[] variables)
     {
         var (exitCode, output, errors) = await RunAsync(executable, arguments, variables);
-        Assert.True(exitCode == 0, $"{executable} {string.Join(' ', arguments)} exited with code {exitCode}:\n{output}\n{errors}");
+        Assert.True(
+            exitCode == 0,
+            $"{executable} {string.Join(' ', arguments)} exited with code {exitCode}:\n{output}\n{errors}");
         return output;
     }
 }

@@ -13,7 +13,8 @@ internal sealed class ComposeFile
 
     public static string Path { get; } = System.IO.Path.Combine(SourceFolder.Root, "deploy", "compose.yaml");
 
-    public IEnumerable<string> Workers => _document.Services.Where(s => s.Value.Image == Deployment.Images.Worker).Select(s => s.Key);
+    public IEnumerable<string> Workers =>
+        _document.Services.Where(s => s.Value.Image == Deployment.Images.Worker).Select(s => s.Key);
 
     public IEnumerable<string> Images => _document.Services.Values.Select(s => s.Image);
 
@@ -26,7 +27,8 @@ internal sealed class ComposeFile
 
     /// <summary>Returns a service's environment, with the password substituted for the required variable.</summary>
     public IReadOnlyDictionary<string, string> Environment(string service, string password) =>
-        _document.Services[service].Environment.ToDictionary(v => v.Key, v => v.Value == _document.Password ? password : v.Value);
+        _document.Services[service].Environment.ToDictionary(v => v.Key, v =>
+            v.Value == _document.Password ? password : v.Value);
 
     private sealed class Document
     {

@@ -16,16 +16,22 @@ public sealed class ComposeTests
         await Command.SucceedAsync(compose, check, ("POSTGRES_PASSWORD", "a$b c"));
         var (exitCode, _, errors) = await Command.RunAsync(compose, check, ("POSTGRES_PASSWORD", null));
         Assert.Equal(1, exitCode);
-        Assert.Contains("set POSTGRES_PASSWORD, or write it into the file .env beside compose.yaml", errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "set POSTGRES_PASSWORD, or write it into the file .env beside compose.yaml",
+            errors,
+            StringComparison.Ordinal);
     }
 
     [Fact, FullTier]
     public async Task The_highest_priority_worker_leads_and_takes_over_again_after_a_restart()
     {
         var file = ComposeFile.Read();
-        Assert.Equal([Images.Dashboard, Images.Worker, Images.Worker, Images.Worker, "postgres:18"], file.Images.Order(StringComparer.Ordinal));
         Assert.Equal(
-            [("worker-1", "30"), ("worker-2", "20"), ("worker-3", "10")], file.Workers.Select(w => (w, file.Environment(w, "")["NODE_PRIORITY"])));
+            [Images.Dashboard, Images.Worker, Images.Worker, Images.Worker, "postgres:18"],
+            file.Images.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            [("worker-1", "30"), ("worker-2", "20"), ("worker-3", "10")],
+            file.Workers.Select(w => (w, file.Environment(w, "")["NODE_PRIORITY"])));
         await Command.SucceedAsync("dotnet", ["publish", "Workers", "--no-build", "-c", Command.Configuration]);
         await using var postgres = new PostgresServer();
         await postgres.StartAsync();
@@ -48,7 +54,8 @@ public sealed class ComposeTests
         Assert.Equal(0, await started["worker-1"].WaitForExitAsync());
         await WaitUntilLeaderAsync("worker-2");
         // The worker already uses the image's port setting, so the web server must not warn about it.
-        Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l => l.Contains("HTTP_PORTS", StringComparison.Ordinal));
+        Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l =>
+            l.Contains("HTTP_PORTS", StringComparison.Ordinal));
 
         WorkerProcess Start(string worker) => processes.Track(ContainerProcess.Start(
             Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll",
@@ -65,5 +72,7 @@ public sealed class ComposeTests
     }
 
     private static bool IsLeader(WorkerProcess worker) => !worker.HasExited && worker.Output.LastOrDefault(l =>
-        l.Contains("BECAME LEADER", StringComparison.Ordinal) || l.Contains("LOST LEADERSHIP", StringComparison.Ordinal))?.Contains("BECAME", StringComparison.Ordinal) == true;
+        l.Contains("BECAME LEADER", StringComparison.Ordinal) ||
+        l.Contains("LOST LEADERSHIP", StringComparison.Ordinal))
+            ?.Contains("BECAME", StringComparison.Ordinal) == true;
 }

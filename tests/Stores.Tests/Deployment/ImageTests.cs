@@ -9,10 +9,12 @@ namespace AspireElection.Stores.Tests.Deployment;
 public sealed class ImageTests
 {
     [Fact, FullTier]
-    public Task The_worker_image_has_the_name_that_deployments_use_and_runs_as_non_root() => CheckAsync("Workers", Images.Worker);
+    public Task The_worker_image_has_the_name_that_deployments_use_and_runs_as_non_root() =>
+        CheckAsync("Workers", Images.Worker);
 
     [Fact, FullTier]
-    public Task The_election_page_image_has_the_name_that_deployments_use_and_runs_as_non_root() => CheckAsync("Dashboard", Images.Dashboard);
+    public Task The_election_page_image_has_the_name_that_deployments_use_and_runs_as_non_root() =>
+        CheckAsync("Dashboard", Images.Dashboard);
 
     private static async Task CheckAsync(string project, string name)
     {
@@ -29,9 +31,12 @@ public sealed class ImageTests
         Assert.Equal($"{name}:latest", Assert.Single(image.GetProperty("RepoTags").EnumerateArray()).GetString());
         var config = Read(image.GetProperty("Config").GetString()!).GetProperty("config");
         Assert.Equal("1654", config.GetProperty("User").GetString());
-        Assert.Equal(["dotnet", $"/app/{project}.dll"], config.GetProperty("Entrypoint").EnumerateArray().Select(a => a.GetString()));
+        Assert.Equal(
+            ["dotnet", $"/app/{project}.dll"],
+            config.GetProperty("Entrypoint").EnumerateArray().Select(a => a.GetString()));
         Assert.Equal(["8080/tcp"], config.GetProperty("ExposedPorts").EnumerateObject().Select(p => p.Name));
 
-        JsonElement Read(string file) => JsonDocument.Parse(File.ReadAllText(Path.Combine(folder.Path, file))).RootElement;
+        JsonElement Read(string file) =>
+            JsonDocument.Parse(File.ReadAllText(Path.Combine(folder.Path, file))).RootElement;
     }
 }

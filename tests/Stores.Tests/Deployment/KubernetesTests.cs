@@ -21,9 +21,13 @@ public sealed class KubernetesTests(KubernetesServer server)
             ("HOME", home.Path), ("KUBECONFIG", null));
         Assert.Equal(
             [
-                "deployment.apps/dashboard", "deployment.apps/worker", "role.rbac.authorization.k8s.io/election", "rolebinding.rbac.authorization.k8s.io/election",
+                "deployment.apps/dashboard",
+                "deployment.apps/worker",
+                "role.rbac.authorization.k8s.io/election",
+                "rolebinding.rbac.authorization.k8s.io/election",
                 "service/dashboard", "service/worker", "serviceaccount/election",
             ],
-            output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[0]).Order(StringComparer.Ordinal));
+            output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(l => l.Split(' ')[0])
+                .Order(StringComparer.Ordinal));
     }
 }

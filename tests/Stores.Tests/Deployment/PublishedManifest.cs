@@ -8,31 +8,40 @@ namespace AspireElection.Stores.Tests.Deployment;
 /// <param name="endpoints">The host and port of each container.</param>
 /// <param name="secrets">The parameter values.</param>
 internal sealed partial class PublishedManifest(
-    string text, IReadOnlyDictionary<string, (string Host, int Port)> endpoints, IReadOnlyDictionary<string, string> secrets)
+    string text,
+    IReadOnlyDictionary<string, (string Host, int Port)> endpoints,
+    IReadOnlyDictionary<string, string> secrets)
 {
     private readonly JsonElement _resources = JsonDocument.Parse(text).RootElement.GetProperty("resources");
 
     public IEnumerable<string> Containers =>
-        _resources.EnumerateObject().Where(r => r.Value.GetProperty("type").GetString() == "container.v0").Select(r => r.Name);
+        _resources.EnumerateObject().Where(r => r.Value.GetProperty("type").GetString() == "container.v0")
+            .Select(r => r.Name);
 
-    public IEnumerable<string> Types => _resources.EnumerateObject().Select(r => r.Value.GetProperty("type").GetString()!).Distinct();
+    public IEnumerable<string> Types =>
+        _resources.EnumerateObject().Select(r => r.Value.GetProperty("type").GetString()!).Distinct();
 
     public string Image(string container) => _resources.GetProperty(container).GetProperty("image").GetString()!;
 
     /// <summary>Returns the name and mount path of each of a container's volumes.</summary>
     public IReadOnlyDictionary<string, string> Volumes(string container) =>
         _resources.GetProperty(container).TryGetProperty("volumes", out var volumes)
-            ? volumes.EnumerateArray().ToDictionary(v => v.GetProperty("name").GetString()!, v => v.GetProperty("target").GetString()!)
+            ? volumes.EnumerateArray()
+                .ToDictionary(v => v.GetProperty("name").GetString()!, v => v.GetProperty("target").GetString()!)
             : new Dictionary<string, string>();
 
     /// <summary>The environment of a container with every reference in it resolved.</summary>
     public Dictionary<string, string> Environment(string container) =>
-        _resources.GetProperty(container).GetProperty("env").EnumerateObject().ToDictionary(v => v.Name, v => Resolve(v.Value.GetString()!));
+        _resources.GetProperty(container)
+            .GetProperty("env")
+            .EnumerateObject()
+            .ToDictionary(v => v.Name, v => Resolve(v.Value.GetString()!));
 
     /// <summary>Resolves every reference in the manifest, and throws if one is invalid.</summary>
     public void ResolveAll()
     {
-        foreach (var reference in Reference().Matches(text).Where(r => !r.Value.Contains(".inputs.", StringComparison.Ordinal)))
+        foreach (var reference in Reference().Matches(text)
+            .Where(r => !r.Value.Contains(".inputs.", StringComparison.Ordinal)))
             Resolve(reference.Value);
     }
 
@@ -45,7 +54,9 @@ internal sealed partial class PublishedManifest(
         if (path is ["value"])
             return secrets[name];
         var (host, port) = endpoints[name];
-        var binding = path is ["bindings", var named, _] ? resource.GetProperty("bindings").GetProperty(named) : throw new FormatException(match.Value);
+        var binding = path is ["bindings", var named, _]
+            ? resource.GetProperty("bindings").GetProperty(named)
+            : throw new FormatException(match.Value);
         return path[2] switch
         {
             "host" => host,

@@ -29,8 +29,10 @@ public sealed class SampleTests
     {
         await using var redis = new RedisServer();
         await redis.StartAsync();
-        await using var one = Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
-        await using var two = Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
+        await using var one =
+            Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
+        await using var two =
+            Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
         using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false });
         await UntilAsync(one, "one replica responds and the other redirects to it", async () =>
         {
@@ -38,12 +40,19 @@ public sealed class SampleTests
                 return false;
             using var a = await http.PostAsync(new Uri($"{first}/reindex?all=1"), null);
             using var b = await http.PostAsync(new Uri($"{second}/reindex?all=1"), null);
-            var (leaderResponse, followerResponse, leader) = a.StatusCode == HttpStatusCode.OK ? (a, b, first) : (b, a, second);
-            return leaderResponse.StatusCode == HttpStatusCode.OK && followerResponse.StatusCode == HttpStatusCode.TemporaryRedirect && followerResponse.Headers.Location!.AbsoluteUri == $"{leader}/reindex?all=1";
+            var (leaderResponse, followerResponse, leader) = a.StatusCode == HttpStatusCode.OK
+                ? (a, b, first)
+                : (b, a, second);
+            return leaderResponse.StatusCode == HttpStatusCode.OK &&
+                followerResponse.StatusCode == HttpStatusCode.TemporaryRedirect &&
+                followerResponse.Headers.Location!.AbsoluteUri == $"{leader}/reindex?all=1";
         });
         await UntilAsync(one, "the election page shows the leader", async () =>
-            (await http.GetStringAsync(new Uri($"{one.Address}/election/"))) is var page && page.Contains(" has led shop since ", StringComparison.Ordinal) && !page.Contains("run-a-drill", StringComparison.Ordinal));
-        await UntilAsync(two, "the replica is healthy", async () => await http.GetStringAsync(new Uri($"{two.Address}/health")) == "Healthy");
+            (await http.GetStringAsync(new Uri($"{one.Address}/election/"))) is var page &&
+            page.Contains(" has led shop since ", StringComparison.Ordinal) &&
+            !page.Contains("run-a-drill", StringComparison.Ordinal));
+        await UntilAsync(two, "the replica is healthy", async () =>
+            await http.GetStringAsync(new Uri($"{two.Address}/health")) == "Healthy");
         await StopAsync(one);
         await StopAsync(two);
     }
@@ -54,29 +63,41 @@ public sealed class SampleTests
         using var folder = new LockFolder();
         // A shell's background job ignores SIGINT, its children inherit that, and .NET then installs no handler.
         await using var process = new WorkerProcess(
-            new ProcessStartInfo("env", ["--default-signal=INT", "dotnet", Command.AssemblyPath("ConsoleApp")]), [$"TMPDIR={folder.Path}"]);
-        await UntilAsync(process, "the sample runs its work", () => Task.FromResult(process.Output.Any(l => l.EndsWith("This process is the leader", StringComparison.Ordinal))));
+            new ProcessStartInfo("env", ["--default-signal=INT", "dotnet", Command.AssemblyPath("ConsoleApp")]),
+            [$"TMPDIR={folder.Path}"]);
+        await UntilAsync(
+            process,
+            "the sample runs its work",
+            () =>
+                Task.FromResult(
+                    process.Output.Any(l => l.EndsWith("This process is the leader", StringComparison.Ordinal))));
         Signal.Send(process.Id, 2);
         Assert.Equal(0, await process.WaitForExitAsync());
     }
 
     private static WorkerProcess Start(string sample, params string[] variables) =>
-        new(new ProcessStartInfo("dotnet", $"\"{Command.AssemblyPath(sample)}\"") { WorkingDirectory = Path.GetDirectoryName(Command.AssemblyPath(sample)) }, variables);
+        new(
+            new ProcessStartInfo("dotnet", $"\"{Command.AssemblyPath(sample)}\"")
+            {
+                WorkingDirectory = Path.GetDirectoryName(Command.AssemblyPath(sample)),
+            },
+            variables);
 
-    private static Task UntilAsync(WorkerProcess process, string description, Func<Task<bool>> condition) => Wait.UntilAsync(
-        async () =>
-        {
-            try
+    private static Task UntilAsync(WorkerProcess process, string description, Func<Task<bool>> condition) =>
+        Wait.UntilAsync(
+            async () =>
             {
-                return await condition();
-            }
-            catch (HttpRequestException)
-            {
-                // The application is still starting.
-                return false;
-            }
-        },
-        description, () => string.Join('\n', process.Output.Concat(process.Errors)), TimeSpan.FromMinutes(1));
+                try
+                {
+                    return await condition();
+                }
+                catch (HttpRequestException)
+                {
+                    // The application is still starting.
+                    return false;
+                }
+            },
+            description, () => string.Join('\n', process.Output.Concat(process.Errors)), TimeSpan.FromMinutes(1));
 
     private static async Task StopAsync(WorkerProcess process)
     {

@@ -20,15 +20,18 @@ public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)
         await UntilQueueLength(2);
         await observer.ListAsync(Election, TestCancellation);
 
-        await EtcdHelpers.SendAsync(Admin, (c, callOptions) => c.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
+        await EtcdHelpers.SendAsync(Admin, (c, callOptions) =>
+            c.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
         await AssertLeadsAsync(leader, grant.Term);
         // This store's first request after the change is a watch, which etcd refuses differently.
         Assert.Equal("node-1", (await ObserveUntilAsync(observer, s => s.Leader is not null)).Leader?.NodeId);
 
-        await EtcdHelpers.SendAsync(root, (c, callOptions) => c.Users.AuthDisableAsync(new AuthDisableRequest(), callOptions));
+        await EtcdHelpers.SendAsync(root, (c, callOptions) =>
+            c.Users.AuthDisableAsync(new AuthDisableRequest(), callOptions));
         await AssertLeadsAsync(leader, grant.Term);
 
-        await EtcdHelpers.SendAsync(Admin, (c, callOptions) => c.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
+        await EtcdHelpers.SendAsync(Admin, (c, callOptions) =>
+            c.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
         await AssertLeadsAsync(leader, grant.Term);
         Assert.False(waiting.IsCompleted);
         await leader.ReleaseAsync(grant.Term, TestCancellation);
@@ -46,7 +49,8 @@ public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)
     /// <summary>Creates <c>root</c>, and <c>node</c> with only the documented permissions.</summary>
     private async Task CreateUsersAsync()
     {
-        await EtcdHelpers.SendAsync(Admin, (c, callOptions) => c.Users.RoleAddAsync(new() { Name = "node" }, callOptions));
+        await EtcdHelpers.SendAsync(Admin, (c, callOptions) =>
+            c.Users.RoleAddAsync(new() { Name = "node" }, callOptions));
         foreach (var prefix in (string[])["election:", $"{Election}/"])
         {
             var permission = new Authpb.Permission
@@ -56,13 +60,16 @@ public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)
                 RangeEnd = EtcdKeys.EndOf(prefix),
             };
             await EtcdHelpers.SendAsync(
-                Admin, (c, callOptions) => c.Users.RoleGrantPermissionAsync(new() { Name = "node", Perm = permission }, callOptions));
+                Admin,
+                (c, callOptions) =>
+                    c.Users.RoleGrantPermissionAsync(new() { Name = "node", Perm = permission }, callOptions));
         }
 
         foreach (var user in (string[])["root", "node"])
         {
             await EtcdHelpers.SendAsync(
-                Admin, (c, callOptions) => c.Users.UserAddAsync(new() { Name = user, Password = Password }, callOptions));
+                Admin,
+                (c, callOptions) => c.Users.UserAddAsync(new() { Name = user, Password = Password }, callOptions));
             await EtcdHelpers.SendAsync(
                 Admin, (c, callOptions) => c.Users.UserGrantRoleAsync(new() { User = user, Role = user }, callOptions));
         }

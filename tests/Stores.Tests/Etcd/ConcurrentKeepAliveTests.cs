@@ -21,18 +21,30 @@ public sealed class ConcurrentKeepAliveTests
     [InlineData(1UL, 5UL, 2L, false, false)]
     [InlineData(ulong.MaxValue, 5UL, 2L, true, false)]
     [InlineData(ulong.MaxValue, 5UL, 0L, false, false)]
-    public Task A_concurrent_keep_alive_is_valid_only_from_the_same_member_in_a_current_raft_term(ulong member, ulong term, long ttl, bool onOtherConnection, bool isValid)
+    public Task A_concurrent_keep_alive_is_valid_only_from_the_same_member_in_a_current_raft_term(
+        ulong member, ulong term, long ttl, bool onOtherConnection, bool isValid)
     {
-        Assert.Equal(isValid, EtcdLease.IsConcurrentKeepAliveValid(KeepAliveResponse(member, term, ttl, onOtherConnection), TransactionResponse(new() { MemberId = ulong.MaxValue, RaftTerm = 5 })));
+        Assert.Equal(
+            isValid,
+            EtcdLease.IsConcurrentKeepAliveValid(
+                KeepAliveResponse(member, term, ttl, onOtherConnection),
+                TransactionResponse(new() { MemberId = ulong.MaxValue, RaftTerm = 5 })));
         return Task.CompletedTask;
     }
 
     [Fact]
     public void A_keep_alive_is_not_valid_if_the_response_headers_have_no_raft_term() =>
-        Assert.False(EtcdLease.IsConcurrentKeepAliveValid(KeepAliveResponse(0, 0, 2, onOtherConnection: false), TransactionResponse(new())));
+        Assert.False(
+            EtcdLease.IsConcurrentKeepAliveValid(
+                KeepAliveResponse(0, 0, 2, onOtherConnection: false), TransactionResponse(new())));
 
-    private EtcdResponse<LeaseKeepAliveResponse> KeepAliveResponse(ulong member, ulong term, long ttl, bool onOtherConnection) =>
-        new(new() { Header = new() { MemberId = member, RaftTerm = term }, ID = 1, TTL = ttl }, 0, onOtherConnection ? _other : _connection);
+    private EtcdResponse<LeaseKeepAliveResponse> KeepAliveResponse(
+        ulong member, ulong term, long ttl, bool onOtherConnection) =>
+        new(
+            new() { Header = new() { MemberId = member, RaftTerm = term }, ID = 1, TTL = ttl },
+            0,
+            onOtherConnection ? _other : _connection);
 
-    private EtcdResponse<TxnResponse> TransactionResponse(ResponseHeader header) => new(new() { Header = header }, 0, _connection);
+    private EtcdResponse<TxnResponse> TransactionResponse(ResponseHeader header) =>
+        new(new() { Header = header }, 0, _connection);
 }

@@ -75,7 +75,9 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
             !TimingBounds.Enforced && Clock.GetElapsedTime(canceled) >= RequestTimeout.Cleanup * 0.9,
             "The machine stalled for the second in which a canceled campaign releases its term.");
         await UntilQueueLength(0);
-        Assert.True((await ReadSnapshotAsync()).Term is { Released: true, Holder.NodeId: "leaving" }, "the designated successor did not release the term");
+        Assert.True(
+            (await ReadSnapshotAsync()).Term is { Released: true, Holder.NodeId: "leaving" },
+            "the designated successor did not release the term");
     }
 
     [Fact]
@@ -89,15 +91,20 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         foreach (var highPriorityKey in (string[])[queue + "zz", queue + "!"])
         {
             var queueRevision = (await ReadSnapshotAsync()).Revision;
-            await EtcdHelpers.PutAsync(Admin, highPriorityKey, QueueRecord.ValueOf(CreateCandidacy("better", priority: 3)));
-            Assert.False(await TryHandoverAsync(record, lowPriority, queueRevision), "a higher-priority candidate was skipped");
+            await EtcdHelpers.PutAsync(
+                Admin, highPriorityKey, QueueRecord.ValueOf(CreateCandidacy("better", priority: 3)));
+            Assert.False(
+                await TryHandoverAsync(record, lowPriority, queueRevision), "a higher-priority candidate was skipped");
             var snapshot = await ReadSnapshotAsync();
-            Assert.True(snapshot.Term is { Released: true, Holder.NodeId: "leader" }, "the term must be released without a successor");
+            Assert.True(
+                snapshot.Term is { Released: true, Holder.NodeId: "leader" },
+                "the term must be released without a successor");
             // Restore the initial state for the next iteration.
             await EtcdHelpers.DeleteAsync(Admin, highPriorityKey);
             await EtcdHelpers.PutAsync(Admin, record.Key, "leader");
             await EtcdHelpers.PutAsync(Admin, EtcdKeys.Term(Election), record.ToString());
-            record = record with { Created = (await ReadSnapshotAsync()).Queue.Single(p => p.Key == record.Key).Created };
+            record =
+                record with { Created = (await ReadSnapshotAsync()).Queue.Single(p => p.Key == record.Key).Created };
             await EtcdHelpers.PutAsync(Admin, EtcdKeys.Term(Election), record.ToString());
         }
 
@@ -116,7 +123,13 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         var releasedRevision = await LeaveAsync(before);
         // Once the candidate watches the older entry, any attempt to acquire the lease has been rejected. A candidate
         // that wrongly succeeds has completed by then.
-        await Until(() => waiting.IsCompleted || proxy.Requests.Any(a => a.Method == "Watch" && WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key), "the candidate waits behind the older entry");
+        await Until(
+            () =>
+                waiting.IsCompleted ||
+                proxy.Requests.Any(a =>
+                    a.Method == "Watch" &&
+                    WatchRequest.Parser.ParseFrom(a.Message).CreateRequest.Key.ToStringUtf8() == older.Key),
+            "the candidate waits behind the older entry");
         Assert.Equal(releasedRevision, (await ReadSnapshotAsync()).TermModified);
         await EtcdHelpers.DeleteAsync(Admin, older.Key);
         Assert.Equal("next", (await waiting.WaitAsync(WaitTimeout)).Term.Candidate.NodeId);
@@ -125,13 +138,15 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public async Task A_handover_fails_if_the_term_has_ended_or_the_successor_key_was_recreated(bool hasTermEnded, bool isKeyRecreated)
+    public async Task A_handover_fails_if_the_term_has_ended_or_the_successor_key_was_recreated(
+        bool hasTermEnded, bool isKeyRecreated)
     {
         await Acquire(Store(), CreateCandidacy("leader"));
         var record = (await ReadSnapshotAsync()).Term!;
         var next = await PutDeadEntryAsync("next", TimeSpan.FromMinutes(1));
         if (hasTermEnded)
-            await EtcdHelpers.PutAsync(Admin, EtcdKeys.Term(Election), (record with { Token = record.Token + 1 }).ToString());
+            await EtcdHelpers.PutAsync(
+                Admin, EtcdKeys.Term(Election), (record with { Token = record.Token + 1 }).ToString());
         // Simulate a key that has been re-created since: it has the same name but a different creation revision.
         var successor = isKeyRecreated ? next with { Created = next.Created - 1 } : next;
         Assert.False(await TryHandoverAsync(record, successor));
@@ -165,7 +180,8 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         // Simulate a term from before a data loss, which only one candidate has observed.
         var other = CreateCandidacy("other");
         var key = EtcdKeys.QueueEntry(Election, 1);
-        var lost = new TermRecord(5, other.Id, null, DateTimeOffset.UnixEpoch, key, 1, 1, Seconds: 3, FirstToken: 5, Released: false);
+        var lost = new TermRecord(
+            5, other.Id, null, DateTimeOffset.UnixEpoch, key, 1, 1, Seconds: 3, FirstToken: 5, Released: false);
         await EtcdHelpers.PutAsync(Admin, key, QueueRecord.ValueOf(other));
         await EtcdHelpers.PutAsync(Admin, EtcdKeys.Term(Election), lost.ToString());
         var next = CreateCandidacy("next");
@@ -176,7 +192,9 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
 
         var (leading, held, waiting) = await LeadWithWaiterAsync(Store(), next);
         await leading.ReleaseAsync(held.Term, TestCancellation);
-        Assert.True((await waiting.WaitAsync(WaitTimeout)).AnchoredAt >= seen.EndsAt, "the trust windows of two leaders may overlap");
+        Assert.True(
+            (await waiting.WaitAsync(WaitTimeout)).AnchoredAt >= seen.EndsAt,
+            "the trust windows of two leaders may overlap");
     }
 
     [Fact]
@@ -188,15 +206,21 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         await leading.ReleaseAsync(held.Term, TestCancellation);
         var grant = await waiting.WaitAsync(WaitTimeout);
         await leading.WriteAsync(held.Term, "handover/end", "goodbye", TestCancellation);
-        await Assert.ThrowsAsync<StaleTermException>(() => leading.WriteAsync(held.Term, "job", "2", TestCancellation).AsTask());
-        await Assert.ThrowsAsync<StaleTermException>(() => leading.AppendAsync(held.Term, "history", "2", 9, TestCancellation).AsTask());
+        await Assert.ThrowsAsync<StaleTermException>(() =>
+            leading.WriteAsync(held.Term, "job", "2", TestCancellation).AsTask());
+        await Assert.ThrowsAsync<StaleTermException>(() =>
+            leading.AppendAsync(held.Term, "history", "2", 9, TestCancellation).AsTask());
         await next.WriteAsync(grant.Term, "job", "3", TestCancellation);
-        await Assert.ThrowsAsync<StaleTermException>(() => leading.WriteAsync(held.Term, "handover", "late", TestCancellation).AsTask());
-        Assert.Equal([new("handover/end", "goodbye"), new("job", "3")], (await next.ReadAsync(Election, "", TestCancellation)).OrderBy(v => v.Key));
+        await Assert.ThrowsAsync<StaleTermException>(() =>
+            leading.WriteAsync(held.Term, "handover", "late", TestCancellation).AsTask());
+        Assert.Equal(
+            [new("handover/end", "goodbye"), new("job", "3")],
+            (await next.ReadAsync(Election, "", TestCancellation)).OrderBy(v => v.Key));
     }
 
     /// <summary>Sets up a leader that has seen one waiting candidate.</summary>
-    private async Task<(EtcdStore Leading, Grant Held, Task<Grant> Waiting)> LeadWithWaiterAsync(EtcdStore store, Candidacy next, int priority = 0)
+    private async Task<(EtcdStore Leading, Grant Held, Task<Grant> Waiting)> LeadWithWaiterAsync(
+        EtcdStore store, Candidacy next, int priority = 0)
     {
         var leading = Store();
         var held = await Acquire(leading, CreateCandidacy("leader", priority: priority));
@@ -212,8 +236,15 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
     private async Task<bool> TryHandoverAsync(TermRecord record, QueueRecord next, long? queueRevision = null)
     {
         queueRevision ??= (await ReadSnapshotAsync()).Revision;
-        var successor = record with { Token = record.Token + 1, Holder = next.Candidate!.Value, Key = next.Key, Created = next.Created };
-        return await Admin.ReleaseAsync(Election, record, record.CreateHandover(Election, successor, queueRevision.Value), default);
+        var successor = record with
+        {
+            Token = record.Token + 1,
+            Holder = next.Candidate!.Value,
+            Key = next.Key,
+            Created = next.Created,
+        };
+        return await Admin.ReleaseAsync(
+            Election, record, record.CreateHandover(Election, successor, queueRevision.Value), default);
     }
 
     /// <summary>
@@ -236,7 +267,8 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
     private async Task<long> LeaveAsync(QueueRecord leader)
     {
         var released = new TermRecord(
-            FencingToken.Next(0, 0, 0), leader.Candidate!.Value, null, DateTimeOffset.UnixEpoch, leader.Key, leader.Created, 1, Seconds: 2, FirstToken: 1, Released: true);
+            FencingToken.Next(0, 0, 0), leader.Candidate!.Value, null, DateTimeOffset.UnixEpoch, leader.Key,
+            leader.Created, 1, Seconds: 2, FirstToken: 1, Released: true);
         await EtcdHelpers.PutAsync(Admin, EtcdKeys.Term(Election), released.ToString());
         var releasedRevision = (await ReadSnapshotAsync()).TermModified;
         await EtcdHelpers.DeleteAsync(Admin, leader.Key);
@@ -254,5 +286,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
 
     /// <summary>Waits until the leader has seen the given number of waiting candidates.</summary>
     private Task UntilKnownAsync(EtcdStore store, int waiterCount) =>
-        Until(() => store.GetKnownWaiterCount(Election) == waiterCount, $"the leader has seen {waiterCount} waiting candidates");
+        Until(
+            () => store.GetKnownWaiterCount(Election) == waiterCount,
+            $"the leader has seen {waiterCount} waiting candidates");
 }

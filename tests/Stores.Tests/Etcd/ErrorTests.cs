@@ -24,7 +24,8 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
         var before = await client.ExecuteAsync(read, TestCancellation);
         proxy.ToNode.Delay = TimeSpan.FromSeconds(1.3);
         var pause = client.PauseAsync(WaitTimeout);
-        Assert.Same(before.Connection, (await client.ExecuteAsync(read, TestCancellation, isIdempotent: false)).Connection);
+        Assert.Same(
+            before.Connection, (await client.ExecuteAsync(read, TestCancellation, isIdempotent: false)).Connection);
         await pause;
     }
 
@@ -58,7 +59,8 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
     public async Task A_web_server_is_reported_as_not_being_etcd()
     {
         await using var web = new LoopbackListener(async stream =>
-            await stream.WriteAsync("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray()));
+            await stream.WriteAsync(
+                "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray()));
         await AssertFailsAsync($"http://127.0.0.1:{web.Port}", "is not an etcd server");
     }
 
@@ -72,7 +74,9 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
         var read = Txn.Of(Txn.Get(EtcdKeys.Terms));
         var before = await Admin.ExecuteAsync(read, TestCancellation);
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
-            async () => await Admin.SendAsync<bool>((_, _) => throw new IOException("Connection reset"), WaitTimeout, TestCancellation));
+            async () =>
+                await Admin.SendAsync<bool>(
+                    (_, _) => throw new IOException("Connection reset"), WaitTimeout, TestCancellation));
         Assert.Contains("(Connection reset)", error.Message);
         Assert.NotSame(before.Connection, (await Admin.ExecuteAsync(read, TestCancellation)).Connection);
     }
@@ -100,10 +104,17 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
         await using var dedicated = new EtcdServer();
         await dedicated.StartAsync();
         using var admin = CreateClient(dedicated.ConnectionString);
-        await EtcdHelpers.SendAsync(admin, (connection, callOptions) => connection.Users.UserAddAsync(new AuthUserAddRequest { Name = "root", Password = Secret }, callOptions));
-        await EtcdHelpers.SendAsync(admin, (connection, callOptions) => connection.Users.UserGrantRoleAsync(new AuthUserGrantRoleRequest { User = "root", Role = "root" }, callOptions));
-        await EtcdHelpers.SendAsync(admin, (connection, callOptions) => connection.Users.UserAddAsync(new AuthUserAddRequest { Name = "limited", Password = Secret }, callOptions));
-        await EtcdHelpers.SendAsync(admin, (connection, callOptions) => connection.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
+        await EtcdHelpers.SendAsync(admin, (connection, callOptions) =>
+            connection.Users.UserAddAsync(new AuthUserAddRequest { Name = "root", Password = Secret }, callOptions));
+        await EtcdHelpers.SendAsync(
+            admin,
+            (connection, callOptions) =>
+                connection.Users.UserGrantRoleAsync(
+                    new AuthUserGrantRoleRequest { User = "root", Role = "root" }, callOptions));
+        await EtcdHelpers.SendAsync(admin, (connection, callOptions) =>
+            connection.Users.UserAddAsync(new AuthUserAddRequest { Name = "limited", Password = Secret }, callOptions));
+        await EtcdHelpers.SendAsync(admin, (connection, callOptions) =>
+            connection.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
 
         await AssertFailsAsync(
             dedicated.ConnectionString, "user name is empty); authentication is enabled, so set Username");
@@ -119,7 +130,8 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
         Assert.Equal("node-1", (await ObserveUntilAsync(store, s => s.Leader is not null)).Leader?.NodeId);
         // A restarted server rejects all earlier tokens, as if they had expired.
         await dedicated.RestartAsync(keepData: true);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation));
+        Assert.Equal(
+            RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation));
         await store.ReleaseAsync(grant.Term, TestCancellation);
     }
 
@@ -135,7 +147,8 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
     [InlineData("http://a:1,http://b", "a:1, b:2379", null, null)]
     [InlineData("https://u:p%40x@a:1,https://b:2", "a:1, b:2", "u", "p@x")]
     [InlineData("http://a:1;username=u;PASSWORD=p=q", "a:1", "u", "p=q")]
-    public void A_valid_connection_string_is_parsed(string text, string expectedEndpoints, string? user, string? password)
+    public void A_valid_connection_string_is_parsed(
+        string text, string expectedEndpoints, string? user, string? password)
     {
         var options = EtcdOptions.Parse(text);
         Assert.Equal((expectedEndpoints, user, password), (options.ToString(), options.Username, options.Password));
@@ -164,7 +177,8 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
     private async Task AssertFailsAsync(string connectionString, string expected)
     {
         var options = EtcdOptions.Parse(connectionString);
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(Store(connectionString), CreateCandidacy("node-1")));
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Acquire(Store(connectionString), CreateCandidacy("node-1")));
         Assert.StartsWith($"etcd {options} ", error.Message, StringComparison.Ordinal);
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);

@@ -17,7 +17,8 @@ public sealed class EtcdConformance(EtcdServer server)
 
     protected override Task<EtcdStore> CreateStoreAsync() => Task.FromResult(EtcdHelpers.CreateStore(server));
 
-    protected override async Task<int> CountWaitingAsync(string election) => await EtcdHelpers.CountWaitingAsync(server, election);
+    protected override async Task<int> CountWaitingAsync(string election) =>
+        await EtcdHelpers.CountWaitingAsync(server, election);
 
     private Task WipeAsync() => server.RestartAsync(keepData: false);
 }

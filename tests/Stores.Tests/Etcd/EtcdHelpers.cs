@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>Helpers that read and modify etcd directly, bypassing the store.</summary>
 internal static class EtcdHelpers
 {
-    public static EtcdStore CreateStore(EtcdServer server) => new(EtcdOptions.Parse(server.ConnectionString), BootClock.Instance);
+    public static EtcdStore CreateStore(EtcdServer server) =>
+        new(EtcdOptions.Parse(server.ConnectionString), BootClock.Instance);
 
     /// <summary>Counts the candidates in the queue that do not hold a term.</summary>
     public static async Task<int> CountWaitingAsync(EtcdServer server, string election)
@@ -29,9 +30,14 @@ internal static class EtcdHelpers
         await client.ExecuteAsync(Txn.Of(Txn.Put(key, value, leaseId)), default);
 
     internal static async Task RevokeAsync(EtcdClient client, long leaseId) =>
-        await SendAsync(client, (connection, callOptions) => connection.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = leaseId }, callOptions));
+        await SendAsync(client, (connection, callOptions) =>
+            connection.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = leaseId }, callOptions));
 
     /// <summary>Sends a request that the store itself never sends.</summary>
-    internal static async Task<T> SendAsync<T>(EtcdClient client, Func<EtcdConnection, CallOptions, AsyncUnaryCall<T>> request) =>
-        (await client.SendAsync((connection, callOptions) => request(connection, callOptions).ResponseAsync, RequestTimeout.Max, default)).Content;
+    internal static async Task<T> SendAsync<T>(
+        EtcdClient client, Func<EtcdConnection, CallOptions, AsyncUnaryCall<T>> request) =>
+        (await client.SendAsync(
+            (connection, callOptions) => request(connection, callOptions).ResponseAsync,
+            RequestTimeout.Max,
+            default)).Content;
 }

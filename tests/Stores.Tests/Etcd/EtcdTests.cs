@@ -36,11 +36,18 @@ public abstract class EtcdTests(EtcdServer server) : StoreTestBase, IClassFixtur
     internal WorkerProcess StartEtcdctl(string? value)
     {
         var found = Programs.Require("etcd", () => ServerExecutable.Find("etcdctl"));
-        string[] arguments = ["--endpoints", Server.ConnectionString, "elect", .. value is null ? new[] { "--listen", Election } : [Election, value]];
+        string[] arguments =
+        [
+            "--endpoints",
+            Server.ConnectionString,
+            "elect",
+            .. value is null ? new[] { "--listen", Election } : [Election, value],
+        ];
         return new WorkerProcess(new ProcessStartInfo(found.Path, arguments), ["ETCDCTL_API=3"]);
     }
 
-    internal static EtcdClient CreateClient(string connectionString) => new(EtcdOptions.Parse(connectionString), BootClock.Instance);
+    internal static EtcdClient CreateClient(string connectionString) =>
+        new(EtcdOptions.Parse(connectionString), BootClock.Instance);
 
     protected EtcdStore Store(string? connectionString = null) =>
         DisposeAfterTest(new EtcdStore(EtcdOptions.Parse(connectionString ?? Server.ConnectionString), Clock));
@@ -48,7 +55,8 @@ public abstract class EtcdTests(EtcdServer server) : StoreTestBase, IClassFixtur
     internal Task<LeaseSnapshot> ReadSnapshotAsync() => EtcdHelpers.ReadSnapshotAsync(Admin, Election);
 
     /// <summary>Waits until the queue has the given number of entries, including the leader's.</summary>
-    protected Task UntilQueueLength(int count) => Until(async () => (await ReadSnapshotAsync()).Queue.Count == count, $"the queue has {count} entries");
+    protected Task UntilQueueLength(int count) =>
+        Until(async () => (await ReadSnapshotAsync()).Queue.Count == count, $"the queue has {count} entries");
 
     /// <summary>Observes the election until a sighting matches the predicate.</summary>
     protected async Task<Sighting> ObserveUntilAsync(EtcdStore store, Func<Sighting, bool> predicate)
@@ -64,5 +72,6 @@ public abstract class EtcdTests(EtcdServer server) : StoreTestBase, IClassFixtur
         throw new InvalidOperationException("The observation ended.");
     }
 
-    protected static TimeSpan Between(long from, long to) => TimeSpan.FromSeconds((double)(to - from) / BootClock.Instance.TimestampFrequency);
+    protected static TimeSpan Between(long from, long to) =>
+        TimeSpan.FromSeconds((double)(to - from) / BootClock.Instance.TimestampFrequency);
 }

@@ -27,7 +27,8 @@ public sealed class EtcdctlTests(EtcdServer server) : EtcdTests(server)
         await etcdctl.WaitForExitAsync();
         var grant = await waiting.WaitAsync(WaitTimeout);
         Assert.True(grant.AnchoredAt >= resigned);
-        Assert.True(grant.Term.Token > seen.Leader.Term, "the token must exceed the one reported for the external leader");
+        Assert.True(
+            grant.Term.Token > seen.Leader.Term, "the token must exceed the one reported for the external leader");
         await ObserveUntilAsync(store, s => s.Leader?.Term == grant.Term.Token);
     }
 
@@ -41,7 +42,9 @@ public sealed class EtcdctlTests(EtcdServer server) : EtcdTests(server)
         await UntilQueueLength(2);
         var behind = Campaign(store, CreateCandidacy("node-2", priority: 9));
         await UntilQueueLength(3);
-        await Until(() => listening.Output.Any(l => l.Contains("\"node-1\"", StringComparison.Ordinal)), "etcdctl shows the leader");
+        await Until(
+            () => listening.Output.Any(l => l.Contains("\"node-1\"", StringComparison.Ordinal)),
+            "etcdctl shows the leader");
         Assert.Empty(etcdctl.Output);
 
         await store.ReleaseAsync(held.Term, TestCancellation);
@@ -58,9 +61,11 @@ public sealed class EtcdctlTests(EtcdServer server) : EtcdTests(server)
         await using var etcdctl = StartEtcdctl("host-7:foreign");
         await Until(() => etcdctl.Output.Count == 2, "etcdctl leads");
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--store etcd --node-id n1 --lease-duration {TestLeases.Short.TotalSeconds}s --lock-name {Election}", $"ConnectionStrings__etcd={Server.ConnectionString}");
+            $"--store etcd --node-id n1 --lease-duration {TestLeases.Short.TotalSeconds}s --lock-name {Election}",
+            $"ConnectionStrings__etcd={Server.ConnectionString}");
         await Wait.UntilAsync(
-            async () => (await worker.GetAsync("/")).Text == "I am a follower and the leader is host-7:foreign", "the worker reports the external leader");
+            async () => (await worker.GetAsync("/")).Text == "I am a follower and the leader is host-7:foreign",
+            "the worker reports the external leader");
         var leader = (await worker.JsonAsync("/election"))[0].GetProperty("leader");
         Assert.Equal(System.Text.Json.JsonValueKind.Null, leader.GetProperty("address").ValueKind);
         etcdctl.Stop();

@@ -12,14 +12,17 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
     {
         const int Leases = 6;
         var leaseDuration = TimeSpan.FromSeconds(2);
-        await using var leader = new Candidate(Election, Store(), new ElectionOptions { NodeId = "leader", LeaseDuration = leaseDuration });
+        await using var leader =
+            new Candidate(Election, Store(), new ElectionOptions { NodeId = "leader", LeaseDuration = leaseDuration });
         await leader.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
         await using var follower = new Candidate(
             Election, Store(proxy.Address), new ElectionOptions { NodeId = "follower", LeaseDuration = leaseDuration });
         await follower.StartAsync();
         await UntilQueueLength(2);
-        await Until(() => follower.Members.Count == 2 && follower.Leader is not null, "the follower sees the leader and both members");
+        await Until(
+            () => follower.Members.Count == 2 && follower.Leader is not null,
+            "the follower sees the leader and both members");
         // The follower's second heartbeat comes at a random point in its period.
         await Task.Delay(leaseDuration);
         // A stalled machine causes an extra read, so the idle rate only has to hold in one of three windows.
@@ -31,7 +34,9 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
             var leases = BootClock.Instance.GetElapsedTime(started) / leaseDuration;
             rate = (proxy.Requests.Count - before) / leases;
             output.WriteLine(string.Join(' ', proxy.Requests.Skip(before).Select(a => a.Method)));
-            output.WriteLine($"{proxy.Requests.Count - before} requests in {leases:0.00} lease durations: {rate:0.00} per lease duration");
+            output.WriteLine(
+                $"{proxy.Requests.Count - before} requests in {leases:0.00} lease durations: " +
+                $"{rate:0.00} per lease duration");
         }
 
         Assert.True(rate <= 3, $"{rate:0.00} requests per lease duration in the last of three windows");
@@ -57,7 +62,12 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
         foreach (var observer in watching)
         {
             var next = observer.MoveNextAsync().AsTask();
-            await Store().AcquireAsync(new Candidacy($"{Election}-{watching.IndexOf(observer)}", new CandidateId("n", Guid.NewGuid().ToString("N")), TimeSpan.FromMinutes(1)), TestCancellation);
+            await Store().AcquireAsync(
+                new Candidacy(
+                    $"{Election}-{watching.IndexOf(observer)}",
+                    new CandidateId("n", Guid.NewGuid().ToString("N")),
+                    TimeSpan.FromMinutes(1)),
+                TestCancellation);
             Assert.True(await next.WaitAsync(WaitTimeout));
             Assert.Equal("n", observer.Current.Leader?.NodeId);
         }

@@ -17,7 +17,8 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
         await using var bank = new EtcdStore(options.WithPrefix("bank:"), BootClock.Instance);
         var held = await shop.AcquireAsync(CreateCandidacy("a"), TestCancellation);
         await bank.AcquireAsync(CreateCandidacy("b"), TestCancellation);
-        await shop.HeartbeatAsync(new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), TestCancellation);
+        await shop.HeartbeatAsync(
+            new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), TestCancellation);
         await shop.WriteAsync(held.Term, "key", "value", TestCancellation);
         Assert.Equal("value", (await shop.ReadAsync(Election, "k", TestCancellation))["key"]);
         Assert.Empty(await bank.ListAsync(Election, TestCancellation));
@@ -29,7 +30,8 @@ public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
 
         using var client = new EtcdClient(options, BootClock.Instance);
         var all = new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) };
-        var found = await EtcdHelpers.SendAsync(client, (connection, callOptions) => connection.Keys.RangeAsync(all, callOptions));
+        var found = await EtcdHelpers.SendAsync(client, (connection, callOptions) =>
+            connection.Keys.RangeAsync(all, callOptions));
         Assert.NotEmpty(found.Kvs);
         Assert.All(found.Kvs, k => Assert.Matches("^(shop|bank):", k.Key.ToStringUtf8()));
     }

@@ -30,14 +30,17 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
         await Until(
             async () =>
             {
-                refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1", TimeSpan.FromSeconds(1))));
+                refused = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+                    Acquire(store, CreateCandidacy("node-1", TimeSpan.FromSeconds(1))));
                 return refused.LeaseIsTooShort;
             },
             "the server refuses the lease duration");
         Assert.Equal(
-            $"etcd 127.0.0.1:{defaultServer.Port} grants no lease below 2 s, and the lease duration is 1 s; increase the lease duration to at least 2 s, or lower etcd's --election-timeout",
+            $"etcd 127.0.0.1:{defaultServer.Port} grants no lease below 2 s, and the lease duration is 1 s; " +
+            "increase the lease duration to at least 2 s, or lower etcd's --election-timeout",
             refused.Message);
-        await AcquireWhenAvailable(store, () => CreateCandidacy("node-1", TimeSpan.FromMilliseconds(1500)), "did not respond");
+        await AcquireWhenAvailable(
+            store, () => CreateCandidacy("node-1", TimeSpan.FromMilliseconds(1500)), "did not respond");
     }
 
     [Fact]
@@ -45,7 +48,10 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     {
         var renewalRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var store = Store();
-        var grant = await Acquire(store, CreateCandidacy("node-1", renewNow: () => renewalRequested.TrySetResult(BootClock.Instance.GetTimestamp())));
+        var grant = await Acquire(
+            store,
+            CreateCandidacy(
+                "node-1", renewNow: () => renewalRequested.TrySetResult(BootClock.Instance.GetTimestamp())));
         await Task.Delay(TimeSpan.FromMilliseconds(300));
         var revoked = BootClock.Instance.GetTimestamp();
         await EtcdHelpers.RevokeAsync(Admin, (await ReadSnapshotAsync()).Term!.Lease);
@@ -82,10 +88,17 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
         var store = Store();
         var unrenewed = await Acquire(store, CreateCandidacy("node-1", leaseDuration));
         // The next candidate must check at least once in the lease's last second, in which etcd reports a TTL of 0.
-        var next = Campaign(Store(), new Candidacy(Election, CreateCandidacy("node-2").Id, leaseDuration) { RetryPeriod = TimeSpan.FromMilliseconds(200) });
+        var next = Campaign(
+            Store(),
+            new Candidacy(
+                Election,
+                CreateCandidacy("node-2").Id,
+                leaseDuration) { RetryPeriod = TimeSpan.FromMilliseconds(200) });
         await UntilQueueLength(2);
         await EtcdHelpers.DeleteAsync(Admin, (await ReadSnapshotAsync()).Term!.Key);
         var after = await next.WaitAsync(WaitTimeout);
-        Assert.True(Between(unrenewed.AnchoredAt, after.AnchoredAt) >= leaseDuration - TimeSpan.FromMilliseconds(2), "the trust windows of two leaders overlapped");
+        Assert.True(
+            Between(unrenewed.AnchoredAt, after.AnchoredAt) >= leaseDuration - TimeSpan.FromMilliseconds(2),
+            "the trust windows of two leaders overlapped");
     }
 }

@@ -21,7 +21,9 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
 
         await dedicated.RestartAsync(keepData: false);
         var after = await AcquireWhenAvailable(two, () => next);
-        Assert.True(Between(before.AnchoredAt, after.AnchoredAt) >= leaseDuration - TimeSpan.FromMilliseconds(2), "the lease was acquired before the observed lease had expired");
+        Assert.True(
+            Between(before.AnchoredAt, after.AnchoredAt) >= leaseDuration - TimeSpan.FromMilliseconds(2),
+            "the lease was acquired before the observed lease had expired");
         Assert.True(after.Term.Token > before.Term.Token);
         Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before.Term, leaseDuration, TestCancellation));
     }
@@ -33,10 +35,13 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         await dedicated.StartAsync();
         var renewalRequests = 0;
         var store = Store(dedicated.ConnectionString);
-        var grant = await Acquire(store, CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewalRequests)));
+        var grant =
+            await Acquire(store, CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewalRequests)));
         dedicated.Kill();
         await dedicated.RestartAsync(keepData: true);
-        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the restarted server");
+        await Until(
+            async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed,
+            "the term is renewed on the restarted server");
         await Until(() => Volatile.Read(ref renewalRequests) > 0, "the leader renews immediately after reconnecting");
     }
 
@@ -66,9 +71,11 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         {
             await Task.WhenAll(members.Select(m => m.StartAsync()));
             var addresses = string.Join(',', members.Select(m => m.ConnectionString));
-            await using var leader = new Candidate(Election, Store(addresses), new ElectionOptions { NodeId = "n1", LeaseDuration = leaseDuration });
+            await using var leader = new Candidate(
+                Election, Store(addresses), new ElectionOptions { NodeId = "n1", LeaseDuration = leaseDuration });
             await using var held = await leader.CampaignAsync().WaitAsync(WaitTimeout);
-            await using var follower = new Candidate(Election, Store(addresses), new ElectionOptions { NodeId = "n2", LeaseDuration = leaseDuration });
+            await using var follower = new Candidate(
+                Election, Store(addresses), new ElectionOptions { NodeId = "n2", LeaseDuration = leaseDuration });
             await follower.StartAsync();
             await Until(() => follower.Leader is not null, "the follower sees the leader");
 

@@ -72,7 +72,11 @@ public sealed class QueueTests(EtcdServer server) : EtcdTests(server)
         await UntilQueueLength(2);
         // This entry is never renewed, as if its process had been killed.
         var (dead, _) = await Admin.GrantAsync(leaseDuration, default);
-        await EtcdHelpers.PutAsync(Admin, EtcdKeys.QueueEntry(Election, dead), QueueRecord.ValueOf(CreateCandidacy("dead", priority: 9)), dead);
+        await EtcdHelpers.PutAsync(
+            Admin,
+            EtcdKeys.QueueEntry(Election, dead),
+            QueueRecord.ValueOf(CreateCandidacy("dead", priority: 9)),
+            dead);
         await store.ReleaseAsync(held.Term, TestCancellation);
         await lowPriority.WaitAsync(TimingBounds.Limit(leaseDuration + MaxExpiryDelay * 2));
     }
@@ -83,8 +87,10 @@ public sealed class QueueTests(EtcdServer server) : EtcdTests(server)
         var held = await Acquire(Store(), CreateCandidacy("leader"));
         var snapshot = await ReadSnapshotAsync();
         await EtcdHelpers.PutAsync(Admin, "elsewhere", "");
-        await EtcdHelpers.SendAsync(Admin, (connection, callOptions) => connection.Keys.CompactAsync(new CompactionRequest { Revision = snapshot.Revision + 1 }, callOptions));
-        using var watch = new WatchStream(Admin, snapshot.Term!.Key, 1, _ => Assert.Fail("The watch reported an event."), () => { });
+        await EtcdHelpers.SendAsync(Admin, (connection, callOptions) =>
+            connection.Keys.CompactAsync(new CompactionRequest { Revision = snapshot.Revision + 1 }, callOptions));
+        using var watch =
+            new WatchStream(Admin, snapshot.Term!.Key, 1, _ => Assert.Fail("The watch reported an event."), () => { });
         await Until(() => watch.Error is not null, "the watch ends");
         Assert.Contains("compacted", watch.Error!.Message, StringComparison.Ordinal);
         Assert.Equal("leader", held.Term.Candidate.NodeId);

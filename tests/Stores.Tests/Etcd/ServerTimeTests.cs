@@ -10,7 +10,8 @@ public sealed class ServerTimeTests(EtcdServer server) : EtcdTests(server)
     [Fact]
     public async Task The_fencing_token_is_based_on_the_server_time()
     {
-        await using var store = new EtcdStore(EtcdOptions.Parse(Server.ConnectionString), new OffsetClock(TimeSpan.Zero, TimeSpan.FromHours(-5)));
+        await using var store = new EtcdStore(
+            EtcdOptions.Parse(Server.ConnectionString), new OffsetClock(TimeSpan.Zero, TimeSpan.FromHours(-5)));
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         var reported = DateTimeOffset.FromUnixTimeMilliseconds(grant.Term.Token / 1000);
         Assert.InRange(reported, DateTimeOffset.UtcNow - WaitTimeout, DateTimeOffset.UtcNow.AddSeconds(1.01));

@@ -32,7 +32,10 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
     public async Task The_client_switches_away_from_a_learner_that_rejects_requests()
     {
         await using var learner = await GrpcProxy.StartAsync(
-            Server.ConnectionString, (_, _) => throw new RpcException(new Status(StatusCode.FailedPrecondition, "the wording differs between versions")));
+            Server.ConnectionString,
+            (_, _) =>
+                throw new RpcException(
+                    new Status(StatusCode.FailedPrecondition, "the wording differs between versions")));
         var store = Store($"{learner.Address},{Server.ConnectionString}");
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         var requestCount = learner.Requests.Count;
@@ -48,7 +51,8 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
         await using var slow = await GrpcProxy.StartAsync(Server.ConnectionString, async (method, message) =>
         {
             // Block the write, not the read that precedes it.
-            if (Volatile.Read(ref isBlocking) && method == "Txn" && TxnRequest.Parser.ParseFrom(message) is { Compare.Count: > 0 } write && hung.TrySetResult(write))
+            if (Volatile.Read(ref isBlocking) && method == "Txn" &&
+                TxnRequest.Parser.ParseFrom(message) is { Compare.Count: > 0 } write && hung.TrySetResult(write))
                 await Task.Delay(Timeout.Infinite, TestCancellation);
             return null;
         });
@@ -72,7 +76,8 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
         // The first term is never released. Its key is deleted when the candidate campaigns again.
         var second = await Acquire(store, candidacy);
         Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(first.Term, candidacy.LeaseDuration, TestCancellation));
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(second.Term, candidacy.LeaseDuration, TestCancellation));
+        Assert.Equal(
+            RenewAnswer.Renewed, await store.RenewAsync(second.Term, candidacy.LeaseDuration, TestCancellation));
         Assert.Equal(0, Volatile.Read(ref renewalRequests));
     }
 }

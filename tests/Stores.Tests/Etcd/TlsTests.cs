@@ -110,18 +110,20 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreTestBase, IClassFixture<TlsEtc
         return server;
     }
 
-    private EtcdStore Store(string? client, string? caFile = null, int? port = null, string host = "127.0.0.1") => DisposeAfterTest(
-        new EtcdStore(new EtcdOptions
-        {
-            Endpoints = [new Uri($"https://{host}:{port ?? etcd.Server.Port}")],
-            CaFile = caFile ?? Authority.File,
-            CertificateFile = client is null ? null : Authority.Certificate(client),
-            KeyFile = client is null ? null : Authority.Key(client),
-        }));
+    private EtcdStore Store(string? client, string? caFile = null, int? port = null, string host = "127.0.0.1") =>
+        DisposeAfterTest(
+            new EtcdStore(new EtcdOptions
+            {
+                Endpoints = [new Uri($"https://{host}:{port ?? etcd.Server.Port}")],
+                CaFile = caFile ?? Authority.File,
+                CertificateFile = client is null ? null : Authority.Certificate(client),
+                KeyFile = client is null ? null : Authority.Key(client),
+            }));
 
     private async Task AssertFailsAsync(EtcdStore store, params string[] expected)
     {
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
+        var error =
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
         TestContext.Current.TestOutputHelper?.WriteLine(error.Message);
         Assert.All(expected, part => Assert.Contains(part, error.Message));
         Assert.DoesNotContain("start it", error.Message);

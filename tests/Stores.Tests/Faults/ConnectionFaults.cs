@@ -7,14 +7,46 @@ internal static class ConnectionFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("leader's connection reset", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), ResetAsync) { Weight = 3 },
-        new("leader cut off", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionLeaderAsync),
-        new("all followers cut off", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionFollowersAsync),
-        new("everyone cut off", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), PartitionAllAsync),
-        new("leader's connection half-open, the server forgot it", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), NodeHalfOpenAsync),
-        new("leader's connection half-open, the leader forgot it", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), ServerHalfOpenAsync),
-        new("server slower than the renew period", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), SlowAsync),
-        new("reply of an acquire lost", Fault.ServerStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease) + lease, AcquireReplyLostAsync) { KillsLeader = true },
+        new(
+            "leader's connection reset",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            ResetAsync) { Weight = 3 },
+        new(
+            "leader cut off",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            PartitionLeaderAsync),
+        new(
+            "all followers cut off",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            PartitionFollowersAsync),
+        new(
+            "everyone cut off",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            PartitionAllAsync),
+        new(
+            "leader's connection half-open, the server forgot it",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            NodeHalfOpenAsync),
+        new(
+            "leader's connection half-open, the leader forgot it",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            ServerHalfOpenAsync),
+        new(
+            "server slower than the renew period",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            SlowAsync),
+        new(
+            "reply of an acquire lost",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease) + lease,
+            AcquireReplyLostAsync) { KillsLeader = true },
     ];
 
     private static async Task ResetAsync(FaultInjection injection)
@@ -116,7 +148,9 @@ internal static class ConnectionFaults
             // If the client loses another reply first, it may keep trying to reconnect and never send the acquire.
             if (!await redis.WaitUntilAcquiredAsync(deaf.NodeId, injection.LeaseDuration * 3))
             {
-                injection.ReportNotTriggered($"{deaf.Label} did not acquire the lease while its replies were dropped, so no acquire reply was lost");
+                injection.ReportNotTriggered(
+                    $"{deaf.Label} did not acquire the lease while its replies were dropped, " +
+                    "so no acquire reply was lost");
                 return;
             }
         }
@@ -125,7 +159,8 @@ internal static class ConnectionFaults
             // The server grants the lock while the follower receives nothing, and later revokes it by itself.
             deaf.Proxy.ToNode.Drop();
             injection.Leader.Process.Kill();
-            await FaultInjection.WaitAsync(RecoveryBounds.LeaseExpiry(injection.LeaseDuration) + injection.LeaseDuration / 2);
+            await FaultInjection.WaitAsync(
+                RecoveryBounds.LeaseExpiry(injection.LeaseDuration) + injection.LeaseDuration / 2);
         }
 
         var healed = RunClock.Now;

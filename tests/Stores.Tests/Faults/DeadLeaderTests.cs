@@ -18,12 +18,14 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     [Theory]
     [InlineData("redis")]
     [InlineData("quorum", Traits = ["Run", "all"])]
-    public Task A_killed_leader_is_replaced_immediately_but_a_second_kill_waits_for_lease_expiry(string store) => KillTwoAsync(store);
+    public Task A_killed_leader_is_replaced_immediately_but_a_second_kill_waits_for_lease_expiry(string store) =>
+        KillTwoAsync(store);
 
     [Theory, FullTier]
     [InlineData("file")]
     [InlineData("etcd")]
-    public Task On_files_and_etcd_only_the_first_killed_leader_is_replaced_immediately(string store) => KillTwoAsync(store);
+    public Task On_files_and_etcd_only_the_first_killed_leader_is_replaced_immediately(string store) =>
+        KillTwoAsync(store);
 
     [Theory]
     [InlineData("redis", Traits = ["Run", "all"])]

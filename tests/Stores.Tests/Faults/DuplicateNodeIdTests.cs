@@ -24,7 +24,12 @@ public sealed class DuplicateNodeIdTests
         await using var cluster = await Cluster.StartAsync(store, LeaseDuration, nodes: 3, sameId: true);
         for (var round = 0; round < kills; round++)
         {
-            var injection = await FaultInjection.CreateAsync(cluster, FaultTable.Find("leader killed"), new Random(round), isRetry: true, timed: TimingBounds.Enforced);
+            var injection = await FaultInjection.CreateAsync(
+                cluster,
+                FaultTable.Find("leader killed"),
+                new Random(round),
+                isRetry: true,
+                timed: TimingBounds.Enforced);
             var killed = injection.Leader.Process.Kill();
             // Restart immediately, while an earlier incarnation of the same node ID still holds the lease.
             await injection.Leader.StartAsync();
@@ -33,7 +38,8 @@ public sealed class DuplicateNodeIdTests
         }
 
         // A frozen process resumes to find the lease held under its own node ID.
-        var frozen = await FaultInjection.CreateAsync(cluster, FaultTable.Find("leader frozen for three leases"), new Random(0), timed: TimingBounds.Enforced);
+        var frozen = await FaultInjection.CreateAsync(
+            cluster, FaultTable.Find("leader frozen for three leases"), new Random(0), timed: TimingBounds.Enforced);
         await frozen.RunAndRestoreAsync();
         await cluster.CheckJobsAsync();
         Assert.True(cluster.Recording.Problems() is [], string.Join('\n', cluster.Recording.Problems()));

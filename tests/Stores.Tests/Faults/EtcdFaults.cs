@@ -10,7 +10,11 @@ internal static class EtcdFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("etcd restarted empty", ["etcd"], (_, lease) => RecoveryBounds.ServerRecovery(lease), RestartedEmptyAsync) { LosesData = true },
+        new(
+            "etcd restarted empty",
+            ["etcd"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            RestartedEmptyAsync) { LosesData = true },
         new("leader's lease revoked", ["etcd"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), RevokedAsync),
         new("leader's key deleted", ["etcd"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), DeletedAsync),
     ];

@@ -25,7 +25,9 @@ internal sealed record Fault(
     /// Returns the bound for a store. It is longer on etcd, which checks for expired leases only twice a second.
     /// </summary>
     public TimeSpan BoundOn(string store, TimeSpan lease) =>
-        Bound(store, lease) is var bound && store == "etcd" && bound >= lease ? bound + RecoveryBounds.EtcdExpiryDelay : bound;
+        Bound(store, lease) is var bound && store == "etcd" && bound >= lease
+            ? bound + RecoveryBounds.EtcdExpiryDelay
+            : bound;
 
     /// <summary>Whether the fault deliberately loses data, so that a run-once job may run again.</summary>
     public bool LosesData { get; init; }

@@ -45,7 +45,8 @@ internal sealed class FaultInjection
 
     public long Term { get; }
 
-    public IFaultableServer Server => Cluster.Testbed.Server ?? throw new InvalidOperationException("This store has no server.");
+    public IFaultableServer Server =>
+        Cluster.Testbed.Server ?? throw new InvalidOperationException("This store has no server.");
 
     public IReadOnlyList<Node> Followers => [.. Cluster.Nodes.Where(n => n != Leader)];
 
@@ -64,9 +65,12 @@ internal sealed class FaultInjection
     /// </summary>
     public string? Inconclusive { get; private set; }
 
-    private TimeSpan Bound => _fault.BoundOn(Cluster.Testbed.Store, LeaseDuration) + (Cluster.Testbed.WaitsForExpiry ? LeaseDuration : TimeSpan.Zero);
+    private TimeSpan Bound =>
+        _fault.BoundOn(Cluster.Testbed.Store, LeaseDuration) +
+        (Cluster.Testbed.WaitsForExpiry ? LeaseDuration : TimeSpan.Zero);
 
-    public static async Task<FaultInjection> CreateAsync(Cluster cluster, Fault fault, Random random, bool isRetry = false, bool timed = true) =>
+    public static async Task<FaultInjection> CreateAsync(
+        Cluster cluster, Fault fault, Random random, bool isRetry = false, bool timed = true) =>
         new(cluster, fault, await cluster.WaitForLeaderAsync(), random, isRetry, timed);
 
     /// <summary>
@@ -101,7 +105,8 @@ internal sealed class FaultInjection
         var (next, _, late) = await Cluster.MeasureRecoveryAsync(_fault.Name, since, Bound);
         // A leader that the machine did not schedule in time must step down, so a stall makes the result inconclusive.
         var lost = $"{_fault.Name}: {Leader.Label} lost term {Term}, and {next.Process} leads in term {next.Term}";
-        ReportUnlessStalled(StartedAt, since, next.Term != Term ? lost : Timed ? late : null, stallThreshold: LeaseDuration / 10);
+        ReportUnlessStalled(
+            StartedAt, since, next.Term != Term ? lost : Timed ? late : null, stallThreshold: LeaseDuration / 10);
     }
 
     /// <summary>
@@ -134,13 +139,18 @@ internal sealed class FaultInjection
     /// </summary>
     public void CheckStepDownWithinTrustWindow(TimeSpan since)
     {
-        foreach (var period in Cluster.Recording.Periods.Where(r => r.LastConfirmedAt > since + TrustWindow && r.Start < since))
-            Cluster.Recording.AddViolation(since, $"{period.Process} led {(period.LastConfirmedAt - since).TotalMilliseconds:0} ms after the last request that could succeed; the trust window is {TrustWindow.TotalMilliseconds:0} ms");
+        foreach (var period in Cluster.Recording.Periods.Where(r =>
+            r.LastConfirmedAt > since + TrustWindow && r.Start < since))
+            Cluster.Recording.AddViolation(
+                since,
+                $"{period.Process} led {(period.LastConfirmedAt - since).TotalMilliseconds:0} ms after the last " +
+                $"request that could succeed; the trust window is {TrustWindow.TotalMilliseconds:0} ms");
     }
 
     public static Task WaitAsync(TimeSpan time) => Task.Delay(time);
 
-    public static Task WaitUntilAsync(TimeSpan instant) => instant - RunClock.Now is { Ticks: > 0 } left ? Task.Delay(left) : Task.CompletedTask;
+    public static Task WaitUntilAsync(TimeSpan instant) =>
+        instant - RunClock.Now is { Ticks: > 0 } left ? Task.Delay(left) : Task.CompletedTask;
 
     /// <summary>
     /// Waits a random time so that the fault can occur at any point between two renewals, and returns the current time.
@@ -153,7 +163,9 @@ internal sealed class FaultInjection
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"recovered after {Recovery?.TotalMilliseconds:0} ms (bound {Bound.TotalMilliseconds:0}), no leader for {Gap?.TotalMilliseconds:0} ms; {Cluster.Recording.Samples} status samples, {Cluster.Recording.Writes} reads of the register so far");
+        $"recovered after {Recovery?.TotalMilliseconds:0} ms (bound {Bound.TotalMilliseconds:0}), no leader for " +
+        $"{Gap?.TotalMilliseconds:0} ms; {Cluster.Recording.Samples} status samples, " +
+        $"{Cluster.Recording.Writes} reads of the register so far");
 
     private async Task<LeadershipPeriod> MeasureRecoveryAsync(TimeSpan since, long exceptTerm = 0, long oldTerm = 0)
     {
@@ -163,7 +175,8 @@ internal sealed class FaultInjection
         Recovery = after;
         if (next.Term == Term)
             return next;
-        var last = Cluster.Recording.Periods.Where(r => r.Term < next.Term && r.LastConfirmedAt > TimeSpan.MinValue).MaxBy(r => r.Term);
+        var last = Cluster.Recording.Periods.Where(r => r.Term < next.Term && r.LastConfirmedAt > TimeSpan.MinValue)
+            .MaxBy(r => r.Term);
         Gap = last is null || next.Start < last.LastConfirmedAt ? TimeSpan.Zero : next.Start - last.LastConfirmedAt;
         return next;
     }

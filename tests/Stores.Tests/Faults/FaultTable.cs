@@ -4,7 +4,10 @@ namespace AspireElection.Faults;
 internal static class FaultTable
 {
     public static IReadOnlyList<Fault> All { get; } =
-        [.. ProcessFaults.All, .. ConnectionFaults.All, .. ServerFaults.All, .. RedisFaults.All, .. PostgresFaults.All, .. EtcdFaults.All, .. KubernetesFaults.All, .. FileFaults.All, .. QuorumFaults.All];
+        [
+            .. ProcessFaults.All, .. ConnectionFaults.All, .. ServerFaults.All, .. RedisFaults.All,
+            .. PostgresFaults.All, .. EtcdFaults.All, .. KubernetesFaults.All, .. FileFaults.All, .. QuorumFaults.All,
+        ];
 
     public static Fault Find(string name) => All.Single(f => f.Name == name);
 }

@@ -34,9 +34,11 @@ public sealed class ConnectionFaultsOnRedis(StoreCluster cluster) : FaultTests("
 /// <remarks>
 /// Two leaders are allowed only if the server sees the leader's connection close and the leader does not.
 /// </remarks>
-public sealed class FaultsOnConnectedRedis(StoreCluster cluster) : FaultTests(Testbed.RedisWithFailoverOnDisconnect, cluster)
+public sealed class FaultsOnConnectedRedis(StoreCluster cluster)
+    : FaultTests(Testbed.RedisWithFailoverOnDisconnect, cluster)
 {
-    public static TheoryData<string> Faults => ["leader killed", "leader's connection reset", "leader's connection half-open, the server forgot it"];
+    public static TheoryData<string> Faults =>
+        ["leader killed", "leader's connection reset", "leader's connection half-open, the server forgot it"];
 
     [Theory, MemberData(nameof(Faults))]
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);

@@ -11,7 +11,11 @@ internal static class FileFaults
     [
         new("disk full", ["file"], (_, lease) => RecoveryBounds.ServerRecovery(lease), DiskFullAsync),
         new("folder made read-only", ["file"], (_, lease) => RecoveryBounds.ServerRecovery(lease), ReadOnlyAsync),
-        new("folder removed", ["file"], (_, lease) => RecoveryBounds.ServerRecovery(lease), RemovedAsync) { LosesData = true },
+        new(
+            "folder removed",
+            ["file"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            RemovedAsync) { LosesData = true },
     ];
 
     /// <summary>
@@ -33,7 +37,9 @@ internal static class FileFaults
 
     private static async Task ReadOnlyAsync(FaultInjection injection)
     {
-        var folders = Directory.GetDirectories(Folder(injection), "*", SearchOption.AllDirectories).Append(Folder(injection)).ToList();
+        var folders = Directory.GetDirectories(Folder(injection), "*", SearchOption.AllDirectories)
+            .Append(Folder(injection))
+            .ToList();
         foreach (var folder in folders)
             SetMode(folder, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var at = RunClock.Now;

@@ -10,7 +10,11 @@ internal static class KubernetesFaults
 {
     public static IEnumerable<Fault> All =>
     [
-        new("etcd behind the API server away for two leases", ["kubernetes"], (_, lease) => RecoveryBounds.ServerRecovery(lease), EtcdUnavailableAsync),
+        new(
+            "etcd behind the API server away for two leases",
+            ["kubernetes"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            EtcdUnavailableAsync),
         new("leader's Lease deleted", ["kubernetes"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), DeletedAsync),
     ];
 

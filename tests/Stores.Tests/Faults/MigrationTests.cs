@@ -19,7 +19,8 @@ public sealed class MigrationTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task Each_migration_takes_effect_once_if_the_database_is_killed_during_a_migration() => RunAsync("middle", "database killed");
+    public Task Each_migration_takes_effect_once_if_the_database_is_killed_during_a_migration() =>
+        RunAsync("middle", "database killed");
 
     [Theory, FullTier]
     [InlineData("before", "database restarted")]
@@ -28,18 +29,32 @@ public sealed class MigrationTests
     [InlineData("middle", "leader killed")]
     [InlineData("after", "database killed")]
     [InlineData("after", "leader killed")]
-    public Task Each_migration_takes_effect_once_despite_a_fault(string moment, string fault) => RunAsync(moment, fault);
+    public Task Each_migration_takes_effect_once_despite_a_fault(string moment, string fault) =>
+        RunAsync(moment, fault);
 
     private static async Task RunAsync(string moment, string fault)
     {
         using var folder = new LockFolder();
         // Block before or in the middle of the second migration, or in the third after the second has committed.
         await WriteAsync(folder, "0001_first.sql", First);
-        await WriteAsync(folder, "0002_second.sql", moment switch { "before" => $"{WaitAtGate}; {Second}", "middle" => $"{Second}; {WaitAtGate}", _ => Second });
+        await WriteAsync(
+            folder,
+            "0002_second.sql",
+            moment switch
+            {
+                "before" => $"{WaitAtGate}; {Second}",
+                "middle" => $"{Second}; {WaitAtGate}",
+                _ => Second,
+            });
         await WriteAsync(folder, "0003_third.sql", moment == "after" ? $"{WaitAtGate}; {Third}" : Third);
-        await using var cluster = await Cluster.StartAsync("postgres", LeaseDuration, 3, sameId: false, $"{Variables.Migrations}={folder.Path}");
+        await using var cluster = await Cluster.StartAsync(
+            "postgres", LeaseDuration, 3, sameId: false, $"{Variables.Migrations}={folder.Path}");
         var testbed = (PostgresTestbed)cluster.Testbed;
-        await UntilAsync(async () => await testbed.QueryAsync<long>("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass") > 0, "a migration is blocked at the gate");
+        await UntilAsync(
+            async () =>
+                await testbed.QueryAsync<long>(
+                    "SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = 'gate'::regclass") > 0,
+            "a migration is blocked at the gate");
 
         var leader = await cluster.WaitForLeaderAsync();
         if (fault == "leader killed")
@@ -55,19 +70,26 @@ public sealed class MigrationTests
         }
 
         await cluster.RestoreAsync();
-        await UntilAsync(async () => await StateAsync(await cluster.WaitForLeaderAsync()) == "done", "the migrations are done");
-        Assert.Equal("first second third", await testbed.QueryAsync<string>("SELECT string_agg(file, ' ' ORDER BY file) FROM effects"));
+        await UntilAsync(
+            async () => await StateAsync(await cluster.WaitForLeaderAsync()) == "done", "the migrations are done");
+        Assert.Equal(
+            "first second third",
+            await testbed.QueryAsync<string>("SELECT string_agg(file, ' ' ORDER BY file) FROM effects"));
         Assert.Equal(3L, await testbed.QueryAsync<long>("SELECT count(*) FROM applied_migrations"));
         await cluster.CheckJobsAsync();
         Assert.True(cluster.Recording.Problems() is [], string.Join('\n', cluster.Recording.Problems()));
     }
 
-    private static Task WriteAsync(LockFolder folder, string file, string sql) => File.WriteAllTextAsync(Path.Combine(folder.Path, file), sql);
+    private static Task WriteAsync(LockFolder folder, string file, string sql) =>
+        File.WriteAllTextAsync(Path.Combine(folder.Path, file), sql);
 
     private static async Task<string?> StateAsync(Node leader)
     {
         using var jobs = JsonDocument.Parse(await leader.Process.GetAsync("/jobs"));
-        return jobs.RootElement.EnumerateArray().Single(j => j.GetProperty("job").GetString() == "migrations").GetProperty("state").GetString();
+        return jobs.RootElement.EnumerateArray()
+            .Single(j => j.GetProperty("job").GetString() == "migrations")
+            .GetProperty("state")
+            .GetString();
     }
 
     private static Task UntilAsync(Func<Task<bool>> condition, string description) => Wait.UntilAsync(

@@ -8,29 +8,52 @@ namespace AspireElection.Faults;
 internal static class PostgresFaults
 {
     private static readonly string LeaseLockFilter =
-        $"locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = {AdvisoryLockKeys.LegacyKeyFor(Testbed.Election)}";
+        "locktype = 'advisory' AND (classid::bigint << 32 | objid::bigint) = " +
+        $"{AdvisoryLockKeys.LegacyKeyFor(Testbed.Election)}";
 
     public const string CutOffAndTerminated = "leader cut off, and its session ended by an administrator";
 
     public static IEnumerable<Fault> All =>
     [
-        new("leader's session ended by an administrator", ["postgres"], (_, _) => RecoveryBounds.Immediate, TerminatedAsync) { Weight = 3 },
+        new(
+            "leader's session ended by an administrator",
+            ["postgres"],
+            (_, _) => RecoveryBounds.Immediate,
+            TerminatedAsync) { Weight = 3 },
         new(CutOffAndTerminated, ["postgres"], (_, _) => RecoveryBounds.Immediate, CutOffAndTerminatedAsync),
-        new("connection limit reached", ["postgres"], (_, lease) => RecoveryBounds.ServerRecovery(lease), ConnectionLimitAsync),
-        new("waiters frozen ahead of a live one", ["postgres"], (_, _) => RecoveryBounds.DeadWaiters, WaitersFrozenAsync) { KillsLeader = true },
-        new("waiters dead ahead of a live one", ["postgres"], (_, _) => RecoveryBounds.DeadWaiters, WaitersDeadAsync) { KillsLeader = true },
-        new("heartbeats blocked by a row lock of somebody else", ["postgres"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), RowLockAsync),
+        new(
+            "connection limit reached",
+            ["postgres"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            ConnectionLimitAsync),
+        new(
+            "waiters frozen ahead of a live one",
+            ["postgres"],
+            (_, _) => RecoveryBounds.DeadWaiters,
+            WaitersFrozenAsync) { KillsLeader = true },
+        new(
+            "waiters dead ahead of a live one",
+            ["postgres"],
+            (_, _) => RecoveryBounds.DeadWaiters,
+            WaitersDeadAsync) { KillsLeader = true },
+        new(
+            "heartbeats blocked by a row lock of somebody else",
+            ["postgres"],
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            RowLockAsync),
     ];
 
     private static async Task TerminatedAsync(FaultInjection injection)
     {
         var at = await injection.WaitRandomPhaseAsync();
         injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
-        await TestbedOf(injection).QueryAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
+        await TestbedOf(injection).QueryAsync<long>(
+            $"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
         var notifiedBy = (await injection.ExpectNewTermAsync(at)).Start + RecoveryBounds.SessionEndOverlap;
         // As with every other bound, measured scheduling delay does not count against the old leader.
         await FaultInjection.WaitUntilAsync(notifiedBy);
-        injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap + SchedulingDelay.Allowance(at, notifiedBy));
+        injection.Cluster.Recording.AllowOverlap(
+            at, at + injection.LeaseDuration, injection.SessionEndOverlap + SchedulingDelay.Allowance(at, notifiedBy));
     }
 
     private static async Task CutOffAndTerminatedAsync(FaultInjection injection)
@@ -39,7 +62,8 @@ internal static class PostgresFaults
         if (injection.Cluster.Testbed.FailsOverOnDisconnect)
             injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.TrustWindow);
         injection.Leader.Proxy.BlackHole();
-        await TestbedOf(injection).QueryAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
+        await TestbedOf(injection).QueryAsync<long>(
+            $"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
         await injection.ExpectNewTermAsync(at);
         await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration);
         injection.Leader.Proxy.Heal();
@@ -49,13 +73,16 @@ internal static class PostgresFaults
     {
         var at = RunClock.Now;
         injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
-        await TestbedOf(injection).QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT 0; SELECT 1");
-        await TestbedOf(injection).QueryAsync<long>($"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '{PostgresTestbed.Role}'");
+        await TestbedOf(injection)
+            .QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT 0; SELECT 1");
+        await TestbedOf(injection).QueryAsync<long>(
+            $"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = '{PostgresTestbed.Role}'");
         var refused = RunClock.Now;
         await FaultInjection.WaitAsync(injection.LeaseDuration * 2);
         injection.CheckStepDownWithinTrustWindow(refused);
         var lifted = RunClock.Now;
-        await TestbedOf(injection).QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT -1; SELECT 1");
+        await TestbedOf(injection)
+            .QueryAsync<object>($"ALTER ROLE {PostgresTestbed.Role} CONNECTION LIMIT -1; SELECT 1");
         await injection.ExpectNewTermAsync(lifted);
     }
 
@@ -94,7 +121,12 @@ internal static class PostgresFaults
     private static async Task<IReadOnlyList<Node>> AllButLastAsync(FaultInjection injection)
     {
         await Wait.UntilAsync(
-            async () => await TestbedOf(injection).QueryAsync<long>("SELECT count(*) FROM election_waiters") >= injection.Followers.Count, "all followers are waiting", injection.Cluster.Describe, injection.LeaseDuration * 10);
+            async () =>
+                await TestbedOf(injection)
+                    .QueryAsync<long>("SELECT count(*) FROM election_waiters") >= injection.Followers.Count,
+            "all followers are waiting",
+            injection.Cluster.Describe,
+            injection.LeaseDuration * 10);
 
         return [.. injection.Followers.OrderBy(f => f.NodeId, StringComparer.Ordinal).SkipLast(1)];
     }

@@ -9,12 +9,32 @@ internal static class ProcessFaults
 
     public static IEnumerable<Fault> All =>
     [
-        new("leader killed", Fault.AllStores, (store, lease) => store == "postgres" ? RecoveryBounds.Immediate : RecoveryBounds.LeaseExpiry(lease), KilledAsync) { KillsLeader = true, Weight = 8 },
-        new("leader terminated, its job drains 3 s", Fault.AllStores, (_, _) => RecoveryBounds.Immediate, DrainedAsync) { KillsLeader = true },
-        new("leader terminated", Fault.AllStores, (_, _) => RecoveryBounds.Immediate, TerminatedAsync) { KillsLeader = true, Weight = 6 },
+        new(
+            "leader killed",
+            Fault.AllStores,
+            (store, lease) => store == "postgres" ? RecoveryBounds.Immediate : RecoveryBounds.LeaseExpiry(lease),
+            KilledAsync) { KillsLeader = true, Weight = 8 },
+        new(
+            "leader terminated, its job drains 3 s",
+            Fault.AllStores,
+            (_, _) => RecoveryBounds.Immediate,
+            DrainedAsync) { KillsLeader = true },
+        new(
+            "leader terminated",
+            Fault.AllStores,
+            (_, _) => RecoveryBounds.Immediate,
+            TerminatedAsync) { KillsLeader = true, Weight = 6 },
         new("leader resigns", Fault.AllStores, (_, _) => RecoveryBounds.Immediate, ResignedAsync) { Weight = 12 },
-        new("leader frozen for three leases", Fault.AllStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), FrozenAsync),
-        new("leader's thread pool starved for three leases", Fault.AllStores, (_, lease) => RecoveryBounds.LeaseExpiry(lease), StarvedAsync),
+        new(
+            "leader frozen for three leases",
+            Fault.AllStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            FrozenAsync),
+        new(
+            "leader's thread pool starved for three leases",
+            Fault.AllStores,
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            StarvedAsync),
     ];
 
     private static async Task KilledAsync(FaultInjection injection)
@@ -50,7 +70,11 @@ internal static class ProcessFaults
         var old = injection.Cluster.Recording.Periods.Single(r => r.Term == injection.Term);
         // The lease must have been renewed during the drain, which is longer than the lease duration.
         if (old.LastConfirmedAt < terminatedAt + Drain - TimeSpan.FromMilliseconds(200))
-            injection.ReportUnlessStalled(terminatedAt, terminatedAt + Drain, $"the leader led for {(old.LastConfirmedAt - terminatedAt).TotalMilliseconds:0} ms of a drain of {Drain.TotalMilliseconds:0} ms: {injection.Cluster.EventsSince(injection.StartedAt)}");
+            injection.ReportUnlessStalled(
+                terminatedAt,
+                terminatedAt + Drain,
+                $"the leader led for {(old.LastConfirmedAt - terminatedAt).TotalMilliseconds:0} ms of a drain of " +
+                $"{Drain.TotalMilliseconds:0} ms: {injection.Cluster.EventsSince(injection.StartedAt)}");
     }
 
     private static async Task FrozenAsync(FaultInjection injection)
@@ -75,10 +99,14 @@ internal static class ProcessFaults
         var next = await injection.ExpectNewTermAsync(at);
         var old = injection.Cluster.Recording.Periods.Single(r => r.Term == injection.Term);
         // Event lines are read from pipes, so the old leader's line may arrive after its successor's.
-        await RunClock.UntilAsync(() => old.EndedAt is not null, TimingBounds.Limit(injection.LeaseDuration * 3), () => "the starved leader's work to be canceled");
+        await RunClock.UntilAsync(() => old.EndedAt is not null, TimingBounds.Limit(injection.LeaseDuration * 3), () =>
+            "the starved leader's work to be canceled");
         var late = old.EndedAt!.Value - next.Start - SchedulingDelay.Allowance(at, next.Start);
         if (late > TimeSpan.Zero)
-            injection.ReportUnlessStalled(at, next.Start, $"the starved leader's work was canceled {late.TotalMilliseconds:0} ms after the next leader started");
+            injection.ReportUnlessStalled(
+                at,
+                next.Start,
+                $"the starved leader's work was canceled {late.TotalMilliseconds:0} ms after the next leader started");
         await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration * 3);
     }
 
@@ -90,7 +118,10 @@ internal static class ProcessFaults
     {
         var isRunning = await injection.Cluster.WaitForJobAsync(injection.Leader, injection.Term);
         if (!isRunning)
-            injection.ReportUnlessStalled(injection.StartedAt, RunClock.Now, $"{injection.Leader.Label} lost its term {injection.Term} before the fault was injected");
+            injection.ReportUnlessStalled(
+                injection.StartedAt,
+                RunClock.Now,
+                $"{injection.Leader.Label} lost its term {injection.Term} before the fault was injected");
         return isRunning;
     }
 
@@ -100,7 +131,8 @@ internal static class ProcessFaults
     private static async Task WaitForSuccessorAsync(FaultInjection injection)
     {
         var old = injection.Cluster.Recording.Periods.Single(r => r.Term == injection.Term);
-        await RunClock.UntilAsync(() => old.EndedAt is not null, TimingBounds.Limit(Drain * 3), () => $"{injection.Leader.Label} to resign");
+        await RunClock.UntilAsync(() => old.EndedAt is not null, TimingBounds.Limit(Drain * 3), () =>
+            $"{injection.Leader.Label} to resign");
         await injection.ExpectNewTermAsync(old.EndedAt!.Value);
     }
 }

@@ -9,11 +9,27 @@ internal static class QuorumFaults
 
     public static IEnumerable<Fault> All =>
     [
-        new("leader cut off from its peers", ["quorum"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionLeaderAsync),
-        new("follower cut off from its peers", ["quorum"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), PartitionFollowerAsync),
+        new(
+            "leader cut off from its peers",
+            ["quorum"],
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            PartitionLeaderAsync),
+        new(
+            "follower cut off from its peers",
+            ["quorum"],
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            PartitionFollowerAsync),
         new("leader pauses its renewals", ["quorum"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), PausedAsync),
-        new("majority killed and started again", ["quorum"], (_, lease) => RecoveryBounds.ServerRecovery(lease), MajorityKilledAsync),
-        new("all peers killed and started again", ["quorum"], (_, lease) => RecoveryBounds.ServerRecovery(lease), AllKilledAsync) { KillsLeader = true },
+        new(
+            "majority killed and started again",
+            ["quorum"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            MajorityKilledAsync),
+        new(
+            "all peers killed and started again",
+            ["quorum"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            AllKilledAsync) { KillsLeader = true },
     ];
 
     private static async Task PartitionLeaderAsync(FaultInjection injection)

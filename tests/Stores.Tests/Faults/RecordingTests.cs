@@ -71,7 +71,8 @@ public sealed class RecordingTests
         RecordStatus("n1#1", 10, 12, 7, isLeader: true);
         RecordStatus("n1#1", 20, 22, 7, isLeader: true);
         RecordStatus("n2#1", 30, 32, 6, isLeader: true);
-        Assert.Contains("n2#1 led with token 6 after n1#1 had led with token 7", SingleViolation(), StringComparison.Ordinal);
+        Assert.Contains(
+            "n2#1 led with token 6 after n1#1 had led with token 7", SingleViolation(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -120,7 +121,10 @@ public sealed class RecordingTests
         // The event line that ends the first run may not have been read yet.
         Assert.Empty(_recording.Violations());
         _recording.OnLeadershipEnded("n1#1", At(55), 1);
-        Assert.Contains("the job ran on n1#1 in term 1 and on n2#1 in term 2 for 15.0 ms", SingleViolation(), StringComparison.Ordinal);
+        Assert.Contains(
+            "the job ran on n1#1 in term 1 and on n2#1 in term 2 for 15.0 ms",
+            SingleViolation(),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -9,9 +9,21 @@ internal static class RedisFaults
     public static IEnumerable<Fault> All =>
     [
         new("Redis wiped", ["redis"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), WipedAsync) { LosesData = true },
-        new("Redis restarted empty", ["redis"], (_, lease) => RecoveryBounds.ServerRecovery(lease), RestartedEmptyAsync) { LosesData = true },
-        new("Redis made a replica and a primary again", ["redis"], (_, lease) => RecoveryBounds.ServerRecovery(lease), ReplicaAsync),
-        new("planned Sentinel failover", [Testbed.Sentinel], (_, lease) => RecoveryBounds.ServerRecovery(lease), FailoverAsync),
+        new(
+            "Redis restarted empty",
+            ["redis"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            RestartedEmptyAsync) { LosesData = true },
+        new(
+            "Redis made a replica and a primary again",
+            ["redis"],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            ReplicaAsync),
+        new(
+            "planned Sentinel failover",
+            [Testbed.Sentinel],
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            FailoverAsync),
     ];
 
     /// <summary>One node starts while both servers accept writes, so its client uses the new primary.</summary>

@@ -48,8 +48,12 @@ public sealed class RepeatedKillTests(ITestOutputHelper output)
         }
 
         await cluster.CheckJobsAsync();
-        output.WriteLine(string.Join(" ", recoveries.Order().Select(r => r.ToString("0", CultureInfo.InvariantCulture))));
-        Assert.True(recoveries.Count(r => r > bound.TotalMilliseconds) <= 1, $"{recoveries.Count(r => r > bound.TotalMilliseconds)} of 20 kills took longer than {bound.TotalMilliseconds:0} ms");
+        output.WriteLine(
+            string.Join(" ", recoveries.Order().Select(r => r.ToString("0", CultureInfo.InvariantCulture))));
+        Assert.True(
+            recoveries.Count(r => r > bound.TotalMilliseconds) <= 1,
+            $"{recoveries.Count(r => r > bound.TotalMilliseconds)} of 20 kills took longer than " +
+            $"{bound.TotalMilliseconds:0} ms");
         Assert.True(cluster.Recording.Problems() is [], string.Join('\n', cluster.Recording.Problems()));
     }
 
@@ -65,7 +69,10 @@ public sealed class RepeatedKillTests(ITestOutputHelper output)
         {
             var injection = await KillAsync(cluster, fault, random);
             // If the machine stalled, repeat the kill once and count the second result.
-            if (injection.Recovery > RecoveryBounds.LeaseExpiry(LeaseDuration) && SchedulingDelay.Between(injection.StartedAt, injection.StartedAt + LeaseDuration + injection.Recovery.Value) > SchedulingDelay.MaxAllowance)
+            if (injection.Recovery > RecoveryBounds.LeaseExpiry(LeaseDuration) &&
+                SchedulingDelay.Between(
+                    injection.StartedAt,
+                    injection.StartedAt + LeaseDuration + injection.Recovery.Value) > SchedulingDelay.MaxAllowance)
                 injection = await KillAsync(cluster, fault, random);
             recoveries.Add(injection.Recovery!.Value.TotalMilliseconds);
         }
@@ -73,9 +80,13 @@ public sealed class RepeatedKillTests(ITestOutputHelper output)
         await cluster.CheckJobsAsync();
         recoveries.Sort();
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
-            $"{store}: {kills} kills with a lease duration of {LeaseDuration.TotalMilliseconds:0} ms: recovered after {recoveries[0]:0} to {recoveries[^1]:0} ms, median {recoveries[kills / 2]:0} ms; {cluster.Recording.Samples} status samples"));
+            $"{store}: {kills} kills with a lease duration of {LeaseDuration.TotalMilliseconds:0} ms: recovered " +
+            $"after {recoveries[0]:0} to {recoveries[^1]:0} ms, median {recoveries[kills / 2]:0} ms; " +
+            $"{cluster.Recording.Samples} status samples"));
         var bound = RecoveryBounds.LeaseExpiry(LeaseDuration).TotalMilliseconds;
-        Assert.True(recoveries.Count(r => r > bound) <= kills / 20, $"{recoveries.Count(r => r > bound)} of {kills} kills took longer than {bound:0} ms");
+        Assert.True(
+            recoveries.Count(r => r > bound) <= kills / 20,
+            $"{recoveries.Count(r => r > bound)} of {kills} kills took longer than {bound:0} ms");
         Assert.True(cluster.Recording.Problems() is [], string.Join('\n', cluster.Recording.Problems()));
     }
 

@@ -8,10 +8,26 @@ internal static class ServerFaults
     public static IEnumerable<Fault> All =>
     [
         new("server restarted", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), RestartedAsync),
-        new("server killed and started again", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), KilledAsync),
-        new("server away for two leases", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), UnavailableAsync),
-        new("server frozen for less than the trust window", ["postgres", "redis", "etcd", "kubernetes"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), FrozenBrieflyAsync),
-        new("server frozen for three leases", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), FrozenAsync),
+        new(
+            "server killed and started again",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            KilledAsync),
+        new(
+            "server away for two leases",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            UnavailableAsync),
+        new(
+            "server frozen for less than the trust window",
+            ["postgres", "redis", "etcd", "kubernetes"],
+            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
+            FrozenBrieflyAsync),
+        new(
+            "server frozen for three leases",
+            Fault.ServerStores,
+            (_, lease) => RecoveryBounds.ServerRecovery(lease),
+            FrozenAsync),
     ];
 
     private static async Task RestartedAsync(FaultInjection injection)
@@ -45,7 +61,8 @@ internal static class ServerFaults
     {
         await injection.WaitRandomPhaseAsync();
         injection.Server.Freeze();
-        await FaultInjection.WaitAsync(injection.TrustWindow - injection.LeaseDuration / 3 - injection.LeaseDuration / 10);
+        await FaultInjection.WaitAsync(
+            injection.TrustWindow - injection.LeaseDuration / 3 - injection.LeaseDuration / 10);
         injection.Server.Continue();
         await injection.ExpectSameTermAsync();
         await FaultInjection.WaitAsync(injection.LeaseDuration);

@@ -57,13 +57,20 @@ public sealed class ShopTests : IAsyncLifetime
         await _store.Server.RestartAsync(keepData: true);
         // The store restart may cost the leader its term, either before its run has finished or before it has recorded
         // the result.
-        await UntilAsync(() => Count(ReportFinished) > 0 && Lines() is var lines && lines.TakeLast(SteadyLineCount).All(l => l == lines[^1] && l.EndsWith(" consumes", StringComparison.Ordinal)), "the leader is stable and no run is in progress");
+        await UntilAsync(
+            () =>
+                Count(ReportFinished) > 0 && Lines() is var lines &&
+                lines.TakeLast(SteadyLineCount)
+                    .All(l => l == lines[^1] && l.EndsWith(" consumes", StringComparison.Ordinal)),
+            "the leader is stable and no run is in progress");
 
         // Later leaders have no interrupted run to repeat.
         var runs = Count(ReportStarted);
         var leader = Lines()[^1].Split(' ')[0];
         Signal.Send(_nodes[leader].Id, Signal.Terminate);
-        await UntilAsync(() => LinesAfterStopOf(leader).Count(l => l.EndsWith(" consumes", StringComparison.Ordinal)) > 5, "the next leader is consuming");
+        await UntilAsync(
+            () => LinesAfterStopOf(leader).Count(l => l.EndsWith(" consumes", StringComparison.Ordinal)) > 5,
+            "the next leader is consuming");
         Assert.Equal(runs, Count(ReportStarted));
         Assert.InRange(runs, 4, 5);
         Assert.NotEqual(frozen, last);
@@ -85,9 +92,15 @@ public sealed class ShopTests : IAsyncLifetime
     {
         if (_nodes.Remove(node, out var before))
             before.Dispose();
-        _nodes[node] = Process.Start(new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "FaultNode.dll"), ShopCommand.CommandName, node, _journal])
+        _nodes[node] = Process.Start(new ProcessStartInfo(
+            "dotnet",
+            [Path.Combine(AppContext.BaseDirectory, "FaultNode.dll"), ShopCommand.CommandName, node, _journal])
         {
-            Environment = { [$"ConnectionStrings__{_store.Name}"] = _store.Server.ConnectionString, [Variables.Owner] = $"{Environment.ProcessId}" },
+            Environment =
+            {
+                [$"ConnectionStrings__{_store.Name}"] = _store.Server.ConnectionString,
+                [Variables.Owner] = $"{Environment.ProcessId}",
+            },
         })!;
     }
 
@@ -100,7 +113,11 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     private Task UntilAsync(Func<bool> condition, string what) =>
-        Wait.UntilAsync(condition, what, () => string.Join('\n', Lines().Where(l => !l.EndsWith(" consumes", StringComparison.Ordinal))), TimeSpan.FromMinutes(1));
+        Wait.UntilAsync(
+            condition,
+            what,
+            () => string.Join('\n', Lines().Where(l => !l.EndsWith(" consumes", StringComparison.Ordinal))),
+            TimeSpan.FromMinutes(1));
 
     private int Count(string what) => Lines().Count(l => l.EndsWith(what, StringComparison.Ordinal));
 

@@ -38,7 +38,9 @@ public sealed class StoreCluster : IAsyncDisposable
             await cluster.CheckJobsAsync(fault.LosesData);
             cluster.CheckGrowth();
             TestContext.Current.TestOutputHelper?.WriteLine($"{store}: {faultName}: {injection}");
-            Assert.True(cluster.Recording.Problems() is [], string.Join('\n', [.. cluster.Recording.Problems(), cluster.Describe()]));
+            Assert.True(
+                cluster.Recording.Problems() is [],
+                string.Join('\n', [.. cluster.Recording.Problems(), cluster.Describe()]));
             if (injection.Inconclusive is { } reason)
                 Assert.Skip($"Inconclusive on a busy machine: {reason}.");
         }

@@ -20,5 +20,6 @@ public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreC
     /// Rows that are not enumerated during discovery run in order, so each store's cluster starts once.
     /// </remarks>
     [Theory, MemberData(nameof(Faults), DisableDiscoveryEnumeration = true)]
-    public Task The_election_stays_safe_and_recovers_within_its_bound(string store, string fault) => cluster.InjectAsync(store, fault, timed: true);
+    public Task The_election_stays_safe_and_recovers_within_its_bound(string store, string fault) =>
+        cluster.InjectAsync(store, fault, timed: true);
 }

@@ -84,7 +84,8 @@ public sealed class ErrorTests(KubernetesServer server) : KubernetesFacts(server
         await using var store = client is null
             ? new KubernetesStore(new KubernetesOptions(configuration, Namespace))
             : new KubernetesStore(client, Namespace);
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
+        var error =
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
         TestContext.Current.TestOutputHelper?.WriteLine(error.Message);
         Assert.Contains(expected, error.Message);
         Assert.DoesNotContain('\n', error.Message);

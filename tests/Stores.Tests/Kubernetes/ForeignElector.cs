@@ -19,7 +19,13 @@ internal sealed class ForeignElector : IAsyncDisposable
     /// <param name="identity">The elector's holder identity.</param>
     /// <param name="duration">The lease duration, in whole seconds.</param>
     /// <param name="onChanged">Called when the elector starts or stops leading.</param>
-    public ForeignElector(IKubernetes client, string namespaceName, string leaseName, string identity, TimeSpan duration, Action<bool>? onChanged = null)
+    public ForeignElector(
+        IKubernetes client,
+        string namespaceName,
+        string leaseName,
+        string identity,
+        TimeSpan duration,
+        Action<bool>? onChanged = null)
     {
         _client = client;
         _elector = new LeaderElector(new LeaderElectionConfig(new LeaseLock(client, namespaceName, leaseName, identity))

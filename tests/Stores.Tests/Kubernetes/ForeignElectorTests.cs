@@ -26,9 +26,14 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         await foreign.DisposeAsync();
         var renewed = (await LeaseAsync())!.Spec.RenewTime!.Value.ToUniversalTime();
         await ours.UntilLeadingAsync().WaitAsync(WaitTimeout);
-        Assert.True(DateTime.UtcNow - renewed >= s_leaseDuration, "The lease was acquired before the foreign leader's last renewal expired.");
+        Assert.True(
+            DateTime.UtcNow - renewed >= s_leaseDuration,
+            "The lease was acquired before the foreign leader's last renewal expired.");
         if (TimingBounds.Enforced)
-            Assert.InRange(BootClock.Instance.GetElapsedTime(stopped), s_leaseDuration * 0.85, s_leaseDuration + TimeSpan.FromSeconds(1));
+            Assert.InRange(
+                BootClock.Instance.GetElapsedTime(stopped),
+                s_leaseDuration * 0.85,
+                s_leaseDuration + TimeSpan.FromSeconds(1));
         Assert.True(ours.Leader!.Term > seen, "The new token must exceed the one reported for the foreign leader.");
         var lease = await LeaseAsync();
         Assert.Equal(1, lease!.Spec.LeaseTransitions);
@@ -43,7 +48,9 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         await ours.StartAsync();
         await ours.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await using var foreign = StartForeignElector("their-node");
-        await Until(() => foreign.Leader?.StartsWith("our-node_", StringComparison.Ordinal) == true, "the foreign elector reports our leader");
+        await Until(
+            () => foreign.Leader?.StartsWith("our-node_", StringComparison.Ordinal) == true,
+            "the foreign elector reports our leader");
         await Task.Delay(s_leaseDuration * 1.1);
         Assert.False(foreign.IsLeader, "There are two leaders.");
         Assert.True(ours.IsLeader);
@@ -54,7 +61,10 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         Assert.DoesNotContain("our-node_", (await LeaseAsync())!.Spec.HolderIdentity ?? "", StringComparison.Ordinal);
         await Until(() => foreign.IsLeader, "the foreign elector leads");
         // The foreign elector polls five times a second, and does not wait for a released lease to expire.
-        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1.5), BootClock.Instance.GetElapsedTime(released), "The handover to the foreign elector");
+        TimingBounds.AssertAtMost(
+            TimeSpan.FromSeconds(1.5),
+            BootClock.Instance.GetElapsedTime(released),
+            "The handover to the foreign elector");
     }
 
     [Fact]
@@ -77,7 +87,8 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
             options.WhileLeading.Add(async leadership =>
             {
                 Changed(true);
-                await Task.Delay(Timeout.Infinite, leadership.Resigning).ContinueWith(_ => Changed(false), TaskScheduler.Default);
+                await Task.Delay(Timeout.Infinite, leadership.Resigning)
+                    .ContinueWith(_ => Changed(false), TaskScheduler.Default);
             });
             await using var ours = new Candidate(Election, Store(), options);
             await ours.StartAsync();
@@ -89,5 +100,6 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         Assert.Equal(1, maxLeading);
     }
 
-    private ForeignElector StartForeignElector(string identity, Action<bool>? changed = null) => new(Server.Client(), Namespace, Election, identity, s_leaseDuration, changed);
+    private ForeignElector StartForeignElector(string identity, Action<bool>? changed = null) =>
+        new(Server.Client(), Namespace, Election, identity, s_leaseDuration, changed);
 }

@@ -18,22 +18,29 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
         await leader.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await using var follower = Candidate("follower", leaseDuration, Store(followerProxy.Port));
         await follower.StartAsync();
-        await Until(() => follower.Members.Count == 2 && leader.Members.Count == 2 && follower.Leader is not null, "both nodes know the members and the leader");
+        await Until(
+            () => follower.Members.Count == 2 && leader.Members.Count == 2 && follower.Leader is not null,
+            "both nodes know the members and the leader");
         // The follower's second heartbeat is sent at a random point in its interval.
         await Task.Delay(leaseDuration);
         // A stall on the test machine causes extra reads, so one of up to six windows has to show the idle rate.
         var (idle, leading) = (double.MaxValue, double.MaxValue);
         for (var window = 0; window < 6 && (idle > 1.25 || leading > 3.25); window++)
         {
-            var (before, beforeLeading, started) = (followerProxy.RoundTrips, leaderProxy.RoundTrips, BootClock.Instance.GetTimestamp());
+            var (before, beforeLeading, started) =
+                (followerProxy.RoundTrips, leaderProxy.RoundTrips, BootClock.Instance.GetTimestamp());
             await Task.Delay(leaseDuration * 4);
             var leases = BootClock.Instance.GetElapsedTime(started) / leaseDuration;
-            (idle, leading) = ((followerProxy.RoundTrips - before) / leases, (leaderProxy.RoundTrips - beforeLeading) / leases);
-            output.WriteLine($"Requests per lease duration, over {leases:0.00}: follower {idle:0.00}, leader {leading:0.00}");
+            (idle, leading) =
+                ((followerProxy.RoundTrips - before) / leases, (leaderProxy.RoundTrips - beforeLeading) / leases);
+            output.WriteLine(
+                $"Requests per lease duration, over {leases:0.00}: follower {idle:0.00}, leader {leading:0.00}");
         }
 
         Assert.True(idle <= 1.25, $"The follower sent {idle:0.00} requests per lease duration.");
-        Assert.True(leading <= 3.25, $"The leader sent {leading:0.00} requests per lease duration, but renews only three times.");
+        Assert.True(
+            leading <= 3.25,
+            $"The leader sent {leading:0.00} requests per lease duration, but renews only three times.");
         Assert.True(leader.IsLeader);
     }
 
@@ -50,8 +57,13 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
         await Until(() => leader.Members.Count == 2 && first.Members.Count == 2, "both nodes list two members");
         for (var heartbeat = 0; heartbeat < 2; heartbeat++)
         {
-            var (leaderHeartbeat, followerHeartbeat) = (LastHeartbeatOf("leader", first), LastHeartbeatOf("first", leader));
-            await Until(() => LastHeartbeatOf("leader", first) > leaderHeartbeat && LastHeartbeatOf("first", leader) > followerHeartbeat, "each node sees a newer heartbeat of the other");
+            var (leaderHeartbeat, followerHeartbeat) =
+                (LastHeartbeatOf("leader", first), LastHeartbeatOf("first", leader));
+            await Until(
+                () =>
+                    LastHeartbeatOf("leader", first) > leaderHeartbeat &&
+                    LastHeartbeatOf("first", leader) > followerHeartbeat,
+                "each node sees a newer heartbeat of the other");
         }
 
         await using var second = Candidate("second", leaseDuration);
@@ -61,7 +73,8 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
         await Until(() => leader.Members.Count == 2, "the leader sees that a member has left");
         Assert.True(leader.IsLeader);
 
-        static DateTimeOffset? LastHeartbeatOf(string node, Candidate seenBy) => seenBy.Members.FirstOrDefault(m => m.Id.NodeId == node)?.LastHeartbeat;
+        static DateTimeOffset? LastHeartbeatOf(string node, Candidate seenBy) =>
+            seenBy.Members.FirstOrDefault(m => m.Id.NodeId == node)?.LastHeartbeat;
     }
 
     [Fact]

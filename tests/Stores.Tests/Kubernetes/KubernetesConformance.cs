@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 /// Runs the conformance suite on a real API server. An election stores nothing but Leases, so deleting them simulates
 /// data loss.
 /// </summary>
-public sealed class KubernetesConformance(KubernetesServer server) : StoreConformance<KubernetesStore>, IClassFixture<KubernetesServer>
+public sealed class KubernetesConformance(KubernetesServer server)
+    : StoreConformance<KubernetesStore>, IClassFixture<KubernetesServer>
 {
     private string _namespace = "";
 
@@ -22,8 +23,10 @@ public sealed class KubernetesConformance(KubernetesServer server) : StoreConfor
     protected override async Task<int> CountWaitingAsync(string election)
     {
         using var client = server.Client();
-        var leases = await client.CoordinationV1.ListNamespacedLeaseAsync(_namespace, fieldSelector: $"metadata.name={LeaseNames.Members(election)}");
-        return leases.Items.SelectMany(l => l.Metadata.Annotations ?? new Dictionary<string, string>()).Count(a => a.Key.Contains("/w.", StringComparison.Ordinal));
+        var leases = await client.CoordinationV1.ListNamespacedLeaseAsync(
+            _namespace, fieldSelector: $"metadata.name={LeaseNames.Members(election)}");
+        return leases.Items.SelectMany(l => l.Metadata.Annotations ?? new Dictionary<string, string>())
+            .Count(a => a.Key.Contains("/w.", StringComparison.Ordinal));
     }
 
     private async Task WipeAsync()

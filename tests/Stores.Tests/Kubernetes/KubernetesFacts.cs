@@ -34,7 +34,9 @@ public abstract class KubernetesFacts(KubernetesServer server) : StoreTestBase("
         new(Election, store ?? Store(), new ElectionOptions { NodeId = node, LeaseDuration = leaseDuration });
 
     protected async Task<V1Lease?> LeaseAsync(string? name = null) =>
-        (await Client.CoordinationV1.ListNamespacedLeaseAsync(Namespace, fieldSelector: $"metadata.name={name ?? Election}")).Items.SingleOrDefault();
+        (await Client.CoordinationV1.ListNamespacedLeaseAsync(
+            Namespace, fieldSelector: $"metadata.name={name ?? Election}")).Items
+            .SingleOrDefault();
 
     /// <summary>Grants the user <c>worker</c> a role in the test's namespace.</summary>
     protected async Task GrantAsync(V1Role role)
@@ -43,13 +45,16 @@ public abstract class KubernetesFacts(KubernetesServer server) : StoreTestBase("
         var binding = new V1RoleBinding
         {
             Metadata = new V1ObjectMeta { Name = role.Metadata.Name },
-            RoleRef = new V1RoleRef { ApiGroup = "rbac.authorization.k8s.io", Kind = "Role", Name = role.Metadata.Name },
+            RoleRef =
+                new V1RoleRef { ApiGroup = "rbac.authorization.k8s.io", Kind = "Role", Name = role.Metadata.Name },
             Subjects = [new Rbacv1Subject { Kind = "User", Name = "worker", ApiGroup = "rbac.authorization.k8s.io" }],
         };
         await Client.RbacAuthorizationV1.CreateNamespacedRoleBindingAsync(binding, Namespace);
     }
 
     protected async Task UntilQueuedAsync(int count) => await Until(
-        async () => (await LeaseAsync(LeaseNames.Members(Election)))?.Metadata.Annotations?.Count(a => a.Key.Contains("/w.", StringComparison.Ordinal)) == count,
+        async () =>
+            (await LeaseAsync(LeaseNames.Members(Election)))?.Metadata.Annotations?.Count(a =>
+                a.Key.Contains("/w.", StringComparison.Ordinal)) == count,
         $"{count} candidates are in the queue");
 }

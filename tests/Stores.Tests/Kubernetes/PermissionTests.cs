@@ -17,7 +17,8 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     public async Task A_starting_server_that_refuses_everything_is_not_a_missing_permission(HttpStatusCode status)
     {
         var isStarting = true;
-        using var client = CreateInterceptedClient(_ => Volatile.Read(ref isStarting) ? RequestInterceptor.CreateErrorResponse(status, Denial) : null);
+        using var client = CreateInterceptedClient(_ =>
+            Volatile.Read(ref isStarting) ? RequestInterceptor.CreateErrorResponse(status, Denial) : null);
         var store = Store(client);
         Assert.False((await FailAsync(store)).IsPermissionDenied);
         Volatile.Write(ref isStarting, false);
@@ -28,9 +29,10 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     public async Task A_node_that_starts_before_its_role_binding_is_loaded_leads()
     {
         var reviews = 0;
-        using var client = CreateInterceptedClient(request => IsReview(request) && Interlocked.Increment(ref reviews) <= 12
-            ? new HttpResponseMessage { Content = new StringContent("""{"spec":{},"status":{"allowed":false}}""") }
-            : null);
+        using var client = CreateInterceptedClient(request =>
+            IsReview(request) && Interlocked.Increment(ref reviews) <= 12
+                ? new HttpResponseMessage { Content = new StringContent("""{"spec":{},"status":{"allowed":false}}""") }
+                : null);
         await Acquire(Store(client), CreateCandidacy("node-1"));
     }
 
@@ -38,9 +40,10 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     public async Task A_node_whose_requests_are_denied_briefly_after_its_review_leads()
     {
         var requests = 0;
-        using var client = CreateInterceptedClient(request => !IsReview(request) && Interlocked.Increment(ref requests) <= 3
-            ? RequestInterceptor.CreateErrorResponse(HttpStatusCode.Forbidden, Denial)
-            : null);
+        using var client = CreateInterceptedClient(request =>
+            !IsReview(request) && Interlocked.Increment(ref requests) <= 3
+                ? RequestInterceptor.CreateErrorResponse(HttpStatusCode.Forbidden, Denial)
+                : null);
         await Acquire(Store(client), CreateCandidacy("node-1"));
     }
 
@@ -94,7 +97,8 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     private k8s.Kubernetes CreateInterceptedClient(Func<HttpRequestMessage, HttpResponseMessage?> respond) =>
         new(Server.Configuration(namespaceName: Namespace), new RequestInterceptor(respond));
 
-    private KubernetesStore Store(IKubernetes client) => DisposeAfterTest(new KubernetesStore(client, Namespace, new QuickRetries()));
+    private KubernetesStore Store(IKubernetes client) =>
+        DisposeAfterTest(new KubernetesStore(client, Namespace, new QuickRetries()));
 
     private Task<StoreUnavailableException> FailAsync(KubernetesStore store) =>
         Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));

@@ -10,8 +10,10 @@ public sealed class UseKubernetesTests(KubernetesServer server) : KubernetesFact
 {
     [Fact]
     public Task Hosts_configured_with_options_hand_over_leadership() =>
-        TwoHosts.AssertHandoverAsync(election => election.UseKubernetes(new KubernetesOptions(Server.Configuration(namespaceName: Namespace))));
+        TwoHosts.AssertHandoverAsync(election =>
+            election.UseKubernetes(new KubernetesOptions(Server.Configuration(namespaceName: Namespace))));
 
     [Fact]
-    public Task Hosts_configured_with_an_existing_client_hand_over_leadership() => TwoHosts.AssertHandoverAsync(election => election.UseKubernetes(_ => Client, Namespace));
+    public Task Hosts_configured_with_an_existing_client_hand_over_leadership() =>
+        TwoHosts.AssertHandoverAsync(election => election.UseKubernetes(_ => Client, Namespace));
 }

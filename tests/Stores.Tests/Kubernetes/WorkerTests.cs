@@ -24,7 +24,8 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     [Fact]
     public async Task The_permissions_of_the_shipped_role_are_sufficient()
     {
-        var objects = await KubernetesYaml.LoadAllFromFileAsync(Path.Combine(SourceFolder.Root, "deploy", "kubernetes", "role.yaml"));
+        var objects = await KubernetesYaml.LoadAllFromFileAsync(
+            Path.Combine(SourceFolder.Root, "deploy", "kubernetes", "role.yaml"));
         var (role, binding) = (objects.OfType<V1Role>().Single(), objects.OfType<V1RoleBinding>().Single());
         Assert.Equal((role.Kind, role.Metadata.Name), (binding.RoleRef.Kind, binding.RoleRef.Name));
         await GrantAsync(role);
@@ -34,16 +35,27 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
             Spec = new V1SubjectAccessReviewSpec
             {
                 User = "worker",
-                ResourceAttributes = new V1ResourceAttributes { Group = "coordination.k8s.io", Resource = "leases", Verb = "list", NamespaceProperty = Namespace },
+                ResourceAttributes = new V1ResourceAttributes
+                {
+                    Group = "coordination.k8s.io",
+                    Resource = "leases",
+                    Verb = "list",
+                    NamespaceProperty = Namespace,
+                },
             },
         };
-        await Until(async () => (await Client.AuthorizationV1.CreateSubjectAccessReviewAsync(review)).Status.Allowed, "the role is in effect");
+        await Until(
+            async () => (await Client.AuthorizationV1.CreateSubjectAccessReviewAsync(review)).Status.Allowed,
+            "the role is in effect");
 
         await using var first = await WorkerInProcess.StartAsync(Flags("n1"));
         await first.WaitUntilLeaderAsync();
         await using var second = await WorkerInProcess.StartAsync(Flags("n2"));
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2, "two members are listed");
-        await Wait.UntilAsync(async () => (await second.JsonAsync("/jobs")).GetArrayLength() > 0, "the job states are listed");
+        await Wait.UntilAsync(
+            async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2,
+            "two members are listed");
+        await Wait.UntilAsync(
+            async () => (await second.JsonAsync("/jobs")).GetArrayLength() > 0, "the job states are listed");
         await first.StopAsync();
         await second.WaitUntilLeaderAsync();
     }
@@ -54,7 +66,10 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         await using var first = new WorkerProcess(Flags("n1", "admin", "60s"));
         await Wait.UntilAsync(() => first.BecameLeader, "the first leads", within: s_startupTimeout);
         await using var second = new WorkerProcess(Flags("n2", "admin", "60s"));
-        await Wait.UntilAsync(() => second.Output.Any(l => l.Contains("NEW LEADER n1", StringComparison.Ordinal)), "the second follows", within: s_startupTimeout);
+        await Wait.UntilAsync(
+            () => second.Output.Any(l => l.Contains("NEW LEADER n1", StringComparison.Ordinal)),
+            "the second follows",
+            within: s_startupTimeout);
         Signal.Send(first.Id, Signal.Kill);
         await Until(() => second.BecameLeader, "the second leads");
     }
@@ -64,10 +79,16 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     {
         await using var worker = new WorkerProcess(Flags("n1"));
         Assert.Equal(2, await worker.WaitForExitAsync());
-        Assert.StartsWith($"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, patch leases in namespace '{Namespace}'", worker.Errors[^1]);
-        Assert.EndsWith("; grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml", worker.Errors[^1]);
+        Assert.StartsWith(
+            $"kubernetes https://127.0.0.1:{Server.Port} does not allow this node to create, list, watch, " +
+            $"patch leases in namespace '{Namespace}'",
+            worker.Errors[^1]);
+        Assert.EndsWith(
+            "; grant it the verbs create, list, watch and patch on leases, as in deploy/kubernetes/role.yaml",
+            worker.Errors[^1]);
     }
 
     private string Flags(string node, string token = "worker", string leaseDuration = "6s") =>
-        $"--store kubernetes --kubeconfig {KubernetesServer.Kubeconfig(_folder, Server.Port, token)} --namespace {Namespace} --node-id {node} --lease-duration {leaseDuration}";
+        $"--store kubernetes --kubeconfig {KubernetesServer.Kubeconfig(_folder, Server.Port, token)} --namespace " +
+        $"{Namespace} --node-id {node} --lease-duration {leaseDuration}";
 }

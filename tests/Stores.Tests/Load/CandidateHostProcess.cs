@@ -7,8 +7,10 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Load;
 
 /// <summary>A process that hosts many candidates.</summary>
-internal sealed class CandidateHostProcess(string name, string store, string connection, int elections, int candidates, TimeSpan leaseDuration)
-    : ControlledProcess(name, CreateStartInfo(name, store, connection, [elections, candidates, (int)leaseDuration.TotalMilliseconds]))
+internal sealed class CandidateHostProcess(
+    string name, string store, string connection, int elections, int candidates, TimeSpan leaseDuration)
+    : ControlledProcess(
+        name, CreateStartInfo(name, store, connection, [elections, candidates, (int)leaseDuration.TotalMilliseconds]))
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(20);
 
@@ -51,12 +53,14 @@ internal sealed class CandidateHostProcess(string name, string store, string con
             .. numbers.Select(n => n.ToString(CultureInfo.InvariantCulture)),
         ])
     {
-        Environment = { [CrowdCommand.ConnectionVariable] = connection, [Variables.Owner] = $"{Environment.ProcessId}" },
+        Environment =
+            { [CrowdCommand.ConnectionVariable] = connection, [Variables.Owner] = $"{Environment.ProcessId}" },
     };
 
     private async Task<int> QueryNumberAsync(string command)
     {
         SendCommand(command);
-        return int.Parse((await WaitForLineAsync(command, ResponseTimeout)).Split(' ')[1], CultureInfo.InvariantCulture);
+        return int.Parse(
+            (await WaitForLineAsync(command, ResponseTimeout)).Split(' ')[1], CultureInfo.InvariantCulture);
     }
 }

@@ -23,7 +23,8 @@ public sealed class LoadTests(ITestOutputHelper output)
     {
         await using var server = new RedisServer();
         await server.StartAsync();
-        await RunAsync("redis", server, processes: 4, elections: 1, candidates: 250, LeaseDuration * 2, () => CountRedisRequestsAsync(server));
+        await RunAsync("redis", server, processes: 4, elections: 1, candidates: 250, LeaseDuration * 2, () =>
+            CountRedisRequestsAsync(server));
     }
 
     [Fact, FullTier]
@@ -31,7 +32,8 @@ public sealed class LoadTests(ITestOutputHelper output)
     {
         await using var server = new RedisServer();
         await server.StartAsync();
-        await RunAsync("redis", server, processes: 2, elections: 2000, candidates: 1, LeaseDuration, () => CountRedisRequestsAsync(server));
+        await RunAsync("redis", server, processes: 2, elections: 2000, candidates: 1, LeaseDuration, () =>
+            CountRedisRequestsAsync(server));
     }
 
     [Fact, FullTier]
@@ -39,7 +41,8 @@ public sealed class LoadTests(ITestOutputHelper output)
     {
         await using var server = new PostgresServer();
         await server.StartAsync();
-        await RunAsync("postgres", server, processes: 2, elections: 1, candidates: 100, LeaseDuration, () => CountPostgresRequestsAsync(server));
+        await RunAsync("postgres", server, processes: 2, elections: 1, candidates: 100, LeaseDuration, () =>
+            CountPostgresRequestsAsync(server));
     }
 
     [Fact, FullTier]
@@ -47,23 +50,35 @@ public sealed class LoadTests(ITestOutputHelper output)
     {
         await using var server = new PostgresServer();
         await server.StartAsync();
-        await RunAsync("postgres", server, processes: 2, elections: 500, candidates: 1, LeaseDuration, () => CountPostgresRequestsAsync(server));
+        await RunAsync("postgres", server, processes: 2, elections: 500, candidates: 1, LeaseDuration, () =>
+            CountPostgresRequestsAsync(server));
     }
 
     private async Task RunAsync(
-        string store, RealServer server, int processes, int elections, int candidates, TimeSpan leaseDuration, Func<Task<long>> requests)
+        string store,
+        RealServer server,
+        int processes,
+        int elections,
+        int candidates,
+        TimeSpan leaseDuration,
+        Func<Task<long>> requests)
     {
         var hosts = new List<CandidateHostProcess>();
         try
         {
             var startedAt = RunClock.Now;
             for (var i = 1; i <= processes; i++)
-                hosts.Add(new CandidateHostProcess($"p{i}", store, ConnectionOf(server), elections, candidates, leaseDuration));
+                hosts.Add(new CandidateHostProcess(
+                    $"p{i}", store, ConnectionOf(server), elections, candidates, leaseDuration));
             await Task.WhenAll(hosts.Select(c => c.WaitUntilCampaigningAsync(StartTimeout)));
             await UntilAllHaveLeadersAsync(hosts, elections, StartTimeout);
-            LogDuration($"{store}: {elections} elections, {processes * candidates} candidates each: every election had a leader after", RunClock.Now - startedAt);
+            LogDuration(
+                $"{store}: {elections} elections, {processes * candidates} candidates each: " +
+                "every election had a leader after",
+                RunClock.Now - startedAt);
 
-            await AssertIdleAsync(server, hosts, elections, elections * processes * candidates, leaseDuration, requests);
+            await AssertIdleAsync(
+                server, hosts, elections, elections * processes * candidates, leaseDuration, requests);
 
             startedAt = RunClock.Now;
             await (await FindHostWithMostLeadersAsync(hosts)).ResignAsync(LeaderChangeTimeout);
@@ -92,10 +107,19 @@ public sealed class LoadTests(ITestOutputHelper output)
     /// <summary>
     /// Asserts that no leader changes for one lease duration, and that the request count stays within its budget.
     /// </summary>
-    private async Task AssertIdleAsync(RealServer server, List<CandidateHostProcess> hosts, int elections, int candidates, TimeSpan leaseDuration, Func<Task<long>> requests)
+    private async Task AssertIdleAsync(
+        RealServer server,
+        List<CandidateHostProcess> hosts,
+        int elections,
+        int candidates,
+        TimeSpan leaseDuration,
+        Func<Task<long>> requests)
     {
         // The last candidates may still be joining the queue, and the others have yet to see them.
-        await Wait.UntilAsync(async () => (await Task.WhenAll(hosts.Select(c => c.MembersAsync()))).Min() >= candidates / elections, "every candidate sees all members", within: StartTimeout);
+        await Wait.UntilAsync(
+            async () => (await Task.WhenAll(hosts.Select(c => c.MembersAsync()))).Min() >= candidates / elections,
+            "every candidate sees all members",
+            within: StartTimeout);
         await ReportAsync(hosts);
         var before = (Terms: _periods.Count, Requests: await requests());
         await Task.Delay(leaseDuration);
@@ -105,10 +129,15 @@ public sealed class LoadTests(ITestOutputHelper output)
         // holder. A waiting session also reports its earlier statistics, including its startup, only when the wait
         // ends.
         var maxRequests = candidates * (server is RedisServer ? 1.5 : 8) + elections * 6 + 50;
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"  {perLease:0} requests per lease duration while idle, at most {maxRequests:0} allowed"));
-        Assert.True(perLease <= maxRequests, $"{perLease} requests per lease duration; at most {maxRequests} are allowed");
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {perLease:0} requests per lease duration while idle, at most {maxRequests:0} allowed"));
+        Assert.True(
+            perLease <= maxRequests, $"{perLease} requests per lease duration; at most {maxRequests} are allowed");
         await ReportAsync(hosts);
-        Assert.True(_periods.Count == before.Terms, string.Join('\n', _periods.Values.Where(r => r.End != "leads").Take(20)));
+        Assert.True(
+            _periods.Count == before.Terms, string.Join('\n', _periods.Values.Where(r => r.End != "leads").Take(20)));
     }
 
     private async Task ReportAsync(List<CandidateHostProcess> hosts)
@@ -117,8 +146,11 @@ public sealed class LoadTests(ITestOutputHelper output)
             _periods[(period.Election, period.Node, period.Term)] = period;
     }
 
-    private static Task UntilAllHaveLeadersAsync(List<CandidateHostProcess> hosts, int elections, TimeSpan timeout) => Wait.UntilAsync(
-        async () => (await Task.WhenAll(hosts.Select(c => c.CountAsync()))).Sum() == elections, "every election has a leader", within: timeout);
+    private static Task UntilAllHaveLeadersAsync(List<CandidateHostProcess> hosts, int elections, TimeSpan timeout) =>
+        Wait.UntilAsync(
+            async () => (await Task.WhenAll(hosts.Select(c => c.CountAsync()))).Sum() == elections,
+            "every election has a leader",
+            within: timeout);
 
     private static async Task<CandidateHostProcess> FindHostWithMostLeadersAsync(List<CandidateHostProcess> hosts)
     {
@@ -161,13 +193,16 @@ public sealed class LoadTests(ITestOutputHelper output)
         using var client = await ConnectionMultiplexer.ConnectAsync(server.ConnectionString + ",allowAdmin=true");
         var text = (string)(await client.GetDatabase().ExecuteAsync("INFO", "commandstats"))!;
         return text.Split('\n')
-            .Where(line => line.StartsWith("cmdstat_evalsha:", StringComparison.Ordinal) || line.StartsWith("cmdstat_eval:", StringComparison.Ordinal))
+            .Where(line =>
+                line.StartsWith("cmdstat_evalsha:", StringComparison.Ordinal) ||
+                line.StartsWith("cmdstat_eval:", StringComparison.Ordinal))
             .Sum(line => long.Parse(line.Split("calls=")[1].Split(',')[0], CultureInfo.InvariantCulture));
     }
 
     /// <summary>Counts transactions, because each client request is a separate one.</summary>
     private static async Task<long> CountPostgresRequestsAsync(PostgresServer server) =>
-        (long)(await server.QueryAsync("SELECT (xact_commit + xact_rollback)::bigint FROM pg_stat_database WHERE datname = current_database()"))!;
+        (long)(await server.QueryAsync(
+            "SELECT (xact_commit + xact_rollback)::bigint FROM pg_stat_database WHERE datname = current_database()"))!;
 
     private void LogDuration(string description, TimeSpan after) =>
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{description} {after.TotalSeconds:0.00} s"));

@@ -5,11 +5,14 @@ namespace AspireElection.Load;
 /// <summary>
 /// A leadership period as its process reports it. The node is known to have led from the first instant to the last.
 /// </summary>
-internal sealed record ReportedLeadership(string Election, string Node, long Term, TimeSpan First, TimeSpan Last, string End)
+internal sealed record ReportedLeadership(
+    string Election, string Node, long Term, TimeSpan First, TimeSpan Last, string End)
 {
-    public static ReportedLeadership? Parse(string line) => line.Split(' ') is ["reign", var election, var node, var term, var first, var last, var end]
-        ? new ReportedLeadership(election, node, long.Parse(term, CultureInfo.InvariantCulture), ParseTime(first), ParseTime(last), end)
-        : null;
+    public static ReportedLeadership? Parse(string line) =>
+        line.Split(' ') is ["reign", var election, var node, var term, var first, var last, var end]
+            ? new ReportedLeadership(
+                election, node, long.Parse(term, CultureInfo.InvariantCulture), ParseTime(first), ParseTime(last), end)
+            : null;
 
     /// <summary>Only differences matter, and all processes use the same wall clock.</summary>
     private static TimeSpan ParseTime(string time) =>

@@ -22,10 +22,12 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
     private const int MaxMicrosecondsPerRenewal = 130;
 
     [Fact, FullTier]
-    public Task Leading_2000_elections_on_redis_stays_within_the_memory_and_cpu_budget() => AssertWithinBudgetAsync(2_000, TimeSpan.FromSeconds(1));
+    public Task Leading_2000_elections_on_redis_stays_within_the_memory_and_cpu_budget() =>
+        AssertWithinBudgetAsync(2_000, TimeSpan.FromSeconds(1));
 
     [Fact, FullTier]
-    public Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget() => AssertWithinBudgetAsync(10_000, TimeSpan.FromSeconds(10));
+    public Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget() =>
+        AssertWithinBudgetAsync(10_000, TimeSpan.FromSeconds(10));
 
     private async Task AssertWithinBudgetAsync(int elections, TimeSpan leaseDuration)
     {
@@ -34,17 +36,24 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
         string[] arguments =
         [
             Path.Combine(AppContext.BaseDirectory, "FaultNode.dll"), LeadersCommand.CommandName,
-            elections.ToString(CultureInfo.InvariantCulture), leaseDuration.TotalMilliseconds.ToString(CultureInfo.InvariantCulture),
+            elections.ToString(CultureInfo.InvariantCulture),
+            leaseDuration.TotalMilliseconds.ToString(CultureInfo.InvariantCulture),
         ];
         using var process = Process.Start(new ProcessStartInfo("dotnet", arguments)
         {
             RedirectStandardOutput = true,
-            Environment = { [CrowdCommand.ConnectionVariable] = server.ConnectionString, [Variables.Owner] = $"{Environment.ProcessId}" },
+            Environment =
+            {
+                [CrowdCommand.ConnectionVariable] = server.ConnectionString,
+                [Variables.Owner] = $"{Environment.ProcessId}",
+            },
         })!;
         var report = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(120));
         await process.WaitForExitAsync();
         var figures = report.Split(' ').Select(f => int.Parse(f, CultureInfo.InvariantCulture)).ToArray();
-        output.WriteLine($"{elections} elections, lease {leaseDuration.TotalSeconds} s: {figures[0]} bytes each, {figures[1]} µs of processor time per renewal, {figures[2]} led");
+        output.WriteLine(
+            $"{elections} elections, lease {leaseDuration.TotalSeconds} s: {figures[0]} bytes each, " +
+            $"{figures[1]} µs of processor time per renewal, {figures[2]} led");
         Assert.Equal(elections, figures[2]);
         Assert.InRange(figures[0], 1, MaxBytesPerElection);
         Assert.InRange(figures[1], 1, MaxMicrosecondsPerRenewal);

@@ -6,7 +6,9 @@ using Xunit.v3;
 
 namespace AspireElection.Stores.Tests.Mutants;
 
-/// <summary>Runs facts of this assembly in a mistaken world, as xunit runs them in this one, on servers of this one.</summary>
+/// <summary>
+/// Runs facts of this assembly in a mistaken world, as xunit runs them in this one, on servers of this one.
+/// </summary>
 internal sealed class FactRun(MistakenWorld world, IReadOnlyList<RealServer> servers)
 {
     /// <summary>Above every bound of the facts themselves.</summary>

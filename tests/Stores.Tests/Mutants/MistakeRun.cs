@@ -62,7 +62,9 @@ public sealed class EtcdMistakesTests(ITestOutputHelper output)
 /// <summary>Tries mistakes one after the other, says what caught each, and fails for those that nothing did.</summary>
 internal sealed class MistakeRun(ITestOutputHelper output)
 {
-    /// <summary>On a busy machine a fact may pass because the server took longer for something than the fact waits.</summary>
+    /// <summary>
+    /// On a busy machine a fact may pass because the server took longer for something than the fact waits.
+    /// </summary>
     private const int Tries = 3;
 
     public async Task RunAsync(RealServer server, IReadOnlyList<StoreMistake> mistakes)
@@ -93,7 +95,9 @@ internal sealed class MistakeRun(ITestOutputHelper output)
         {
             if (await facts.ComplaintOfAsync(fact) is not { } complaint)
                 continue;
-            output.WriteLine($"{mistake.Mistake.Name} | {fact.Class.Name}.{fact.Method} | {watch.Elapsed.TotalSeconds:0.0} s | {complaint}");
+            output.WriteLine(
+                $"{mistake.Mistake.Name} | {fact.Class.Name}.{fact.Method} | " +
+                $"{watch.Elapsed.TotalSeconds:0.0} s | {complaint}");
             return fact;
         }
 
@@ -108,6 +112,10 @@ public sealed class MistakePlacesTests
 {
     [Fact]
     public void Each_mistake_has_its_place_in_the_library() => Assert.Empty(LibraryCompiler.Misplaced(
-        ((StoreMistake[])[.. RedisMistakes.All, .. RedisMistakes.ThatHang, .. PostgresMistakes.All, .. PostgresMistakes.ThatHang, .. EtcdMistakes.All])
+        ((StoreMistake[])
+        [
+            .. RedisMistakes.All, .. RedisMistakes.ThatHang, .. PostgresMistakes.All, .. PostgresMistakes.ThatHang,
+            .. EtcdMistakes.All,
+        ])
             .Select(m => m.Mistake)));
 }

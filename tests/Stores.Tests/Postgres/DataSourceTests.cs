@@ -17,13 +17,16 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     [InlineData("Multiplexing=true")]
     public async Task The_schema_does_not_stay_on_a_pooled_connection(string pooling)
     {
-        var source = DisposeAfterTest(NpgsqlDataSource.Create($"{Server.ConnectionString};Maximum Pool Size=1;{pooling}"));
+        var source =
+            DisposeAfterTest(NpgsqlDataSource.Create($"{Server.ConnectionString};Maximum Pool Size=1;{pooling}"));
         var store = DisposeAfterTest(new PostgresStore(source, Clock) { Schema = _name });
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         await store.WriteAsync(grant.Term, "key", "value", TestCancellation);
         Assert.Equal("value", (await store.ReadAsync(Election, "", TestCancellation))["key"]);
-        await using var settings = source.CreateCommand("SELECT concat(current_schema(), ' ', current_setting('synchronous_commit'))");
-        Assert.Equal($"public {await QueryScalarAsync<string>("SHOW synchronous_commit")}", await settings.ExecuteScalarAsync());
+        await using var settings =
+            source.CreateCommand("SELECT concat(current_schema(), ' ', current_setting('synchronous_commit'))");
+        Assert.Equal(
+            $"public {await QueryScalarAsync<string>("SHOW synchronous_commit")}", await settings.ExecuteScalarAsync());
         Assert.Equal(1, await QueryScalarAsync<long>($"SELECT count(*) FROM {_name}.election_ledger"));
     }
 
@@ -34,8 +37,11 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
             CREATE ROLE {_name}_owner; CREATE SCHEMA {_name} AUTHORIZATION {_name}_owner;
             CREATE ROLE {_name} LOGIN NOINHERIT PASSWORD 'secret' IN ROLE {_name}_owner
             """);
-        var login = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Username = _name, Password = "secret" };
-        await Acquire(WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}"), CreateCandidacy("node-1"));
+        var login =
+            new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Username = _name, Password = "secret" };
+        await Acquire(
+            WithInitializer(login.ConnectionString, $"SET ROLE {_name}_owner; SET search_path = {_name}"),
+            CreateCandidacy("node-1"));
         Assert.Equal("node-1", await QueryScalarAsync<string>($"SELECT node_id FROM {_name}.election_terms"));
     }
 
@@ -45,7 +51,8 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
         await Server.QueryAsync($"CREATE SCHEMA {_name}");
         var earlierRelease = CreateStore();
         var grant = await Acquire(earlierRelease, CreateCandidacy("node-1"));
-        var next = Acquire(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"), CreateCandidacy("node-2"));
+        var next =
+            Acquire(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"), CreateCandidacy("node-2"));
         await UntilWaiting(1);
         Assert.False(next.IsCompleted);
         await earlierRelease.ReleaseAsync(grant.Term, TestCancellation);
@@ -56,8 +63,11 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     public async Task Tables_in_use_on_both_search_paths_are_refused_until_a_schema_is_chosen()
     {
         await Acquire(CreateStore(), CreateCandidacy("node-1"));
-        await Acquire(DisposeAfterTest(new PostgresStore(Source, Clock) { Schema = _name }), CreateCandidacy("other", election: "other"));
-        var refused = await GetAcquireErrorAsync(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"));
+        await Acquire(
+            DisposeAfterTest(new PostgresStore(Source, Clock) { Schema = _name }),
+            CreateCandidacy("other", election: "other"));
+        var refused =
+            await GetAcquireErrorAsync(WithInitializer(Server.ConnectionString, $"SET search_path = {_name}"));
         Assert.Contains("set the store's Schema option", refused, StringComparison.Ordinal);
     }
 
@@ -77,7 +87,8 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
         var store = DisposeAfterTest(new PostgresStore(source, Clock));
         if (from == "changed later")
         {
-            Assert.Contains("No password has been provided", await GetAcquireErrorAsync(store), StringComparison.Ordinal);
+            Assert.Contains(
+                "No password has been provided", await GetAcquireErrorAsync(store), StringComparison.Ordinal);
             source.Password = Server.Password;
         }
 
@@ -86,13 +97,14 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
 
     private PostgresStore WithInitializer(string connectionString, string sql)
     {
-        var builder = new NpgsqlDataSourceBuilder($"{connectionString};No Reset On Close=true").UsePhysicalConnectionInitializer(
-            _ => throw new NotSupportedException(),
-            async connection =>
-            {
-                await using var command = new NpgsqlCommand(sql, connection);
-                await command.ExecuteNonQueryAsync();
-            });
+        var builder = new NpgsqlDataSourceBuilder($"{connectionString};No Reset On Close=true")
+            .UsePhysicalConnectionInitializer(
+                _ => throw new NotSupportedException(),
+                async connection =>
+                {
+                    await using var command = new NpgsqlCommand(sql, connection);
+                    await command.ExecuteNonQueryAsync();
+                });
         return DisposeAfterTest(new PostgresStore(DisposeAfterTest(builder.Build()), Clock));
     }
 }

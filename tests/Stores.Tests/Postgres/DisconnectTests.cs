@@ -47,15 +47,20 @@ public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(serve
         var log = new CapturingLogger();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddProvider(log);
-        builder.AddElection(Election, options => (options.NodeId, options.WarmUp) = ("node-2", false)).UsePostgres(Source);
+        builder.AddElection(Election, options => (options.NodeId, options.WarmUp) = ("node-2", false))
+            .UsePostgres(Source);
         using var host = builder.Build();
         await host.StartAsync(TestCancellation);
         await UntilWaiting(1);
         await Until(() => host.GetElection(Election).Leader is not null, "node-2 sees the leader");
 
         proxy.Cut();
-        await Until(() => string.Concat(log.Lines).Contains("There was no leader", StringComparison.Ordinal), "the failover is logged");
-        Assert.Matches(@"node-1 lost its database session; node-2 acquired .* There was no leader for \d+\.\d\d s after that", string.Concat(log.Lines));
+        await Until(
+            () => string.Concat(log.Lines).Contains("There was no leader", StringComparison.Ordinal),
+            "the failover is logged");
+        Assert.Matches(
+            @"node-1 lost its database session; node-2 acquired .* There was no leader for \d+\.\d\d s after that",
+            string.Concat(log.Lines));
         await host.StopAsync(TestCancellation);
     }
 

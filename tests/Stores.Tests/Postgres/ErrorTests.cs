@@ -17,19 +17,26 @@ public sealed class ErrorTests(PostgresServer server) : PostgresFacts(server)
     public async Task A_wrong_password_is_reported_without_revealing_it()
     {
         var message = await GetErrorMessageAsync(s => s.Password = Secret);
-        Assert.Contains("password authentication failed for user \"postgres\" (28P01); correct the password", message, StringComparison.Ordinal);
+        Assert.Contains(
+            "password authentication failed for user \"postgres\" (28P01); correct the password",
+            message,
+            StringComparison.Ordinal);
         Assert.Contains($":{Server.Port}", message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_error_for_a_missing_database_names_the_database() =>
-        Assert.Contains("database 'absent'", await GetErrorMessageAsync(s => s.Database = "absent"), StringComparison.Ordinal);
+        Assert.Contains(
+            "database 'absent'", await GetErrorMessageAsync(s => s.Database = "absent"), StringComparison.Ordinal);
 
     [Fact]
     public async Task The_error_for_an_unreachable_server_names_its_address()
     {
         using var absent = new RefusingPort();
-        Assert.Contains($"127.0.0.1:{absent.Port},", await GetErrorMessageAsync(s => (s.Host, s.Port) = ("127.0.0.1", absent.Port)), StringComparison.Ordinal);
+        Assert.Contains(
+            $"127.0.0.1:{absent.Port},",
+            await GetErrorMessageAsync(s => (s.Host, s.Port) = ("127.0.0.1", absent.Port)),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -51,7 +58,8 @@ public sealed class ErrorTests(PostgresServer server) : PostgresFacts(server)
         change(settings);
         var password = settings.Password!;
         await using var store = new PostgresStore(settings.ConnectionString, Clock);
-        var acquire = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
+        var acquire =
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
         var list = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.ListAsync(Election, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
         var observe = await Assert.ThrowsAsync<StoreUnavailableException>(async () =>

@@ -81,7 +81,10 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         await using var running = await PostgresFencedTransaction.BeginAsync(cut, TermOf("node-1", 5), LeaseDuration);
         await using var sleep = new NpgsqlCommand("SELECT pg_sleep(60)", running.Connection);
         var work = sleep.ExecuteNonQueryAsync();
-        await Until(async () => await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1, "the predecessor's statement is running");
+        await Until(
+            async () =>
+                await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1,
+            "the predecessor's statement is running");
         var next = CommitAsync(TermOf("node-2", 6));
         proxy.Cut();
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => work);
@@ -92,10 +95,13 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     [Fact]
     public async Task The_timeouts_apply_to_the_transaction_and_do_not_stay_on_the_pooled_connection()
     {
-        var settings = new NpgsqlConnectionStringBuilder(Server.ConnectionString) { NoResetOnClose = true, MaxPoolSize = 1 };
+        var settings =
+            new NpgsqlConnectionStringBuilder(Server.ConnectionString) { NoResetOnClose = true, MaxPoolSize = 1 };
         await using var source = NpgsqlDataSource.Create(settings.ConnectionString);
-        const string Show = "SELECT current_setting('idle_in_transaction_session_timeout') || ' ' || current_setting('lock_timeout')";
-        await using (var fenced = await PostgresFencedTransaction.BeginAsync(source, TermOf("node-1", 5), TimeSpan.FromSeconds(20)))
+        const string Show =
+            "SELECT current_setting('idle_in_transaction_session_timeout') || ' ' || current_setting('lock_timeout')";
+        await using (var fenced =
+            await PostgresFencedTransaction.BeginAsync(source, TermOf("node-1", 5), TimeSpan.FromSeconds(20)))
         {
             await using var inside = new NpgsqlCommand(Show, fenced.Connection);
             Assert.Equal("20s 41s", await inside.ExecuteScalarAsync());

@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Tests.Postgres;
 [Collection(SharedPostgres.Name)]
 public sealed class FollowerTests(PostgresServer server, ITestOutputHelper output) : PostgresFacts(server)
 {
-    private const string LastHeartbeatSql = "SELECT last_heartbeat FROM node_records WHERE election = $1 AND id = 'follower'";
+    private const string LastHeartbeatSql =
+        "SELECT last_heartbeat FROM node_records WHERE election = $1 AND id = 'follower'";
 
     [Fact]
     [FullTier]
@@ -18,11 +19,16 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         await using var proxy = new CountingProxy(Server.Port);
         await using var leader = new Candidate(Election, CreateStore(), new ElectionOptions { NodeId = "leader" });
         await leader.UntilLeadingAsync().WaitAsync(WaitTimeout);
-        await using var follower = new Candidate(Election, CreateStore(Through(proxy)), new ElectionOptions { NodeId = "follower" });
+        await using var follower =
+            new Candidate(Election, CreateStore(Through(proxy)), new ElectionOptions { NodeId = "follower" });
         await follower.StartAsync();
         await UntilElapsedAsync(TimeSpan.FromSeconds(25));
         Assert.Equal(("leader", Role.Follower), (follower.Leader?.NodeId, follower.Role));
-        var (before, lastHeartbeat, trips, requests) = (Clock.GetTimestamp(), await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election), proxy.RoundTrips, proxy.Requests);
+        var (before, lastHeartbeat, trips, requests) = (
+            Clock.GetTimestamp(),
+            await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election),
+            proxy.RoundTrips,
+            proxy.Requests);
         for (var second = 0; second < 60; second++)
         {
             await UntilElapsedAsync(TimeSpan.FromSeconds(1));
@@ -37,17 +43,28 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         // These round trips only restart the wait, and a handover benchmark must not count them as requests.
         Assert.Equal(requests, proxy.Requests);
         // The follower's heartbeat is current, and it still sees the leader.
-        Assert.InRange(await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election) - lastHeartbeat, TimeSpan.FromSeconds(45), TimeSpan.FromSeconds(75));
+        Assert.InRange(
+            await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election) - lastHeartbeat,
+            TimeSpan.FromSeconds(45),
+            TimeSpan.FromSeconds(75));
         Assert.Equal(("leader", Role.Follower), (follower.Leader?.NodeId, follower.Role));
         Assert.Equal(2, follower.Members.Count);
         Assert.Null(follower.StoreError);
 
         // A change is sent immediately.
         follower.Priority = -2;
-        await Until(async () => await QueryScalarAsync<int>("SELECT priority FROM node_records WHERE election = $1 AND id = 'follower'", Election) == -2, "the follower's new priority is recorded");
+        await Until(
+            async () =>
+                await QueryScalarAsync<int>(
+                    "SELECT priority FROM node_records WHERE election = $1 AND id = 'follower'", Election) == -2,
+            "the follower's new priority is recorded");
         await leader.ResignAsync();
         await Until(() => follower.IsLeader, "the follower leads");
-        await Until(async () => await QueryScalarAsync<string>("SELECT status FROM node_records WHERE election = $1 AND id = 'follower'", Election) == "leader", "the follower is listed as the leader");
+        await Until(
+            async () =>
+                await QueryScalarAsync<string>(
+                    "SELECT status FROM node_records WHERE election = $1 AND id = 'follower'", Election) == "leader",
+            "the follower is listed as the leader");
 
         static async Task UntilElapsedAsync(TimeSpan duration)
         {
@@ -60,21 +77,30 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     [FullTier]
     public async Task A_wait_that_times_out_is_restarted_in_the_same_session()
     {
-        const string Waiting = "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower' AND wait_event = 'advisory'";
+        const string Waiting =
+            "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower' " +
+            "AND wait_event = 'advisory'";
         await Acquire(CreateStore(), CreateCandidacy("leader"));
         _ = Acquire(CreateStore(), CreateCandidacy("follower"));
-        await Until(async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is waiting");
+        await Until(
+            async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1,
+            "the follower is waiting");
         var (session, since) = (await QueryScalarAsync<int>(Waiting), Clock.GetTimestamp());
         var waits = new HashSet<DateTime>();
-        while ((waits.Count < 3 || Since(since) < WaitStatement.MaxDuration * 2) && Since(since) < WaitStatement.MaxDuration * 3)
+        while ((waits.Count < 3 || Since(since) < WaitStatement.MaxDuration * 2) &&
+            Since(since) < WaitStatement.MaxDuration * 3)
         {
-            waits.Add(await QueryScalarAsync<DateTime>("SELECT max(query_start) FROM pg_stat_activity WHERE pid = $1", session));
+            waits.Add(
+                await QueryScalarAsync<DateTime>(
+                    "SELECT max(query_start) FROM pg_stat_activity WHERE pid = $1", session));
             using var moment = new PeriodicTimer(TimeSpan.FromMilliseconds(200), Clock);
             await moment.WaitForNextTickAsync();
         }
 
         Assert.InRange(waits.Count, 3, int.MaxValue);
-        await Until(async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1, "the follower is still waiting");
+        await Until(
+            async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1,
+            "the follower is still waiting");
         Assert.Equal(session, await QueryScalarAsync<int>(Waiting));
     }
 
@@ -87,7 +113,9 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         var lastHeartbeat = await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election);
         var waiting = Acquire(store, candidacy);
         await UntilWaiting(1);
-        await Until(async () => await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election) > lastHeartbeat, "the follower's heartbeat is updated");
+        await Until(
+            async () => await QueryScalarAsync<DateTime>(LastHeartbeatSql, Election) > lastHeartbeat,
+            "the follower's heartbeat is updated");
         await TerminateHolderAsync();
         Assert.True((await waiting).Term.Token > leader.Term.Token);
     }
@@ -110,5 +138,8 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     private async Task SendHeartbeatAsync(PostgresStore store, Candidacy candidacy) =>
-        await store.HeartbeatAsync(new Member(Election, candidacy.Id, Role.Candidate, 0, null, 0), CancellationToken.None).AsTask().WaitAsync(WaitTimeout);
+        await store.HeartbeatAsync(
+            new Member(Election, candidacy.Id, Role.Candidate, 0, null, 0), CancellationToken.None)
+            .AsTask()
+            .WaitAsync(WaitTimeout);
 }

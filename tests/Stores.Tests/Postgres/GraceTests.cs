@@ -20,7 +20,10 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await using var one = StartWorker("frozen-1");
         await using var two = StartWorker("frozen-2");
         await using var three = StartWorker("dead");
-        await Wait.UntilAsync(async () => await CountWaitingAsync() == 3, "the workers start and wait in the queue", within: LeaseDuration);
+        await Wait.UntilAsync(
+            async () => await CountWaitingAsync() == 3,
+            "the workers start and wait in the queue",
+            within: LeaseDuration);
 
         // The server notices within the connection check interval, well before a waiter would restart its wait.
         var killed = Clock.GetTimestamp();
@@ -36,7 +39,9 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
         var next = await waiting;
         Assert.Equal("now-alive", next.Term.Candidate.NodeId);
-        Assert.True(Since(released) >= TimeSpan.FromMilliseconds(190), "The frozen candidates were not given their head starts.");
+        Assert.True(
+            Since(released) >= TimeSpan.FromMilliseconds(190),
+            "The frozen candidates were not given their head starts.");
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(released), "The handover past two frozen candidates");
 
         // The candidates that missed their slots wait again, and one of them acquires the next term.
@@ -51,16 +56,25 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     [FullTier]
     public async Task A_waiter_queues_again_after_ten_seconds_so_that_it_does_not_hold_back_vacuum()
     {
-        const string Oldest = "SELECT coalesce(max(age(backend_xmin)), 0) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter'";
+        const string Oldest =
+            "SELECT coalesce(max(age(backend_xmin)), 0) FROM pg_stat_activity WHERE application_name = " +
+            "'AspireElection 0 waiter'";
         var store = CreateStore();
         var leader = await Acquire(store, CreateCandidacy("leader"));
         var waiting = Acquire(CreateStore(), CreateCandidacy("waiter"));
-        await Until(async () => await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter' AND wait_event = 'advisory'") == 1, "the candidate is waiting");
+        await Until(
+            async () =>
+                await QueryScalarAsync<long>(
+                    "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 waiter' AND " +
+                    "wait_event = 'advisory'") == 1,
+            "the candidate is waiting");
         await QueryScalarAsync<object>("CREATE TABLE IF NOT EXISTS grace_tests (id int); SELECT 1");
         for (var write = 0; write < 50; write++)
             await QueryScalarAsync<object>("INSERT INTO grace_tests VALUES (1) RETURNING id");
         Assert.True(await QueryScalarAsync<int>(Oldest) >= 50);
-        await Until(async () => await QueryScalarAsync<int>(Oldest) < 50 && await CountWaitingAsync() == 1, "the candidate has restarted its wait");
+        await Until(
+            async () => await QueryScalarAsync<int>(Oldest) < 50 && await CountWaitingAsync() == 1,
+            "the candidate has restarted its wait");
         await store.ReleaseAsync(leader.Term, CancellationToken.None);
         await waiting;
     }
@@ -97,9 +111,13 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await Acquire(store, CreateCandidacy("leader"));
         _ = Acquire(store, CreateCandidacy("waiter"));
         await UntilWaiting(1);
-        Assert.Equal(0L, await QueryScalarAsync<long>("SELECT count(*) FROM election_terms WHERE election LIKE 'AspireElection rehearsal%'"));
+        Assert.Equal(
+            0L,
+            await QueryScalarAsync<long>(
+                "SELECT count(*) FROM election_terms WHERE election LIKE 'AspireElection rehearsal%'"));
     }
 
     private WorkerProcess StartWorker(string node) => new(
-        $"--node-id {node} --lock-name {Election} --lease-duration {LeaseDuration.TotalSeconds}s", $"ConnectionStrings__postgres={Server.ConnectionString}");
+        $"--node-id {node} --lock-name {Election} --lease-duration {LeaseDuration.TotalSeconds}s",
+        $"ConnectionStrings__postgres={Server.ConnectionString}");
 }

@@ -17,7 +17,9 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
 
     private long Key => AdvisoryLockKeys.LegacyKeyFor(Election);
 
-    private string CountQueuedSql => $"SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND (classid::bigint << 32 | objid::bigint) = {Key}";
+    private string CountQueuedSql =>
+        "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND (classid::bigint << 32 | " +
+        $"objid::bigint) = {Key}";
 
     [Fact]
     public async Task A_candidate_succeeds_an_old_leader_and_excludes_an_old_follower_until_it_resigns()
@@ -62,22 +64,34 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
         await store.ReleaseAsync(grant.Term, TestCancellation);
         await follower.WaitAsync(WaitTimeout);
         // The session is still open, so the lock was released explicitly.
-        Assert.Equal(1, await QueryScalarAsync<long>("SELECT count(*) FROM election_terms JOIN pg_stat_activity ON pid = backend_pid WHERE election = $1", Election));
+        Assert.Equal(
+            1,
+            await QueryScalarAsync<long>(
+                "SELECT count(*) FROM election_terms JOIN pg_stat_activity ON pid = backend_pid WHERE election = $1",
+                Election));
     }
 
     [Fact, FullTier]
     public async Task A_wait_for_the_legacy_lock_that_times_out_is_restarted_in_the_same_session()
     {
-        const string WaitStartSql = "SELECT max(query_start) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 patient' AND wait_event = 'advisory'";
+        const string WaitStartSql =
+            "SELECT max(query_start) FROM pg_stat_activity WHERE application_name = 'AspireElection 0 patient' AND " +
+            "wait_event = 'advisory'";
         var leader = await StartOldLeaderAsync();
         var campaign = Campaign(CreateStore(), CreateCandidacy("patient"));
         await Until(async () => await QueryScalarAsync<long>(CountQueuedSql) == 1, "the candidate is waiting");
-        var (since, session) = (await QueryScalarAsync<DateTime>(WaitStartSql), await QueryScalarAsync<int>(CountQueuedSql.Replace("count(*)", "pid", StringComparison.Ordinal)));
-        await Until(async () => await QueryScalarAsync<object>(WaitStartSql) is DateTime again && again > since, "the candidate has restarted its wait");
+        var (since, session) = (
+            await QueryScalarAsync<DateTime>(WaitStartSql),
+            await QueryScalarAsync<int>(CountQueuedSql.Replace("count(*)", "pid", StringComparison.Ordinal)));
+        await Until(
+            async () => await QueryScalarAsync<object>(WaitStartSql) is DateTime again && again > since,
+            "the candidate has restarted its wait");
 
         await leader.RunAsync([new(Resign)], TestCancellation);
         await campaign.WaitAsync(WaitTimeout);
-        Assert.Equal(session, await QueryScalarAsync<int>("SELECT backend_pid FROM election_terms WHERE election = $1", Election));
+        Assert.Equal(
+            session,
+            await QueryScalarAsync<int>("SELECT backend_pid FROM election_terms WHERE election = $1", Election));
     }
 
     [Fact]
@@ -87,7 +101,9 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
         var campaign = Campaign(CreateStore(), CreateCandidacy("new"));
         var (_, follower) = await QueueOldFollowerAsync();
 
-        await leader.RunAsync([new("BEGIN"), new($"SELECT FROM election_terms WHERE election = '{Election}' FOR UPDATE"), new(Resign)], TestCancellation);
+        await leader.RunAsync(
+            [new("BEGIN"), new($"SELECT FROM election_terms WHERE election = '{Election}' FOR UPDATE"), new(Resign)],
+            TestCancellation);
         await follower.WaitAsync(WaitTimeout);
         Assert.False(campaign.IsCompletedSuccessfully);
     }
@@ -96,7 +112,9 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
     public async Task A_frozen_candidate_loses_its_reservation()
     {
         var leader = await StartOldLeaderAsync();
-        var frozen = DisposeAfterTest(new WorkerProcess($"--store postgres --lock-name {Election} --lease-duration 60s", $"ConnectionStrings__postgres={Server.ConnectionString}"));
+        var frozen = DisposeAfterTest(new WorkerProcess(
+            $"--store postgres --lock-name {Election} --lease-duration 60s",
+            $"ConnectionStrings__postgres={Server.ConnectionString}"));
         await frozen.WaitUntilListeningAsync();
         var (_, follower) = await QueueOldFollowerAsync();
 
@@ -111,7 +129,12 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
         var store = CreateStore();
         await store.ReleaseAsync((await Acquire(store, CreateCandidacy("first"))).Term, TestCancellation);
         var leader = await OpenAsync();
-        await leader.RunAsync([new($"SELECT pg_advisory_lock({Key})"), new($"UPDATE election_terms SET token = token + 1, lock_key = {Key} WHERE election = '{Election}'")], TestCancellation);
+        await leader.RunAsync(
+            [
+                new($"SELECT pg_advisory_lock({Key})"),
+                new($"UPDATE election_terms SET token = token + 1, lock_key = {Key} WHERE election = '{Election}'"),
+            ],
+            TestCancellation);
         return leader;
     }
 
@@ -120,7 +143,9 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
         await Until(async () => await QueryScalarAsync<long>(CountQueuedSql) == 1, "the candidate waits");
         var session = await OpenAsync();
         var granted = session.RunAsync([new($"SELECT pg_advisory_lock({Key})")], TestCancellation);
-        await Until(async () => await QueryScalarAsync<long>(CountQueuedSql) == 2, "the old follower waits behind the candidate");
+        await Until(
+            async () => await QueryScalarAsync<long>(CountQueuedSql) == 2,
+            "the old follower waits behind the candidate");
         return (session, granted);
     }
 

@@ -20,6 +20,7 @@ public sealed class NodeRecordTests(PostgresServer server) : PostgresFacts(serve
         Assert.Equal(Role.Follower, members.Single(m => m.Id.NodeId == "past").Role);
 
         async Task SendLeaderHeartbeatAsync(Term term) =>
-            await store.HeartbeatAsync(new Member(Election, term.Candidate, Role.Leader, 0, null, term.Token), CancellationToken.None);
+            await store.HeartbeatAsync(
+                new Member(Election, term.Candidate, Role.Leader, 0, null, term.Token), CancellationToken.None);
     }
 }

@@ -57,12 +57,14 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     {
         var owner = CreateStore(AsOwner());
         await owner.ListAsync(Election, CancellationToken.None);
-        Assert.Contains("permission denied for table", await GetAcquireErrorAsync(CreateStore(AsRole())), StringComparison.Ordinal);
+        Assert.Contains(
+            "permission denied for table", await GetAcquireErrorAsync(CreateStore(AsRole())), StringComparison.Ordinal);
         await RunAsOwnerAsync($"GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
         var store = CreateStore(AsRole());
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant, TimeSpan.FromSeconds(90)));
-        await store.HeartbeatAsync(new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, grant.Term.Token), CancellationToken.None);
+        await store.HeartbeatAsync(
+            new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, grant.Term.Token), CancellationToken.None);
         await store.WriteAsync(grant.Term, "key", "value", CancellationToken.None);
         await store.AppendAsync(grant.Term, "log", "entry", 1, CancellationToken.None);
         await store.AppendAsync(grant.Term, "log", "entry", 1, CancellationToken.None);
@@ -100,8 +102,12 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Theory]
-    [InlineData("default_transaction_read_only = on", "in a read-only transaction (25006); connect to the primary, or remove default_transaction_read_only")]
-    [InlineData("search_path = nowhere", "create a schema of the user's search path, or set Search Path in the connection string")]
+    [InlineData(
+        "default_transaction_read_only = on",
+        "in a read-only transaction (25006); connect to the primary, or remove default_transaction_read_only")]
+    [InlineData(
+        "search_path = nowhere",
+        "create a schema of the user's search path, or set Search Path in the connection string")]
     public async Task A_role_setting_that_prevents_elections_is_named_in_the_error(string setting, string message)
     {
         await RunAsOwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET {setting}");
@@ -115,7 +121,13 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         // The limits are shorter than the time between two renewals, and long enough to open a session on a busy
         // machine.
         var leaseDuration = TimeSpan.FromSeconds(8);
-        foreach (var limit in (string[])["statement_timeout", "lock_timeout", "idle_session_timeout", "idle_in_transaction_session_timeout"])
+        foreach (var limit in (string[])
+        [
+            "statement_timeout",
+            "lock_timeout",
+            "idle_session_timeout",
+            "idle_in_transaction_session_timeout",
+        ])
             await RunAsOwnerAsync($"ALTER ROLE {_name} SET {limit} = '2500ms'");
         var (one, two) = (CreateStore(AsRole()), CreateStore(AsRole()));
         var grant = await Acquire(one, CreateCandidacy("node-1", leaseDuration));
@@ -124,7 +136,9 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         while (Since(grant.AnchoredAt) < leaseDuration * 1.5 && await cadence.WaitForNextTickAsync())
         {
             Assert.Equal(RenewAnswer.Renewed, await Renew(one, grant, leaseDuration));
-            await one.HeartbeatAsync(new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, grant.Term.Token), CancellationToken.None);
+            await one.HeartbeatAsync(
+                new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, grant.Term.Token),
+                CancellationToken.None);
         }
 
         await UntilWaitingInTestDatabase(1);
@@ -137,7 +151,9 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     [InlineData("repeatable read")]
     public async Task A_user_with_a_stricter_isolation_level_loses_no_writes(string isolation)
     {
-        await RunAsOwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}; ALTER ROLE {_name} SET default_transaction_isolation = '{isolation}'");
+        await RunAsOwnerAsync(
+            $"GRANT CREATE ON SCHEMA public TO {_name}; " +
+            $"ALTER ROLE {_name} SET default_transaction_isolation = '{isolation}'");
         var store = CreateStore(AsRole());
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         var next = Acquire(CreateStore(AsRole()), CreateCandidacy("node-2"));
@@ -191,7 +207,9 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         {
             var grant = await Acquire(one, CreateCandidacy("node-1"));
             var next = Acquire(two, CreateCandidacy("node-2"));
-            await Until(async () => (long)(await RunAsOwnerAsync("SELECT count(*) FROM full_queue.election_waiters"))! == 1, "one candidate is waiting");
+            await Until(
+                async () => (long)(await RunAsOwnerAsync("SELECT count(*) FROM full_queue.election_waiters"))! == 1,
+                "one candidate is waiting");
             var released = Clock.GetTimestamp();
             await one.ReleaseAsync(grant.Term, CancellationToken.None);
             await two.ReleaseAsync((await next).Term, CancellationToken.None);
@@ -204,7 +222,11 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     {
         await RunAsOwnerAsync("CREATE TABLE node_records (id int)");
         var refused = await GetAcquireErrorAsync(CreateStore(AsOwner()));
-        Assert.Contains("the table node_records exists and does not belong to the election; rename it, or give the election a separate schema", refused, StringComparison.Ordinal);
+        Assert.Contains(
+            "the table node_records exists and does not belong to the election; rename it, " +
+            "or give the election a separate schema",
+            refused,
+            StringComparison.Ordinal);
         await using var separateStore = new PostgresStore(AsOwner(), Clock) { Schema = "of \"elections\"" };
         var grant = await Acquire(separateStore, CreateCandidacy("node-1"));
         await separateStore.WriteAsync(grant.Term, "key", "value", CancellationToken.None);
@@ -214,7 +236,8 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     [Theory]
     [InlineData("CONNECTION LIMIT 1", "(53300); raise max_connections")]
     [InlineData("PASSWORD 'another'", "password authentication failed")]
-    public async Task A_user_who_can_no_longer_connect_gets_the_reason_and_the_leader_keeps_its_lease(string change, string message)
+    public async Task A_user_who_can_no_longer_connect_gets_the_reason_and_the_leader_keeps_its_lease(
+        string change, string message)
     {
         await RunAsOwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
         var leader = CreateStore(AsRole());
@@ -236,7 +259,10 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         await Server.QueryAsync($"DROP DATABASE {_name} WITH (FORCE)");
         await renewRequested.Task.WaitAsync(WaitTimeout);
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant));
-        Assert.Contains("does not exist (3D000); create the database", await GetAcquireErrorAsync(CreateStore(AsOwner())), StringComparison.Ordinal);
+        Assert.Contains(
+            "does not exist (3D000); create the database",
+            await GetAcquireErrorAsync(CreateStore(AsOwner())),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -247,8 +273,11 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         {
             var leader = await Acquire(CreateStore($"{AsOwner()};Search Path={schema}"), CreateCandidacy("node-1"));
             var waiting = Acquire(CreateStore($"{AsOwner()};Search Path={schema}"), CreateCandidacy("node-2"));
-            await Until(async () => await RunAsOwnerAsync($"SELECT count(*) FROM {schema}.election_waiters") is 1L, "one candidate is waiting");
-            Assert.False(waiting.IsCompleted, $"Split brain in the schema {schema}: a second node leads beside {leader.Term}.");
+            await Until(
+                async () => await RunAsOwnerAsync($"SELECT count(*) FROM {schema}.election_waiters") is 1L,
+                "one candidate is waiting");
+            Assert.False(
+                waiting.IsCompleted, $"Split brain in the schema {schema}: a second node leads beside {leader.Term}.");
         }
     }
 
@@ -256,7 +285,8 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     public async Task An_existing_schema_requires_no_permission_on_the_database()
     {
         await RunAsOwnerAsync($"CREATE SCHEMA own AUTHORIZATION {_name}");
-        await Acquire(DisposeAfterTest(new PostgresStore(AsRole(), Clock) { Schema = "own" }), CreateCandidacy("node-1"));
+        await Acquire(
+            DisposeAfterTest(new PostgresStore(AsRole(), Clock) { Schema = "own" }), CreateCandidacy("node-1"));
         Assert.Equal("node-1", await RunAsOwnerAsync("SELECT node_id FROM own.election_terms"));
     }
 
@@ -266,9 +296,11 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     public async Task A_session_keeps_acquiring_leases_after_its_tables_were_dropped_or_truncated(string dataLossSql)
     {
         var store = CreateStore(AsOwner());
-        await store.ReleaseAsync((await Acquire(store, CreateCandidacy("node-1", _leaseDuration))).Term, CancellationToken.None);
+        await store.ReleaseAsync(
+            (await Acquire(store, CreateCandidacy("node-1", _leaseDuration))).Term, CancellationToken.None);
         await RunAsOwnerAsync(dataLossSql);
-        await store.ReleaseAsync((await Acquire(store, CreateCandidacy("node-2", _leaseDuration))).Term, CancellationToken.None);
+        await store.ReleaseAsync(
+            (await Acquire(store, CreateCandidacy("node-2", _leaseDuration))).Term, CancellationToken.None);
         Assert.True((await Acquire(store, CreateCandidacy("node-3", _leaseDuration))).PreviousTermReleased);
     }
 
@@ -276,21 +308,34 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     public async Task The_tables_of_an_older_version_are_sufficient_for_a_user_who_cannot_create_tables()
     {
         await CreateStore(AsOwner()).ListAsync(Election, CancellationToken.None);
-        await RunAsOwnerAsync($"DROP TABLE election_waiters; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
+        await RunAsOwnerAsync(
+            "DROP TABLE election_waiters; GRANT SELECT, INSERT, UPDATE, " +
+            $"DELETE ON ALL TABLES IN SCHEMA public TO {_name}");
         var store = CreateStore(AsRole());
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         var next = Acquire(CreateStore(AsRole()), CreateCandidacy("node-2"));
-        await Until(async () => await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE usename = $1 AND application_name LIKE '%node-2' AND wait_event = 'advisory'", _name) == 1, "one candidate is waiting");
+        await Until(
+            async () =>
+                await QueryScalarAsync<long>(
+                    "SELECT count(*) FROM pg_stat_activity WHERE usename = $1 AND application_name LIKE '%node-2' " +
+                    "AND wait_event = 'advisory'",
+                    _name) == 1,
+            "one candidate is waiting");
         await store.ReleaseAsync(grant.Term, CancellationToken.None);
         Assert.True((await next).Term.Token > grant.Term.Token);
     }
 
-    private string AsOwner() => new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Database = _name }.ConnectionString;
+    private string AsOwner() =>
+        new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Database = _name }.ConnectionString;
 
-    private string AsRole() => new NpgsqlConnectionStringBuilder(AsOwner()) { Username = _name, Password = Secret }.ConnectionString;
+    private string AsRole() =>
+        new NpgsqlConnectionStringBuilder(AsOwner()) { Username = _name, Password = Secret }.ConnectionString;
 
     private Task UntilWaitingInTestDatabase(int count) => Until(
-        async () => (long)(await RunAsOwnerAsync(CountWaitingSql.Replace("$1", $"'{Election}'", StringComparison.Ordinal)))! == count, $"{count} candidate(s) are waiting");
+        async () =>
+            (long)(await RunAsOwnerAsync(
+                CountWaitingSql.Replace("$1", $"'{Election}'", StringComparison.Ordinal)))! == count,
+        $"{count} candidate(s) are waiting");
 
     private Task<object?> RunAsOwnerAsync(string sql) => Server.QueryAsync(sql, _name).WaitAsync(WaitTimeout);
 }

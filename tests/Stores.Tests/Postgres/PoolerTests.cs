@@ -28,14 +28,16 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         await using var pooler = await PgBouncer.StartAsync(Server, mode);
         var refused = await GetAcquireErrorAsync(CreateStore(pooler.ConnectionString));
         Assert.Contains("the connection goes through a pooler", refused, StringComparison.Ordinal);
-        Assert.Contains("or set BehindSessionPooler if the pooler runs in session mode", refused, StringComparison.Ordinal);
+        Assert.Contains(
+            "or set BehindSessionPooler if the pooler runs in session mode", refused, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("transaction", false)]
     [InlineData("transaction", true)]
     [InlineData("statement", false)]
-    public async Task A_pooler_that_shares_sessions_is_refused_even_if_it_is_declared_as_a_session_pooler(string mode, bool roundRobin)
+    public async Task A_pooler_that_shares_sessions_is_refused_even_if_it_is_declared_as_a_session_pooler(
+        string mode, bool roundRobin)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, mode, roundRobin);
         // Create several idle server sessions, so that the connections do not all get the same one by chance.
@@ -43,7 +45,8 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
             await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => HoldAsync(pooler, TimeSpan.FromMilliseconds(50))));
         var refused = await GetAcquireErrorAsync(CreateStore(pooler.ConnectionString, behindSessionPooler: true));
         Assert.Contains("the pooler shares server sessions between clients", refused, StringComparison.Ordinal);
-        Assert.Contains("connect to the server directly, or set pool_mode to session", refused, StringComparison.Ordinal);
+        Assert.Contains(
+            "connect to the server directly, or set pool_mode to session", refused, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -59,18 +62,22 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
             var random = new Random(seed);
             while (!done.IsCancellationRequested)
             {
-                await using var changes = source.CreateCommand($"{SessionChanges} FROM pg_sleep({random.Next(8)} / 1000.0)");
+                await using var changes =
+                    source.CreateCommand($"{SessionChanges} FROM pg_sleep({random.Next(8)} / 1000.0)");
                 Assert.Equal("", await changes.ExecuteScalarAsync());
             }
         }));
         try
         {
-            var store = DisposeAfterTest(new PostgresStore(source, Clock) { BehindSessionPooler = true, Schema = "pooled" });
-            await using var observer = store.ObserveAsync(Election, TestCancellation).GetAsyncEnumerator(TestCancellation);
+            var store =
+                DisposeAfterTest(new PostgresStore(source, Clock) { BehindSessionPooler = true, Schema = "pooled" });
+            await using var observer =
+                store.ObserveAsync(Election, TestCancellation).GetAsyncEnumerator(TestCancellation);
             Assert.True(await observer.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
             for (var attempt = 0; attempt < 15; attempt++)
             {
-                Assert.Contains("the pooler shares server sessions", await GetAcquireErrorAsync(store), StringComparison.Ordinal);
+                Assert.Contains(
+                    "the pooler shares server sessions", await GetAcquireErrorAsync(store), StringComparison.Ordinal);
                 Assert.Empty(await store.ListAsync(Election, TestCancellation));
             }
         }
@@ -86,7 +93,8 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "transaction");
         var options = new ElectionOptions { LeaseDuration = TestLeases.Short, NodeTimeout = TestLeases.Short * 1.5 };
-        await using var node = new Candidate(Election, CreateStore(pooler.ConnectionString, behindSessionPooler: true), options);
+        await using var node =
+            new Candidate(Election, CreateStore(pooler.ConnectionString, behindSessionPooler: true), options);
         await node.StartAsync();
         await Until(() => node is { Members.Count: 1, StoreError: not null }, "the node is listed and refused");
         var listed = node.Members[0];
@@ -109,7 +117,8 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         await host.StartAsync();
         var node = host.GetElection(Election);
         await Until(() => node is { IsLeader: true, Members.Count: 1 }, "the node leads and is listed");
-        const string Rows = """SELECT count(*) FROM "Behind Pooler".election_terms JOIN "Behind Pooler".node_records USING (election)""";
+        const string Rows =
+            """SELECT count(*) FROM "Behind Pooler".election_terms JOIN "Behind Pooler".node_records USING (election)""";
         Assert.Equal(1, await QueryScalarAsync<long>(Rows));
         await host.StopAsync();
     }
@@ -138,8 +147,12 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         var leaseDuration = TestLeases.Short;
         var renewRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         var store = CreateStore(pooler.ConnectionString, true);
-        var grant = await Acquire(store, CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
-        Assert.True(await renewRequested.Task.WaitAsync(WaitTimeout) >= grant.AnchoredAt + leaseDuration.ToTicksOf(Clock), "The lease ended within the leader's trust window.");
+        var grant = await Acquire(
+            store,
+            CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
+        Assert.True(
+            await renewRequested.Task.WaitAsync(WaitTimeout) >= grant.AnchoredAt + leaseDuration.ToTicksOf(Clock),
+            "The lease ended within the leader's trust window.");
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, leaseDuration));
     }
 
@@ -150,7 +163,8 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         var store = CreateStore(pooler.ConnectionString, true);
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         await pooler.ReconfigureAsync("transaction");
-        var holder = await QueryScalarAsync<int>("SELECT backend_pid FROM election_terms WHERE token = $1", grant.Term.Token);
+        var holder =
+            await QueryScalarAsync<int>("SELECT backend_pid FROM election_terms WHERE token = $1", grant.Term.Token);
         // The next heartbeat returns the backend to the pool, and another client gets it together with the lock.
         await Until(async () =>
         {

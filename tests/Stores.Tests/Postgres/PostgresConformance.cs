@@ -5,7 +5,8 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
-public sealed class PostgresConformance(PostgresServer server) : StoreConformance<PostgresStore>, IClassFixture<PostgresServer>
+public sealed class PostgresConformance(PostgresServer server)
+    : StoreConformance<PostgresStore>, IClassFixture<PostgresServer>
 {
     private readonly NpgsqlDataSource _source = NpgsqlDataSource.Create(server.ConnectionString);
 

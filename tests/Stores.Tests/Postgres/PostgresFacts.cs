@@ -25,12 +25,15 @@ public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
     }
 
     protected PostgresStore CreateStore(string? connectionString = null, bool behindSessionPooler = false) =>
-        DisposeAfterTest(new PostgresStore(connectionString ?? Server.ConnectionString, Clock) { BehindSessionPooler = behindSessionPooler });
+        DisposeAfterTest(new PostgresStore(
+            connectionString ?? Server.ConnectionString, Clock) { BehindSessionPooler = behindSessionPooler });
 
-    internal string Through(TcpProxy proxy) => new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = proxy.Port }.ConnectionString;
+    internal string Through(TcpProxy proxy) =>
+        new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = proxy.Port }.ConnectionString;
 
     protected static async Task<RenewAnswer> Renew(IElectionStore store, Grant grant, TimeSpan? leaseDuration = null) =>
-        await store.RenewAsync(grant.Term, leaseDuration ?? LongLease, CancellationToken.None).AsTask().WaitAsync(WaitTimeout);
+        await store.RenewAsync(grant.Term, leaseDuration ?? LongLease, CancellationToken.None).AsTask()
+            .WaitAsync(WaitTimeout);
 
     protected async Task<T> QueryScalarAsync<T>(string sql, params object[] values)
     {
@@ -55,13 +58,17 @@ public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
     /// <summary>Asserts that acquiring a lease fails with a one-line message, and returns that message.</summary>
     protected async Task<string> GetAcquireErrorAsync(PostgresStore store)
     {
-        var message = (await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("refused")))).Message;
+        var message = (await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Acquire(store, CreateCandidacy("refused")))).Message;
         Assert.DoesNotContain('\n', message);
         return message;
     }
 
     protected Task UntilSessionIsGone(string node) => Until(
-        async () => await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE application_name = $1", $"AspireElection 0 {node}") == 0, "the node's session has ended");
+        async () =>
+            await QueryScalarAsync<long>(
+                "SELECT count(*) FROM pg_stat_activity WHERE application_name = $1", $"AspireElection 0 {node}") == 0,
+        "the node's session has ended");
 
     protected async Task CreateTablesAsync() => await CreateStore().ListAsync(Election, CancellationToken.None);
 
@@ -76,12 +83,14 @@ public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
 
     /// <summary>Terminates the sessions that hold the lease, as an administrator would.</summary>
     protected Task<long> TerminateHolderAsync() => QueryScalarAsync<long>(
-        "SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE locktype = 'advisory' AND granted AND (classid::bigint << 32 | objid::bigint) = $1",
+        "SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE locktype = 'advisory' AND granted AND " +
+        "(classid::bigint << 32 | objid::bigint) = $1",
         AdvisoryLockKeys.LegacyKeyFor(Election));
 
     protected Task<long> CountWaitingAsync() => QueryScalarAsync<long>(CountWaitingSql, Election);
 
-    protected Task UntilWaiting(int count) => Until(async () => await CountWaitingAsync() == count, $"{count} candidate(s) are waiting");
+    protected Task UntilWaiting(int count) =>
+        Until(async () => await CountWaitingAsync() == count, $"{count} candidate(s) are waiting");
 
     /// <summary>
     /// Fails unless the preferred node acquired the lease. On a busy machine that node may miss its head start of 100

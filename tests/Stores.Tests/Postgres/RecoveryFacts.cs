@@ -11,7 +11,8 @@ public abstract class RecoveryFacts : DedicatedServerFacts
     /// Acquires a lease and optionally releases it. If <paramref name="durable"/> is true, the result is then flushed
     /// to disk.
     /// </summary>
-    protected async Task<(PostgresStore Store, Term Term)> LeadAsync(TimeSpan leaseDuration, bool released, bool durable = true)
+    protected async Task<(PostgresStore Store, Term Term)> LeadAsync(
+        TimeSpan leaseDuration, bool released, bool durable = true)
     {
         var store = CreateStore();
         var term = (await AcquireWhenAvailable(store, () => CreateCandidacy("node-1", leaseDuration))).Term;
@@ -24,11 +25,24 @@ public abstract class RecoveryFacts : DedicatedServerFacts
         return (store, term);
     }
 
-    protected async Task AssertNextTermAsync(string server, Term before, long faultAt, TimeSpan leaseDuration, bool immediately, CandidateId? candidate = null)
+    protected async Task AssertNextTermAsync(
+        string server,
+        Term before,
+        long faultAt,
+        TimeSpan leaseDuration,
+        bool immediately,
+        CandidateId? candidate = null)
     {
-        var next = await AcquireWhenAvailable(CreateStore(server), () => candidate is { } own ? new Candidacy(Election, own, leaseDuration) : CreateCandidacy("node-2", leaseDuration));
+        var next = await AcquireWhenAvailable(
+            CreateStore(server),
+            () =>
+                candidate is { } own
+                    ? new Candidacy(Election, own, leaseDuration)
+                    : CreateCandidacy("node-2", leaseDuration));
         var waited = TimeSpan.FromSeconds((double)(next.AnchoredAt - faultAt) / Clock.TimestampFrequency);
         Assert.True(next.Term.Token > before.Token);
-        Assert.True(immediately ? waited < leaseDuration : waited >= leaseDuration, $"The lease was acquired {waited.TotalSeconds:0.000} s after the server fault.");
+        Assert.True(
+            immediately ? waited < leaseDuration : waited >= leaseDuration,
+            $"The lease was acquired {waited.TotalSeconds:0.000} s after the server fault.");
     }
 }

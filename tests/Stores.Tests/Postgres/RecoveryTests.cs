@@ -32,14 +32,17 @@ public sealed class RecoveryTests : RecoveryFacts
         await Until(() => IsReplacedAsync(checkpointer), "the server has recovered");
         await AssertNextTermAsync(Server.ConnectionString, before, faultAt, LeaseDuration, immediately: false);
         Assert.Equal(start, await Server.QueryAsync("SELECT pg_postmaster_start_time()"));
-        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, LeaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
+        Assert.Equal(
+            RenewAnswer.Lost,
+            await one.RenewAsync(before, LeaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
     }
 
     [Fact]
     public Task After_a_promotion_the_next_term_waits_for_the_lease_to_expire() => PromoteAsync(released: false);
 
     [Fact, FullTier]
-    public Task After_a_promotion_the_next_term_waits_even_for_a_released_lease_to_expire() => PromoteAsync(released: true);
+    public Task After_a_promotion_the_next_term_waits_even_for_a_released_lease_to_expire() =>
+        PromoteAsync(released: true);
 
     private async Task PromoteAsync(bool released)
     {
@@ -48,12 +51,18 @@ public sealed class RecoveryTests : RecoveryFacts
         var standby = DisposeAfterTest(await PostgresServer.StandbyOfAsync(Server));
         var (_, before) = await LeadAsync(LeaseDuration, released);
         await Until(
-            async () => await standby.QueryAsync($"SELECT (released_token = token) = {released} FROM election_terms WHERE token = {before.Token}") is true,
+            async () =>
+                await standby.QueryAsync(
+                    $"SELECT (released_token = token) = {released} FROM election_terms WHERE token = {before.Token}")
+                        is true,
             "the standby has the term");
         // Let the standby run for longer than the lease duration, so that its start time reveals nothing about the last
         // term.
         await Until(
-            async () => await standby.QueryAsync($"SELECT clock_timestamp() - pg_postmaster_start_time() > interval '{LeaseDuration.TotalSeconds} s'") is true,
+            async () =>
+                await standby.QueryAsync(
+                    "SELECT clock_timestamp() - pg_postmaster_start_time() " +
+                    $"> interval '{LeaseDuration.TotalSeconds} s'") is true,
             "the standby has run for one lease duration");
         var faultAt = Clock.GetTimestamp();
         Assert.Equal(true, await standby.QueryAsync("SELECT pg_promote()"));
@@ -63,7 +72,8 @@ public sealed class RecoveryTests : RecoveryFacts
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["Run", "all"])]
-    public async Task A_term_that_was_lost_in_a_crash_must_expire_even_if_the_previous_term_was_released(bool isPreviousHolder)
+    public async Task A_term_that_was_lost_in_a_crash_must_expire_even_if_the_previous_term_was_released(
+        bool isPreviousHolder)
     {
         var leaseDuration = TimeSpan.FromSeconds(5);
         var (_, before) = await LeadAsync(leaseDuration, released: true);
@@ -73,26 +83,38 @@ public sealed class RecoveryTests : RecoveryFacts
         Server.Kill();
         await Server.RestartAsync(keepData: true);
         Assert.Equal(before.Token, await Server.QueryAsync("SELECT token FROM election_terms"));
-        await AssertNextTermAsync(Server.ConnectionString, lost, faultAt, leaseDuration, immediately: false, isPreviousHolder ? before.Candidate : null);
+        await AssertNextTermAsync(
+            Server.ConnectionString,
+            lost,
+            faultAt,
+            leaseDuration,
+            immediately: false,
+            isPreviousHolder ? before.Candidate : null);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true, Traits = ["Run", "all"])]
-    public async Task A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token(bool isSynchronousCommitOff)
+    public async Task A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token(
+        bool isSynchronousCommitOff)
     {
         if (isSynchronousCommitOff)
-            await Server.QueryAsync("DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET synchronous_commit = off', current_database()); END $$");
+            await Server.QueryAsync(
+                "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET synchronous_commit = off', current_database()); " +
+                "END $$");
         var first = await LeadAsync(TimeSpan.FromMinutes(1), released: true);
         await FreezeWalWriterAsync();
         var flushed = await GetFlushLsnAsync();
-        await AcquireWhenAvailable(CreateStore(), () => new Candidacy("another", new CandidateId("node-1", "1"), TimeSpan.FromMinutes(1)));
+        await AcquireWhenAvailable(CreateStore(), () =>
+            new Candidacy("another", new CandidateId("node-1", "1"), TimeSpan.FromMinutes(1)));
         flushed = await AssertFlushedAsync(flushed, "a first term");
         var sameDuration = await LeadAsync(TimeSpan.FromMinutes(1), released: true, durable: false);
         Assert.Equal(flushed, await GetFlushLsnAsync());
         var longer = await LeadAsync(TimeSpan.FromMinutes(2), released: false, durable: false);
         flushed = await AssertFlushedAsync(flushed, "a term with a longer lease duration");
-        Assert.Equal(RenewAnswer.Renewed, await longer.Store.RenewAsync(longer.Term, TimeSpan.FromMinutes(3), CancellationToken.None));
+        Assert.Equal(
+            RenewAnswer.Renewed,
+            await longer.Store.RenewAsync(longer.Term, TimeSpan.FromMinutes(3), CancellationToken.None));
         flushed = await AssertFlushedAsync(flushed, "an extended lease duration");
         await longer.Store.ReleaseAsync(longer.Term, CancellationToken.None);
         Assert.Equal(flushed, await GetFlushLsnAsync());
@@ -108,7 +130,8 @@ public sealed class RecoveryTests : RecoveryFacts
     /// </summary>
     private async Task FreezeWalWriterAsync() => Signal.Send(_stoppedPid = await PidOfAsync("walwriter"), Signal.Stop);
 
-    private async Task<string> GetFlushLsnAsync() => (string)(await Server.QueryAsync("SELECT pg_current_wal_flush_lsn()::text"))!;
+    private async Task<string> GetFlushLsnAsync() =>
+        (string)(await Server.QueryAsync("SELECT pg_current_wal_flush_lsn()::text"))!;
 
     private async Task<string> AssertFlushedAsync(string before, string description)
     {
@@ -121,7 +144,9 @@ public sealed class RecoveryTests : RecoveryFacts
     {
         try
         {
-            return await Server.QueryAsync("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'") is int current && current != checkpointer;
+            return await Server.QueryAsync("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+                is int current &&
+                current != checkpointer;
         }
         catch (Npgsql.NpgsqlException)
         {

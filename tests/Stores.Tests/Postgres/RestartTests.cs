@@ -10,7 +10,8 @@ public sealed class RestartTests : RecoveryFacts
     [InlineData(false, false)]
     [InlineData(false, true, Traits = ["Run", "all"])]
     [InlineData(true, true)]
-    public async Task After_a_restart_only_an_unreleased_term_must_expire_and_after_a_crash_every_term_must(bool released, bool killed)
+    public async Task After_a_restart_only_an_unreleased_term_must_expire_and_after_a_crash_every_term_must(
+        bool released, bool killed)
     {
         var immediately = released && !killed;
         // If no wait is expected, the lease duration is far longer than a recovery takes.
@@ -21,6 +22,8 @@ public sealed class RestartTests : RecoveryFacts
             Server.Kill();
         await Server.RestartAsync(keepData: true);
         await AssertNextTermAsync(Server.ConnectionString, before, faultAt, leaseDuration, immediately);
-        Assert.Equal(RenewAnswer.Lost, await one.RenewAsync(before, leaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
+        Assert.Equal(
+            RenewAnswer.Lost,
+            await one.RenewAsync(before, leaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
     }
 }

@@ -22,7 +22,9 @@ public sealed class ServerFaultTests : DedicatedServerFacts
         }
 
         Server.Continue();
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, leaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
+        Assert.Equal(
+            RenewAnswer.Renewed,
+            await store.RenewAsync(grant.Term, leaseDuration, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
     }
 
     [Theory]
@@ -49,7 +51,8 @@ public sealed class ServerFaultTests : DedicatedServerFacts
         await Server.StopAsync();
         await File.WriteAllTextAsync(Path.Combine(Server.Folder, "data", "standby.signal"), string.Empty);
         await Server.StartAsync();
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => AcquireAsync(CreateStore(), WaitTimeout));
+        var refused =
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => AcquireAsync(CreateStore(), WaitTimeout));
         Assert.Contains("it is a standby", refused.Message, StringComparison.Ordinal);
     }
 
@@ -62,8 +65,11 @@ public sealed class ServerFaultTests : DedicatedServerFacts
         var grant = await AcquireAsync(store, WaitTimeout);
         var refused = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.WriteAsync(grant.Term, "key", "value", CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
-        Assert.Contains("waits for a synchronous standby that is unavailable", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, WaitTimeout, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
+        Assert.Contains(
+            "waits for a synchronous standby that is unavailable", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            RenewAnswer.Renewed,
+            await store.RenewAsync(grant.Term, WaitTimeout, CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
         await Server.QueryAsync("ALTER SYSTEM RESET synchronous_standby_names");
         await Server.QueryAsync("SELECT pg_reload_conf()");
     }
@@ -94,5 +100,6 @@ public sealed class ServerFaultTests : DedicatedServerFacts
         }
     }
 
-    private Task<Grant> AcquireAsync(PostgresStore store, TimeSpan leaseDuration) => AcquireWhenAvailable(store, () => CreateCandidacy("node-1", leaseDuration), "broke");
+    private Task<Grant> AcquireAsync(PostgresStore store, TimeSpan leaseDuration) =>
+        AcquireWhenAvailable(store, () => CreateCandidacy("node-1", leaseDuration), "broke");
 }

@@ -12,9 +12,14 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     public async Task Disposing_the_store_notifies_a_current_leader_but_not_one_that_has_resigned()
     {
         var store = CreateStore();
-        var (notified, wasResignedNotified) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), false);
+        var (notified, wasResignedNotified) =
+            (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), false);
         await Acquire(store, CreateCandidacy("node-1", renewNow: notified.SetResult));
-        var resigning = new Candidacy($"{Election}-resigns", new CandidateId("node-1", "i"), WaitTimeout, renewNow: () => wasResignedNotified = true);
+        var resigning = new Candidacy(
+            $"{Election}-resigns",
+            new CandidateId("node-1", "i"),
+            WaitTimeout,
+            renewNow: () => wasResignedNotified = true);
         await store.ReleaseAsync((await Acquire(store, resigning)).Term, CancellationToken.None);
         await store.DisposeAsync();
         await notified.Task.WaitAsync(WaitTimeout);
@@ -27,9 +32,13 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
         var leaseDuration = TestLeases.Short;
         var store = CreateStore();
         var renewRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var grant = await Acquire(store, CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
+        var grant = await Acquire(
+            store,
+            CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
         var endedAt = await renewRequested.Task.WaitAsync(WaitTimeout);
-        Assert.True(endedAt >= grant.AnchoredAt + leaseDuration.ToTicksOf(Clock), "The lease ended within the leader's trust window.");
+        Assert.True(
+            endedAt >= grant.AnchoredAt + leaseDuration.ToTicksOf(Clock),
+            "The lease ended within the leader's trust window.");
         Assert.Equal(RenewAnswer.Lost, await Renew(store, grant, leaseDuration));
         await UntilSessionIsGone("node-1");
     }
@@ -42,7 +51,9 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
         // Drop the traffic before the first renewal, so that the process cannot release the lease either.
         proxy.BlackHole();
         await Acquire(CreateStore(), CreateCandidacy("node-2"));
-        Assert.True(Since(grant.AnchoredAt) >= leaseDuration, "The lease was acquired within the previous leader's trust window.");
+        Assert.True(
+            Since(grant.AnchoredAt) >= leaseDuration,
+            "The lease was acquired within the previous leader's trust window.");
     }
 
     [Fact]
@@ -52,7 +63,9 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
         var renewRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var grant = await Acquire(store, CreateCandidacy("node-1", leaseDuration, renewNow: renewRequested.SetResult));
         Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));
-        await store.ReleaseAsync((await Acquire(store, CreateCandidacy("node-1", leaseDuration, election: $"{Election}-other"))).Term, CancellationToken.None);
+        await store.ReleaseAsync(
+            (await Acquire(store, CreateCandidacy("node-1", leaseDuration, election: $"{Election}-other"))).Term,
+            CancellationToken.None);
         await Assert.ThrowsAsync<TimeoutException>(() => renewRequested.Task.WaitAsync(leaseDuration * 1.5));
     }
 
@@ -75,6 +88,7 @@ public sealed class SessionTests(PostgresServer server) : PostgresFacts(server)
     {
         var grant = await Acquire(CreateStore(), CreateCandidacy("node-1"));
         await Until(async () => await QueryScalarAsync<string>(
-            "SELECT state FROM pg_stat_activity JOIN election_terms ON pid = backend_pid WHERE token = $1", grant.Term.Token) == "idle", "the session is idle");
+            "SELECT state FROM pg_stat_activity JOIN election_terms ON pid = backend_pid WHERE token = $1",
+            grant.Term.Token) == "idle", "the session is idle");
     }
 }

@@ -25,21 +25,26 @@ public sealed class SeveralHostsTests : DedicatedServerFacts
             CommandTimeout = 120,
         };
         var source = DisposeAfterTest(new NpgsqlDataSourceBuilder(hosts.ConnectionString).BuildMultiHost());
-        var store = DisposeAfterTest(new PostgresStore(source.WithTargetSession(TargetSessionAttributes.Primary), Clock));
+        var store =
+            DisposeAfterTest(new PostgresStore(source.WithTargetSession(TargetSessionAttributes.Primary), Clock));
         var leader = await StartAsync(isFollower ? CreateStore() : store, "node-1");
         await Until(() => leader is { IsLeader: true, Members.Count: > 0 }, "node-1 leads");
         var node = isFollower ? await StartAsync(store, "node-2") : leader;
         await UntilWaiting(isFollower ? 1 : 0);
         var before = leader.Leadership!.Token;
         await Server.QueryAsync("SELECT pg_switch_wal()");
-        await Until(async () => await standby.QueryAsync($"SELECT true FROM election_terms WHERE token = {before}") is true, "the standby has the term");
+        await Until(
+            async () => await standby.QueryAsync($"SELECT true FROM election_terms WHERE token = {before}") is true,
+            "the standby has the term");
 
         Server.Freeze();
         Assert.Equal(true, await standby.QueryAsync("SELECT pg_promote()"));
         var promoted = Clock.GetTimestamp();
-        await Wait.UntilAsync(() => node.Leadership?.Token > before, "a new term begins", within: TimeSpan.FromSeconds(40));
+        await Wait.UntilAsync(
+            () => node.Leadership?.Token > before, "a new term begins", within: TimeSpan.FromSeconds(40));
         var took = Since(promoted);
-        TestContext.Current.TestOutputHelper?.WriteLine($"A new term began {took.TotalSeconds:0.0} s after the promotion.");
+        TestContext.Current.TestOutputHelper?.WriteLine(
+            $"A new term began {took.TotalSeconds:0.0} s after the promotion.");
         TimingBounds.AssertAtMost(s_leaseDuration * 2, took, "The failover");
         Assert.False(isFollower && leader.IsLeader);
         await store.WriteAsync(node.Leadership!.Term, "key", "value", TestCancellation).AsTask().WaitAsync(WaitTimeout);
@@ -58,7 +63,9 @@ public sealed class SeveralHostsTests : DedicatedServerFacts
         await standby.QueryAsync("SELECT pg_promote()");
         await Server.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");
         await Server.RestartAsync(keepData: true);
-        await Acquire(CreateStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}"), CreateCandidacy("node-1"));
+        await Acquire(
+            CreateStore($"{Server.ConnectionString};Host=127.0.0.1:{Server.Port},127.0.0.1:{standby.Port}"),
+            CreateCandidacy("node-1"));
         Assert.Equal("node-1", await standby.QueryAsync("SELECT node_id FROM election_terms"));
     }
 
@@ -79,7 +86,8 @@ public sealed class SeveralHostsTests : DedicatedServerFacts
 
     private async Task<Candidate> StartAsync(PostgresStore store, string id)
     {
-        var node = DisposeAfterTest(new Candidate(Election, store, new ElectionOptions { NodeId = id, LeaseDuration = s_leaseDuration }));
+        var node = DisposeAfterTest(
+            new Candidate(Election, store, new ElectionOptions { NodeId = id, LeaseDuration = s_leaseDuration }));
         await node.StartAsync();
         return node;
     }

@@ -12,7 +12,8 @@ public sealed class TlsTests : DedicatedServerFacts
     public async Task The_root_certificate_of_the_data_source_is_trusted_and_a_missing_one_is_named()
     {
         var verifying = $"{Server.ConnectionString};SSL Mode=VerifyFull";
-        Assert.Contains("No SSL enabled connection", await GetAcquireErrorAsync(CreateStore(verifying)), StringComparison.Ordinal);
+        Assert.Contains(
+            "No SSL enabled connection", await GetAcquireErrorAsync(CreateStore(verifying)), StringComparison.Ordinal);
         using var certificate = await EnableTlsAsync();
 
         var untrusted = await GetAcquireErrorAsync(CreateStore(verifying));
@@ -35,7 +36,8 @@ public sealed class TlsTests : DedicatedServerFacts
         names.AddIpAddress(IPAddress.Loopback);
         names.AddDnsName("localhost");
         request.CertificateExtensions.Add(names.Build());
-        var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        var certificate =
+            request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
         // The server writes the file itself, because it must own its key.
         await Server.QueryAsync($"""
             COPY (SELECT string_to_table('{certificate.ExportCertificatePem()}' || chr(10)

@@ -7,12 +7,15 @@ namespace AspireElection.Stores.Tests.Postgres;
 /// Tests that an unresponsive leader loses its lease after exactly the lease duration, regardless of other server
 /// activity.
 /// </summary>
-public sealed class UnresponsiveLeaderTests(PostgresServer server) : PostgresFacts(server), IClassFixture<PostgresServer>
+public sealed class UnresponsiveLeaderTests(PostgresServer server)
+    : PostgresFacts(server), IClassFixture<PostgresServer>
 {
     [Theory]
     [InlineData("Keepalive=1;Command Timeout=3", Traits = ["Run", "all"])]
     [InlineData("Pooling=true;Minimum Pool Size=1;Multiplexing=true")]
-    [InlineData("Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=3000 -c statement_timeout=3000 -c lock_timeout=3000")]
+    [InlineData(
+        "Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=3000 -c statement_timeout=3000 -c " +
+        "lock_timeout=3000")]
     public async Task Connection_string_settings_neither_prolong_nor_shorten_an_unrenewed_lease(string extraSettings)
     {
         var leaseDuration = TestLeases.Short;
@@ -20,10 +23,13 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server) : PostgresFac
         var renewRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         // The candidate waits for longer than any timeout in the connection string.
         await Acquire(CreateStore(), CreateCandidacy("node-0"));
-        var waiting = Acquire(store, CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
+        var waiting = Acquire(
+            store,
+            CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
         await UntilWaiting(1);
         await Until(async () => await QueryScalarAsync<bool>(
-            "SELECT clock_timestamp() - query_start > interval '3500 ms' FROM pg_stat_activity WHERE application_name = 'AspireElection 0 node-1'"),
+            "SELECT clock_timestamp() - query_start > interval '3500 ms' FROM pg_stat_activity WHERE " +
+            "application_name = 'AspireElection 0 node-1'"),
             "one wait statement has outlasted the timeouts");
         var released = Clock.GetTimestamp();
         await TerminateHolderAsync();
@@ -38,8 +44,11 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server) : PostgresFac
         var leaseDuration = TestLeases.Short;
         var store = CreateStore();
         var renewRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var grant = await Acquire(store, CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
-        await using var transaction = await LockAsync("LOCK TABLE election_terms, node_records IN ACCESS EXCLUSIVE MODE");
+        var grant = await Acquire(
+            store,
+            CreateCandidacy("node-1", leaseDuration, renewNow: () => renewRequested.SetResult(Clock.GetTimestamp())));
+        await using var transaction =
+            await LockAsync("LOCK TABLE election_terms, node_records IN ACCESS EXCLUSIVE MODE");
         long last;
         using var cadence = new PeriodicTimer(leaseDuration / 8, Clock);
         do
@@ -51,7 +60,8 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server) : PostgresFac
         AssertLasted(leaseDuration, last, await renewRequested.Task.WaitAsync(WaitTimeout));
 
         // The next candidate cannot record its term while the tables are locked, and the error explains why.
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(CreateStore(), CreateCandidacy("node-2", leaseDuration)));
+        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Acquire(CreateStore(), CreateCandidacy("node-2", leaseDuration)));
         Assert.Contains("another session has locked the election's tables", refused.Message, StringComparison.Ordinal);
         await transaction.RollbackAsync();
         await Acquire(CreateStore(), CreateCandidacy("node-2", leaseDuration));
@@ -62,8 +72,10 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server) : PostgresFac
     {
         var leaseDuration = TestLeases.Short;
         await using var frozen = new WorkerProcess(
-            $"--node-id frozen --lock-name {Election} --lease-duration {leaseDuration.TotalSeconds}s", $"ConnectionStrings__postgres={Server.ConnectionString}");
-        await Wait.UntilAsync(() => frozen.BecameLeader, "the worker starts and leads", within: TimeSpan.FromMinutes(1));
+            $"--node-id frozen --lock-name {Election} --lease-duration {leaseDuration.TotalSeconds}s",
+            $"ConnectionStrings__postgres={Server.ConnectionString}");
+        await Wait.UntilAsync(
+            () => frozen.BecameLeader, "the worker starts and leads", within: TimeSpan.FromMinutes(1));
         var next = Acquire(CreateStore(), CreateCandidacy("next", leaseDuration));
         await UntilWaiting(1);
         Signal.Send(frozen.Id, Signal.Stop);
@@ -71,7 +83,8 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server) : PostgresFac
         var flood = new string('x', 7900);
         while (!next.IsCompleted && Since(stopped) < WaitTimeout)
         {
-            await QueryScalarAsync<long>("SELECT count(pg_notify('aspire_election', n || $1)) FROM generate_series(1, 200) AS n", flood);
+            await QueryScalarAsync<long>(
+                "SELECT count(pg_notify('aspire_election', n || $1)) FROM generate_series(1, 200) AS n", flood);
             // At 1.6 MB a statement, the socket buffers stay full without occupying a core.
             await Task.Delay(TimeSpan.FromMilliseconds(100));
         }
@@ -85,7 +98,10 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server) : PostgresFac
     private static void AssertLasted(TimeSpan leaseDuration, long from, long to)
     {
         var lasted = TimeSpan.FromSeconds((double)(to - from) / Clock.TimestampFrequency);
-        Assert.True(lasted >= leaseDuration - TimeSpan.FromMilliseconds(2), $"The lease ended {(leaseDuration - lasted).TotalMilliseconds:0.0} ms early, within the leader's trust window.");
+        Assert.True(
+            lasted >= leaseDuration - TimeSpan.FromMilliseconds(2),
+            $"The lease ended {(leaseDuration - lasted).TotalMilliseconds:0.0} ms early, " +
+            "within the leader's trust window.");
         TimingBounds.AssertAtMost(leaseDuration + TimeSpan.FromSeconds(5), lasted, "Ending the idle session");
     }
 }

@@ -18,18 +18,27 @@ public sealed class PartitionTests
         var next = await peers.WaitForLeaderAsync(majority, afterTerm: term);
         Assert.Contains(next.Node, majority);
         Assert.False((await peers.GetStatusAsync(old))!.IsLeader);
-        await peers.UntilAsync(async () => (await peers.GetAsync(old, "/health")) is (503, var reason) && reason.Contains("no majority: 2 of 5 peers reachable", StringComparison.Ordinal),
+        await peers.UntilAsync(
+            async () =>
+                (await peers.GetAsync(old, "/health")) is (503, var reason) &&
+                reason.Contains("no majority: 2 of 5 peers reachable", StringComparison.Ordinal),
             "the minority reports that it has no majority");
-        Assert.Contains(peers.Process(old).Errors, l => l.Contains("has no majority: 2 of 5", StringComparison.Ordinal));
-        await peers.UntilAsync(async () => await peers.GetRunCountAsync(next.Node, "alerts") > 0, "the new leader has the earlier commits");
+        Assert.Contains(peers.Process(old).Errors, l =>
+            l.Contains("has no majority: 2 of 5", StringComparison.Ordinal));
+        await peers.UntilAsync(
+            async () => await peers.GetRunCountAsync(next.Node, "alerts") > 0,
+            "the new leader has the earlier commits");
         var runs = await peers.GetRunCountAsync(next.Node, "alerts");
 
         peers.Heal();
         var healed = await peers.WaitForLeaderAsync(peers.Ids);
         Assert.Equal(next, healed);
         foreach (var id in peers.Ids)
-            await peers.UntilAsync(async () => await peers.GetRunCountAsync(id, "alerts") >= runs, $"{id} has the writes committed during the partition");
-        await peers.UntilAsync(async () => (await peers.GetAsync(old, "/health")).Status == 200, "the old leader is healthy again");
+            await peers.UntilAsync(
+                async () => await peers.GetRunCountAsync(id, "alerts") >= runs,
+                $"{id} has the writes committed during the partition");
+        await peers.UntilAsync(
+            async () => (await peers.GetAsync(old, "/health")).Status == 200, "the old leader is healthy again");
     }
 
     [Fact, FullTier]
@@ -57,13 +66,22 @@ public sealed class PartitionTests
         await using var peers = await PartitionablePeers.StartAsync(3);
         var (leader, _) = await peers.WaitForLeaderAsync(peers.Ids);
         var outsider = peers.Ids.First(id => id != leader);
-        foreach (var (key, extraFlags, reason) in ((string?, string?, string)[])[("quite another key", null, "the cluster keys differ"), (null, $"--initial-leader {leader}", "the lists of peers")])
+        foreach (var (key, extraFlags, reason) in ((string?, string?, string)[])
+        [
+            ("quite another key", null, "the cluster keys differ"),
+            (null, $"--initial-leader {leader}", "the lists of peers"),
+        ])
         {
             await peers.Process(outsider).DisposeAsync();
             peers.Start(outsider, key, extraFlags);
-            await Wait.UntilAsync(() => peers.Process(outsider).Errors.Any(l => l.Contains(reason, StringComparison.Ordinal)), $"the peer logs: {reason}");
-            Assert.DoesNotContain(peers.Process(outsider).Errors, l => l.Contains("quite another key", StringComparison.Ordinal));
-            await peers.UntilAsync(async () => await peers.GetStatusAsync(outsider) is { LeaderNode: null }, "the peer responds and reports no leader");
+            await Wait.UntilAsync(
+                () => peers.Process(outsider).Errors.Any(l => l.Contains(reason, StringComparison.Ordinal)),
+                $"the peer logs: {reason}");
+            Assert.DoesNotContain(peers.Process(outsider).Errors, l =>
+                l.Contains("quite another key", StringComparison.Ordinal));
+            await peers.UntilAsync(
+                async () => await peers.GetStatusAsync(outsider) is { LeaderNode: null },
+                "the peer responds and reports no leader");
             Assert.NotNull(await peers.GetAgreedLeaderAsync(peers.Ids.Where(id => id != outsider)));
         }
     }
@@ -76,7 +94,8 @@ public sealed class PartitionTests
         peers.Start("a");
         var second = peers.Process("a");
         Assert.Equal(1, await second.WaitForExitAsync());
-        Assert.Contains("another process has locked the folder", Assert.Single(second.Errors), StringComparison.Ordinal);
+        Assert.Contains(
+            "another process has locked the folder", Assert.Single(second.Errors), StringComparison.Ordinal);
         await first.DisposeAsync();
     }
 }

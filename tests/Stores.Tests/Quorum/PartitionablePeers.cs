@@ -39,7 +39,8 @@ internal sealed class PartitionablePeers : IAsyncDisposable
         {
             foreach (var id in peers.Ids)
                 peers.Start(id);
-            await peers.UntilAsync(async () => await peers.GetAgreedLeaderAsync(peers.Ids) is not null, "all agree on a leader");
+            await peers.UntilAsync(
+                async () => await peers.GetAgreedLeaderAsync(peers.Ids) is not null, "all agree on a leader");
             return peers;
         }
         catch
@@ -52,9 +53,11 @@ internal sealed class PartitionablePeers : IAsyncDisposable
 
     public void Start(string id, string? key = null, string? extraFlags = null)
     {
-        var list = string.Join(',', Ids.Select(to => $"{to}=http://127.0.0.1:{(to == id ? _ports[to] : _connections[(id, to)].Port)}"));
+        var list = string.Join(
+            ',', Ids.Select(to => $"{to}=http://127.0.0.1:{(to == id ? _ports[to] : _connections[(id, to)].Port)}"));
         _processes[id] = new WorkerProcess(
-            $"--store quorum --node-id {id} --peers {list} --data-dir \"{_folder}\" --status-line false {_flags} {extraFlags}",
+            $"--store quorum --node-id {id} --peers {list} --data-dir \"{_folder}\" " +
+            $"--status-line false {_flags} {extraFlags}",
             $"ELECTION_CLUSTER_KEY={key ?? Key}",
             $"ELECTION_ADMIN_TOKEN={Node.AdminToken}");
     }
@@ -98,7 +101,8 @@ internal sealed class PartitionablePeers : IAsyncDisposable
     {
         try
         {
-            return ReportedStatus.Parse(await _http.GetByteArrayAsync(new Uri($"http://127.0.0.1:{_ports[id]}/election")));
+            return ReportedStatus.Parse(
+                await _http.GetByteArrayAsync(new Uri($"http://127.0.0.1:{_ports[id]}/election")));
         }
         catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException)
         {
@@ -130,7 +134,10 @@ internal sealed class PartitionablePeers : IAsyncDisposable
         if (status != 200)
             return -1;
         using var jobs = JsonDocument.Parse(text);
-        return jobs.RootElement.EnumerateArray().Single(j => j.GetProperty("job").GetString() == job).GetProperty("runs").GetInt64();
+        return jobs.RootElement.EnumerateArray()
+            .Single(j => j.GetProperty("job").GetString() == job)
+            .GetProperty("runs")
+            .GetInt64();
     }
 
     public async Task<(string Node, long Term)> WaitForLeaderAsync(IEnumerable<string> ids, long afterTerm = 0)
@@ -145,7 +152,11 @@ internal sealed class PartitionablePeers : IAsyncDisposable
     public Task UntilAsync(Func<Task<bool>> condition, string description) => Wait.UntilAsync(
         condition,
         description,
-        () => string.Join('\n', _processes.SelectMany(p => p.Value.Output.TakeLast(5).Concat(p.Value.Errors.TakeLast(5)).Select(l => $"{p.Key}: {l}"))),
+        () =>
+            string.Join(
+                '\n',
+                _processes.SelectMany(p =>
+                    p.Value.Output.TakeLast(5).Concat(p.Value.Errors.TakeLast(5)).Select(l => $"{p.Key}: {l}"))),
         WaitTimeout);
 
     public async ValueTask DisposeAsync()

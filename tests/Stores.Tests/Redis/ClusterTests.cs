@@ -22,7 +22,8 @@ public sealed class ClusterTests : IAsyncLifetime
 
     private readonly List<RedisServer> _servers = [];
 
-    private string ConnectionString => $"{string.Join(",", _servers.Select(s => $"127.0.0.1:{s.Port}"))},password={_servers[0].Password},allowAdmin=true";
+    private string ConnectionString =>
+        $"{string.Join(",", _servers.Select(s => $"127.0.0.1:{s.Port}"))},password={_servers[0].Password},allowAdmin=true";
 
     public async ValueTask InitializeAsync()
     {
@@ -52,17 +53,22 @@ public sealed class ClusterTests : IAsyncLifetime
         await using var first = new RedisStore(one, BootClock.Instance);
         await using var second = new RedisStore(two, BootClock.Instance);
         var plain = 0;
-        await two.GetSubscriber().SubscribeAsync(RedisChannel.Literal("election:0:cluster-0:news"), (_, _) => Interlocked.Increment(ref plain));
+        await two.GetSubscriber().SubscribeAsync(RedisChannel.Literal("election:0:cluster-0:news"), (_, _) =>
+            Interlocked.Increment(ref plain));
         for (var i = 0; i < Elections; i++)
         {
             var election = $"cluster-{i}";
-            var held = await first.AcquireAsync(CreateCandidacy(election, "node-1"), CancellationToken.None).AsTask().WaitAsync(TestTimeout);
+            var held = await first.AcquireAsync(CreateCandidacy(election, "node-1"), CancellationToken.None).AsTask()
+                .WaitAsync(TestTimeout);
             var waiting = second.AcquireAsync(CreateCandidacy(election, "node-2"), CancellationToken.None).AsTask();
-            await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1, "the follower is in the queue");
+            await Wait.UntilAsync(
+                async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1,
+                "the follower is in the queue");
             var released = BootClock.Instance.GetTimestamp();
             await first.ReleaseAsync(held.Term, CancellationToken.None);
             var next = await waiting.WaitAsync(TestTimeout);
-            TimingBounds.AssertAtMost(MaxHandoverTime, BootClock.Instance.GetElapsedTime(released), $"The handover of {election}");
+            TimingBounds.AssertAtMost(
+                MaxHandoverTime, BootClock.Instance.GetElapsedTime(released), $"The handover of {election}");
             await second.ReleaseAsync(next.Term, CancellationToken.None);
         }
 
@@ -81,7 +87,8 @@ public sealed class ClusterTests : IAsyncLifetime
         for (var i = 0; i < Elections; i++)
         {
             var election = $"cluster-{i}";
-            var held = await store.AcquireAsync(CreateCandidacy(election, "node-1"), default).AsTask().WaitAsync(TestTimeout);
+            var held =
+                await store.AcquireAsync(CreateCandidacy(election, "node-1"), default).AsTask().WaitAsync(TestTimeout);
             var waiting = store.AcquireAsync(CreateCandidacy(election, "node-2"), default).AsTask();
             await Wait.UntilAsync(
                 async () => await admin.GetDatabase().SortedSetLengthAsync($"election:{{{election}}}:line") == 1,
@@ -101,15 +108,18 @@ public sealed class ClusterTests : IAsyncLifetime
             var election = $"connected-{i}";
             using var one = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
             var first = new RedisStore(one, BootClock.Instance);
-            var held = await first.AcquireAsync(Connected("node-1"), CancellationToken.None).AsTask().WaitAsync(TestTimeout);
+            var held =
+                await first.AcquireAsync(Connected("node-1"), CancellationToken.None).AsTask().WaitAsync(TestTimeout);
             var waiting = second.AcquireAsync(Connected("node-2"), CancellationToken.None).AsTask();
             await two.UntilSeenConnectedAsync(election, held.Term.Token);
             var closed = BootClock.Instance.GetTimestamp();
             await first.DisposeAsync();
             await waiting.WaitAsync(TestTimeout);
-            TimingBounds.AssertAtMost(MaxHandoverTime, BootClock.Instance.GetElapsedTime(closed), $"The failover of {election}");
+            TimingBounds.AssertAtMost(
+                MaxHandoverTime, BootClock.Instance.GetElapsedTime(closed), $"The failover of {election}");
 
-            Candidacy Connected(string node) => new(election, new CandidateId(node, "1"), LeaseDuration) { FailoverOnDisconnect = true };
+            Candidacy Connected(string node) =>
+                new(election, new CandidateId(node, "1"), LeaseDuration) { FailoverOnDisconnect = true };
         }
     }
 
@@ -122,9 +132,13 @@ public sealed class ClusterTests : IAsyncLifetime
         await using var first = new RedisStore(one, BootClock.Instance);
         await using var second = new RedisStore(two, BootClock.Instance);
         var leaseDuration = TimeSpan.FromSeconds(25);
-        var held = (await first.AcquireAsync(CreateCandidacy(Election, "node-1", leaseDuration), CancellationToken.None).AsTask().WaitAsync(TestTimeout)).Term;
+        var held = (await first.AcquireAsync(CreateCandidacy(Election, "node-1", leaseDuration), CancellationToken.None)
+            .AsTask()
+            .WaitAsync(TestTimeout)).Term;
         var waiting = CampaignAsync();
-        await Wait.UntilAsync(async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{Election}}}:line") == 1, "the follower is in the queue");
+        await Wait.UntilAsync(
+            async () => await one.GetDatabase().SortedSetLengthAsync($"election:{{{Election}}}:line") == 1,
+            "the follower is in the queue");
 
         var slot = one.GetHashSlot($"{{{Election}}}");
         var from = _servers[slot * 3 / Slots];
@@ -214,7 +228,8 @@ public sealed class ClusterTests : IAsyncLifetime
         var server = client.GetServers()[0];
         await server.ExecuteAsync("CONFIG", "SET", "masterauth", primary.Password);
         await other.GetServers()[0].ExecuteAsync("CONFIG", "SET", "repl-diskless-sync-delay", 0);
-        await server.ExecuteAsync("CLUSTER", "MEET", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture), primary.BusPort);
+        await server.ExecuteAsync(
+            "CLUSTER", "MEET", "127.0.0.1", primary.Port.ToString(CultureInfo.InvariantCulture), primary.BusPort);
         var id = await other.GetServers()[0].TextAsync("CLUSTER", "MYID");
         await server.UntilResponseContainsAsync(id, "CLUSTER", "NODES");
         await server.ExecuteAsync("CLUSTER", "REPLICATE", id);
@@ -222,9 +237,11 @@ public sealed class ClusterTests : IAsyncLifetime
         return replica;
     }
 
-    private static Task<ConnectionMultiplexer> ConnectAsync(RedisServer server) => ConnectionMultiplexer.ConnectAsync(server.AdminConnectionString);
+    private static Task<ConnectionMultiplexer> ConnectAsync(RedisServer server) =>
+        ConnectionMultiplexer.ConnectAsync(server.AdminConnectionString);
 
-    private static Candidacy CreateCandidacy(string election, string node, TimeSpan? leaseDuration = null) => new(election, new CandidateId(node, "1"), leaseDuration ?? LeaseDuration);
+    private static Candidacy CreateCandidacy(string election, string node, TimeSpan? leaseDuration = null) =>
+        new(election, new CandidateId(node, "1"), leaseDuration ?? LeaseDuration);
 
     private async Task FormClusterAsync()
     {
@@ -235,7 +252,8 @@ public sealed class ClusterTests : IAsyncLifetime
             await server.ExecuteAsync("CLUSTER", "SET-CONFIG-EPOCH", i + 1);
             await server.ExecuteAsync("CLUSTER", "ADDSLOTSRANGE", Slots * i / 3, (Slots * (i + 1) / 3) - 1);
             foreach (var other in _servers.Take(i))
-                await server.ExecuteAsync("CLUSTER", "MEET", "127.0.0.1", other.Port.ToString(CultureInfo.InvariantCulture), other.BusPort);
+                await server.ExecuteAsync(
+                    "CLUSTER", "MEET", "127.0.0.1", other.Port.ToString(CultureInfo.InvariantCulture), other.BusPort);
         }
 
         foreach (var one in _servers)

@@ -51,7 +51,8 @@ public sealed class CompatibleServerTests : RespServerTests
         await store.ReleaseAsync(first.Term, TestCancellation);
 
         Assert.True((await waiting.WaitAsync(WaitTimeout)).Term.Token > first.Term.Token);
-        await Assert.ThrowsAsync<StaleTermException>(() => store.WriteAsync(first.Term, "k", "v", TestCancellation).AsTask());
+        await Assert.ThrowsAsync<StaleTermException>(() =>
+            store.WriteAsync(first.Term, "k", "v", TestCancellation).AsTask());
         return store;
     }
 }

@@ -22,7 +22,8 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
         var term = (await AcquireWhenAvailable(store, () => CreateCandidacy("node-1", LeaseDuration))).Term;
 
         proxy.BlackHole();
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.RenewAsync(term, LeaseDuration, TestCancellation).AsTask());
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            store.RenewAsync(term, LeaseDuration, TestCancellation).AsTask());
         Assert.Equal(unresponsive, options.AsyncTimeout);
 
         proxy.Heal();

@@ -44,7 +44,9 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         var remaining = (await Admin.KeyTimeToLiveAsync(Key("seat")))!.Value;
         await UntilReplacedAsync(frozen.Token, workers, leaseDuration + WaitTimeout);
 
-        Assert.True(watch.Elapsed >= remaining - TimeSpan.FromMilliseconds(2), $"The frozen leader was replaced after {watch.Elapsed}, but its lease had {remaining} left.");
+        Assert.True(
+            watch.Elapsed >= remaining - TimeSpan.FromMilliseconds(2),
+            $"The frozen leader was replaced after {watch.Elapsed}, but its lease had {remaining} left.");
         // A leader that is on time has renewed within the last third of its lease duration.
         if (TimingBounds.Enforced)
             Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(12));
@@ -105,9 +107,11 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         await using var first = new CountingProxy(Server.Port);
         await using var second = new CountingProxy(Server.Port);
         var held = await Acquire(await StoreAsync(), CreateCandidacy("node-1", failoverOnDisconnect: true));
-        _ = Campaign(await StoreAsync(ConnectionStringVia(first)), CreateCandidacy("node-2", failoverOnDisconnect: true));
+        _ = Campaign(
+            await StoreAsync(ConnectionStringVia(first)), CreateCandidacy("node-2", failoverOnDisconnect: true));
         await UntilWaiting(1);
-        _ = Campaign(await StoreAsync(ConnectionStringVia(second)), CreateCandidacy("node-3", failoverOnDisconnect: true));
+        _ = Campaign(
+            await StoreAsync(ConnectionStringVia(second)), CreateCandidacy("node-3", failoverOnDisconnect: true));
         await UntilWaiting(2);
         await UntilSeenConnectedAsync(held.Term.Token);
         var (before, secondBefore) = (first.Sent("EVALSHA"), second.Sent("EVALSHA"));
@@ -126,19 +130,27 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         var waiting = Campaign(await StoreAsync(), CreateCandidacy("node-3", failoverOnDisconnect: true));
         await UntilWaiting(2);
         await dead.CloseAsync();
-        await Until(async () => await store.RenewAsync(held.Term, s_leaseDuration, TestCancellation) == RenewAnswer.Renewed && await WaitingAsync() == 1, "the dead waiter is removed from the queue");
+        await Until(
+            async () =>
+                await store.RenewAsync(held.Term, s_leaseDuration, TestCancellation) == RenewAnswer.Renewed &&
+                await WaitingAsync() == 1,
+            "the dead waiter is removed from the queue");
         await UntilSeenConnectedAsync(held.Term.Token);
         await DisconnectLeaderAsync();
         await waiting.WaitAsync(WaitTimeout);
     }
 
-    private string ConnectionStringVia(CountingProxy proxy) => Server.ConnectionString.Replace($":{Server.Port}", $":{proxy.Port}", StringComparison.Ordinal);
+    private string ConnectionStringVia(CountingProxy proxy) =>
+        Server.ConnectionString.Replace($":{Server.Port}", $":{proxy.Port}", StringComparison.Ordinal);
 
     private static ElectionOptions Options(string node) =>
         new() { NodeId = node, LeaseDuration = s_leaseDuration, ReplacesDisconnectedAtOnce = true };
 
     private Candidacy CreateCandidacy(string node, bool failoverOnDisconnect) =>
-        new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), s_leaseDuration) { FailoverOnDisconnect = failoverOnDisconnect };
+        new(
+            Election,
+            new CandidateId(node, Guid.NewGuid().ToString("N")),
+            s_leaseDuration) { FailoverOnDisconnect = failoverOnDisconnect };
 
     private Task UntilSeenConnectedAsync(long token) => Admin.Multiplexer.UntilSeenConnectedAsync(Election, token);
 
@@ -150,15 +162,21 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
 
     /// <summary>Kills the leader's dedicated connection, which is the only one without a client name.</summary>
     private async Task DisconnectLeaderAsync() => await Admin.ExecuteAsync(
-        "CLIENT", "KILL", "ID", Regex.Match(await Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), "id=([0-9]+) .* name= ").Groups[1].Value);
+        "CLIENT",
+        "KILL",
+        "ID",
+        Regex.Match(
+            await Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), "id=([0-9]+) .* name= ").Groups[1].Value);
 
     /// <summary>
     /// Both workers use the same lease duration, because a follower waits out the longest term that it has seen.
     /// </summary>
-    private async Task<(long Token, int Worker)> StartLeaderAndFollowerAsync(WorkerProcesses workers, TimeSpan leaseDuration)
+    private async Task<(long Token, int Worker)> StartLeaderAndFollowerAsync(
+        WorkerProcesses workers, TimeSpan leaseDuration)
     {
         workers.AddRange(Enumerable.Range(1, 2).Select(number => new WorkerProcess(
-            $"--store redis --lock-name {Election} --node-id n{number} --lease-duration {leaseDuration.TotalSeconds}s --replace-dead false --replace-disconnected true",
+            $"--store redis --lock-name {Election} --node-id n{number} --lease-duration " +
+            $"{leaseDuration.TotalSeconds}s --replace-dead false --replace-disconnected true",
             $"ConnectionStrings__redis={Server.ConnectionString}")));
         (long Token, int Worker) leader = default;
         await Wait.UntilAsync(
@@ -169,10 +187,12 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     private Task UntilReplacedAsync(long token, WorkerProcesses workers, TimeSpan timeout) =>
-        Wait.UntilAsync(async () => (await HolderAsync()).Token > token, "the follower leads", workers.GetOutput, timeout);
+        Wait.UntilAsync(
+            async () => (await HolderAsync()).Token > token, "the follower leads", workers.GetOutput, timeout);
 
     private async Task<(long Token, int Worker)> HolderAsync() =>
-        Regex.Match((string?)await Admin.StringGetAsync(Key("seat")) ?? "", "^([0-9]+):n([0-9])#") is { Success: true } holder
+        Regex.Match((string?)await Admin.StringGetAsync(Key("seat")) ?? "", "^([0-9]+):n([0-9])#")
+            is { Success: true } holder
             ? (long.Parse(holder.Groups[1].Value, CultureInfo.InvariantCulture), holder.Groups[2].Value[0] - '1')
             : default;
 }

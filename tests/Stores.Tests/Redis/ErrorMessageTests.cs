@@ -15,7 +15,8 @@ public sealed class ErrorMessageTests(RedisServer server) : RedisTests(server)
     [Fact]
     public async Task A_wrong_password_is_reported()
     {
-        await AssertErrorAsync($"127.0.0.1:{Server.Port},password={WrongPassword}{RetryingOptions}", "refused the password (WRONGPASS");
+        await AssertErrorAsync(
+            $"127.0.0.1:{Server.Port},password={WrongPassword}{RetryingOptions}", "refused the password (WRONGPASS");
     }
 
     [Fact]
@@ -36,11 +37,19 @@ public sealed class ErrorMessageTests(RedisServer server) : RedisTests(server)
     public async Task A_request_that_times_out_without_a_connection_reports_why_the_client_cannot_connect()
     {
         using var closedPort = new RefusingPort();
-        using var unreachable = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{closedPort.Port}{RetryingOptions}");
-        await Wait.UntilAsync(() => TimeoutMessage(unreachable).Contains("is not reachable", StringComparison.Ordinal), "the refusal is reported", () => TimeoutMessage(unreachable));
+        using var unreachable =
+            await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{closedPort.Port}{RetryingOptions}");
+        await Wait.UntilAsync(
+            () => TimeoutMessage(unreachable).Contains("is not reachable", StringComparison.Ordinal),
+            "the refusal is reported",
+            () => TimeoutMessage(unreachable));
 
-        using var unauthenticated = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{Server.Port},password={WrongPassword}{RetryingOptions}");
-        await Wait.UntilAsync(() => TimeoutMessage(unauthenticated).Contains("refused the password", StringComparison.Ordinal), "the wrong password is reported", () => TimeoutMessage(unauthenticated));
+        using var unauthenticated = await ConnectionMultiplexer
+            .ConnectAsync($"127.0.0.1:{Server.Port},password={WrongPassword}{RetryingOptions}");
+        await Wait.UntilAsync(
+            () => TimeoutMessage(unauthenticated).Contains("refused the password", StringComparison.Ordinal),
+            "the wrong password is reported",
+            () => TimeoutMessage(unauthenticated));
 
         using var connected = await ConnectionMultiplexer.ConnectAsync(Server.ConnectionString);
         Assert.Contains("did not respond within 300 ms", TimeoutMessage(connected), StringComparison.Ordinal);
@@ -72,7 +81,8 @@ public sealed class ErrorMessageTests(RedisServer server) : RedisTests(server)
     public async Task A_server_that_accepts_connections_but_never_responds_is_reported()
     {
         await using var unresponsive = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
-        await AssertErrorAsync($"127.0.0.1:{unresponsive.Port}{RetryingOptions}", "does not respond", unresponsive.Port);
+        await AssertErrorAsync(
+            $"127.0.0.1:{unresponsive.Port}{RetryingOptions}", "does not respond", unresponsive.Port);
     }
 
     [Fact]
@@ -83,7 +93,8 @@ public sealed class ErrorMessageTests(RedisServer server) : RedisTests(server)
             stream.Socket.Close(0);
             return Task.CompletedTask;
         });
-        await AssertErrorAsync($"127.0.0.1:{resetting.Port}{RetryingOptions}", "closes connections without a response", resetting.Port);
+        await AssertErrorAsync(
+            $"127.0.0.1:{resetting.Port}{RetryingOptions}", "closes connections without a response", resetting.Port);
     }
 
     [Fact]
@@ -136,13 +147,16 @@ public sealed class ErrorMessageTests(RedisServer server) : RedisTests(server)
         var store = await StoreAsync(connectionString);
         var message = string.Empty;
         await Wait.UntilAsync(
-            async () => (message = await AcquireErrorAsync(store, port, TimeSpan.FromSeconds(3))).Contains(reason, StringComparison.Ordinal),
+            async () =>
+                (message = await AcquireErrorAsync(store, port, TimeSpan.FromSeconds(3)))
+                    .Contains(reason, StringComparison.Ordinal),
             $"the error contains: {reason}", () => message, within: WaitTimeout * 2);
     }
 
     private async Task<string> AcquireErrorAsync(RedisStore store, int? port, TimeSpan leaseDuration)
     {
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1", leaseDuration)));
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Acquire(store, CreateCandidacy("node-1", leaseDuration)));
         Assert.StartsWith($"redis 127.0.0.1:{port ?? Server.Port} ", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', error.Message);
         foreach (var secret in (string[])[WrongPassword, Server.Password])

@@ -12,7 +12,8 @@ public sealed class HandoverTests(RedisServer server) : RedisTests(server)
         var leading = await WarmStoreAsync();
         var held = await Acquire(leading, CreateCandidacy("leader"));
         RedisStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
-        var waiting = Enumerable.Range(0, 50).Select(i => Campaign(stores[i % 3], CreateCandidacy($"node-{i:00}"))).ToArray();
+        var waiting =
+            Enumerable.Range(0, 50).Select(i => Campaign(stores[i % 3], CreateCandidacy($"node-{i:00}"))).ToArray();
         await UntilWaiting(50);
         await ResetCommandStatsAsync();
 
@@ -37,7 +38,9 @@ public sealed class HandoverTests(RedisServer server) : RedisTests(server)
         var leading = await WarmStoreAsync();
         var held = await Acquire(leading, CreateCandidacy("leader"));
         var doomed = await ConnectAsync();
-        var dead = Enumerable.Range(0, 5).Select(i => Campaign(Store(doomed), CreateCandidacy($"dead-{i}", priority: 9))).ToArray();
+        var dead = Enumerable.Range(0, 5)
+            .Select(i => Campaign(Store(doomed), CreateCandidacy($"dead-{i}", priority: 9)))
+            .ToArray();
         await UntilWaiting(5);
         var waiting = Campaign(await StoreAsync(), CreateCandidacy("living"));
         await UntilWaiting(6);

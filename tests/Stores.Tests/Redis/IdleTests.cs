@@ -16,11 +16,16 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
         var held = await Acquire(leading, CreateCandidacy("leader"));
         var store = await WarmStoreAsync();
         var candidates = Enumerable.Range(0, Followers)
-            .Select(i => new Candidate(Election, store, new ElectionOptions { NodeId = $"node-{i}", LeaseDuration = leaseDuration })).ToArray();
+            .Select(i =>
+                new Candidate(
+                    Election, store, new ElectionOptions { NodeId = $"node-{i}", LeaseDuration = leaseDuration }))
+            .ToArray();
         foreach (var candidate in candidates)
             await candidate.StartAsync();
         await UntilWaiting(Followers);
-        await Until(async () => (await store.ListAsync(Election, TestCancellation)).Count == Followers, "all followers have joined");
+        await Until(
+            async () => (await store.ListAsync(Election, TestCancellation)).Count == Followers,
+            "all followers have joined");
         await ResetCommandStatsAsync();
 
         var clock = BootClock.Instance;
@@ -35,7 +40,8 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
         }
 
         var requests = await ScriptRequestsAsync() - renewals;
-        Assert.InRange(requests, Followers, Followers * Math.Ceiling(clock.GetElapsedTime(started) / leaseDuration + 1));
+        Assert.InRange(
+            requests, Followers, Followers * Math.Ceiling(clock.GetElapsedTime(started) / leaseDuration + 1));
         await Task.WhenAll(candidates.Select(c => c.StopAsync())).WaitAsync(WaitTimeout);
     }
 

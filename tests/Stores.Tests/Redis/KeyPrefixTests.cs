@@ -18,13 +18,16 @@ public sealed class KeyPrefixTests(RedisServer server) : RedisTests(server)
         await using var bank = new RedisStore(client, BootClock.Instance) { KeyPrefix = "bank:" };
         var held = await shop.AcquireAsync(CreateCandidacy("a"), TestCancellation);
         await bank.AcquireAsync(CreateCandidacy("b"), TestCancellation);
-        await shop.HeartbeatAsync(new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), TestCancellation);
+        await shop.HeartbeatAsync(
+            new Member(Election, new CandidateId("a", "1"), Role.Leader, 0, null, 0), TestCancellation);
         await shop.WriteAsync(held.Term, "key", "value", TestCancellation);
         Assert.Empty(await bank.ListAsync(Election, TestCancellation));
 
         // The waiter is notified on a channel with the same prefix.
         var waiting = shop.AcquireAsync(CreateCandidacy("c"), TestCancellation).AsTask();
-        await Wait.UntilAsync(async () => await client.GetDatabase().SortedSetLengthAsync($"shop:election:{{{Election}}}:line") == 1, "the follower is in the queue");
+        await Wait.UntilAsync(
+            async () => await client.GetDatabase().SortedSetLengthAsync($"shop:election:{{{Election}}}:line") == 1,
+            "the follower is in the queue");
         await shop.ReleaseAsync(held.Term, TestCancellation);
         var next = await waiting.WaitAsync(WaitTimeout);
 

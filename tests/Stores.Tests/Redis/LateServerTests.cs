@@ -18,8 +18,10 @@ public sealed class LateServerTests
     {
         await using var server = new RedisServer();
         var builder = Host.CreateApplicationBuilder();
-        builder.Services.AddSingleton<IConnectionMultiplexer>(_ => ConnectionMultiplexer.Connect(server.ConnectionString));
-        builder.AddElection("late", options => (options.NodeId, options.LeaseDuration) = ("node-1", TestLeases.Short)).UseRedis();
+        builder.Services.AddSingleton<IConnectionMultiplexer>(_ =>
+            ConnectionMultiplexer.Connect(server.ConnectionString));
+        builder.AddElection("late", options => (options.NodeId, options.LeaseDuration) = ("node-1", TestLeases.Short))
+            .UseRedis();
         using var host = builder.Build();
         await host.StartAsync().WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(5)));
         var candidate = host.Services.GetRequiredKeyedService<Candidate>("late");
@@ -37,6 +39,9 @@ public sealed class LateServerTests
         builder.AddElection("late", options => options.NodeId = "node-1").UseRedis();
         using var host = builder.Build();
         var missing = Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Elections>());
-        Assert.Equal("Election 'late': the host has no IConnectionMultiplexer; register one, or pass it or the name of a connection string to UseRedis.", missing.Message);
+        Assert.Equal(
+            "Election 'late': the host has no IConnectionMultiplexer; register one, " +
+            "or pass it or the name of a connection string to UseRedis.",
+            missing.Message);
     }
 }

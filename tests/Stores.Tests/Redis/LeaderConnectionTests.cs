@@ -16,7 +16,9 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
         await admin.UntilClientBlockedAsync();
         var blockedAt = BootClock.Instance.GetTimestamp();
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");
-        Assert.True((await campaign.WaitAsync(WaitTimeout)).AnchoredAt <= blockedAt, "The grant was anchored at the response instead of the request.");
+        Assert.True(
+            (await campaign.WaitAsync(WaitTimeout)).AnchoredAt <= blockedAt,
+            "The grant was anchored at the response instead of the request.");
     }
 
     [Fact]
@@ -28,7 +30,8 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
         Assert.Equal(0, renewRequests);
         await Admin.ExecuteAsync("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
         // The disconnect alone can cause one renewal request, so wait for a second.
-        await Until(() => Volatile.Read(ref renewRequests) >= 2, "a renewal is requested on disconnect and again on reconnect");
+        await Until(
+            () => Volatile.Read(ref renewRequests) >= 2, "a renewal is requested on disconnect and again on reconnect");
     }
 
     [Fact]
@@ -36,7 +39,8 @@ public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(serve
     {
         var store = await StoreAsync();
         var renewRequests = 0;
-        var released = await Acquire(store, CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewRequests)));
+        var released =
+            await Acquire(store, CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewRequests)));
         await store.ReleaseAsync(released.Term, TestCancellation);
         var renewed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Acquire(store, CreateCandidacy("node-2", renewNow: () => renewed.TrySetResult()));

@@ -79,7 +79,8 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
         var store = await StoreAsync();
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         await Admin.ExecuteAsync("SCRIPT", "FLUSH");
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation));
+        Assert.Equal(
+            RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation));
         await store.WriteAsync(grant.Term, "key", "value", TestCancellation);
     }
 
@@ -123,8 +124,10 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
         var waiting = Campaign(store, CreateCandidacy("node-2"));
         await Until(async () => await admin.SortedSetLengthAsync(Key("line")) == 1, "the follower is in the queue");
         await admin.ExecuteAsync("CONFIG", "SET", "maxmemory", 1);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation));
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-3")));
+        Assert.Equal(
+            RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation));
+        var error =
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-3")));
         Assert.Contains("out of memory", error.Message, StringComparison.Ordinal);
         await store.ReleaseAsync(grant.Term, TestCancellation);
         Assert.Equal("node-2", (await waiting.WaitAsync(WaitTimeout)).Term.Candidate.NodeId);
@@ -139,6 +142,8 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         dedicated.Kill();
         await dedicated.RestartAsync(keepData: true);
-        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the term is renewed on the new server");
+        await Until(
+            async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed,
+            "the term is renewed on the new server");
     }
 }

@@ -30,14 +30,22 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
         await HeartbeatAsync(store, "leader");
         var held = await Acquire(store, CreateCandidacy("leader", TimeSpan.FromMinutes(1)));
         await Admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
-        var heartbeats = Enumerable.Range(0, 2000).Select(i => store.HeartbeatAsync(new Member($"{Election}-{i}", held.Term.Candidate, Role.Follower, 0, null, 0), TestCancellation).AsTask()).ToList();
+        var heartbeats = Enumerable.Range(0, 2000)
+            .Select(i =>
+                store.HeartbeatAsync(
+                    new Member($"{Election}-{i}", held.Term.Candidate, Role.Follower, 0, null, 0), TestCancellation)
+                    .AsTask())
+            .ToList();
         var renewal = store.RenewAsync(held.Term, TimeSpan.FromMinutes(1), TestCancellation);
         await Admin.ExecuteAsync("CLIENT", "UNPAUSE");
         var lastHeartbeat = (await Task.WhenAll(heartbeats)).Max(members => members[0].LastHeartbeat);
         Assert.Equal(RenewAnswer.Renewed, await renewal);
         // Both times come from the server's clock.
-        var renewed = DateTimeOffset.FromUnixTimeMilliseconds((long)await Admin.ExecuteAsync("PEXPIRETIME", Key("seat"))) - TimeSpan.FromMinutes(1);
-        Assert.True(renewed < lastHeartbeat, $"The renewal at {renewed:O} did not precede the last heartbeat at {lastHeartbeat:O}.");
+        var renewed = DateTimeOffset.FromUnixTimeMilliseconds(
+            (long)await Admin.ExecuteAsync("PEXPIRETIME", Key("seat"))) - TimeSpan.FromMinutes(1);
+        Assert.True(
+            renewed < lastHeartbeat,
+            $"The renewal at {renewed:O} did not precede the last heartbeat at {lastHeartbeat:O}.");
     }
 
     [Fact]
@@ -124,7 +132,9 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     private async Task JoinAsync(int count, Role role = Role.Follower, int priority = 0)
     {
         var store = await StoreAsync();
-        await Task.WhenAll(Enumerable.Range(0, count).Select(i => store.HeartbeatAsync(MemberOf($"node-{i:0000}", priority, role), TestCancellation).AsTask()));
+        await Task.WhenAll(
+            Enumerable.Range(0, count).Select(i =>
+                store.HeartbeatAsync(MemberOf($"node-{i:0000}", priority, role), TestCancellation).AsTask()));
     }
 
     private async Task<long> MeasureOutputBytesAsync(Func<Task> action)

@@ -38,7 +38,8 @@ public sealed class NotificationTests(RedisServer server) : RedisTests(server)
         var store = await StoreAsync(user);
         var first = await Acquire(store, DisconnectAware("node-1"));
         var channel = RedisKeys.LeaderChannel($"app:election:0:{Election}:", first.Term.Token);
-        await Until(async () => (long)(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", channel))[1] == 1, "the leader subscribes");
+        await Until(
+            async () => (long)(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", channel))[1] == 1, "the leader subscribes");
         var waiting = Campaign(await StoreAsync(user), DisconnectAware("node-2"));
         await Admin.UntilPolledAsync(times: 2);
 
@@ -57,7 +58,8 @@ public sealed class NotificationTests(RedisServer server) : RedisTests(server)
         RedisValue[] acquire = [0, 60_000, 0, "", 0, "", 0];
         var id = new CandidateId("node-1", "1");
 
-        var grant = (string[])(await calls.RunLeaseScriptAsync(RedisScript.Acquire, Election, $"{id}", acquire, WaitTimeout, TestCancellation))!;
+        var grant = (string[])(await calls.RunLeaseScriptAsync(
+            RedisScript.Acquire, Election, $"{id}", acquire, WaitTimeout, TestCancellation))!;
 
         Assert.Equal("granted", grant[0]);
         var term = new Term(Election, id, (long)await Admin.HashGetAsync(Key("term"), "token"));
@@ -76,7 +78,8 @@ public sealed class NotificationTests(RedisServer server) : RedisTests(server)
     public async Task Without_notifications_a_follower_acquires_a_released_lease_when_it_would_have_expired()
     {
         var store = await StoreAsync(await UserAsync("-publish"));
-        var first = await AcquireWhenAvailable(store, () => CreateCandidacy("node-1", TimeSpan.FromSeconds(3)), "did not respond");
+        var first = await AcquireWhenAvailable(
+            store, () => CreateCandidacy("node-1", TimeSpan.FromSeconds(3)), "did not respond");
         var waiting = Campaign(store, CreateCandidacy("node-2"));
         await Until(async () => waiting.IsCompleted || await WaitingAsync() == 1, "the follower waits");
 

@@ -90,10 +90,12 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
 
         var calls = new RedisCalls(await ConnectAsync(), BootClock.Instance);
         RedisValue[] late = [0, 60_000, 0, 0, orphan.Term.Token, "", 0];
-        var response = (string[])(await calls.RunLeaseScriptAsync(RedisScript.Acquire, Election, candidacy.Id.ToString(), late, WaitTimeout, TestCancellation))!;
+        var response = (string[])(await calls.RunLeaseScriptAsync(
+            RedisScript.Acquire, Election, candidacy.Id.ToString(), late, WaitTimeout, TestCancellation))!;
 
         Assert.NotEqual("granted", response[0]);
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(reclaimed.Term, TimeSpan.FromMinutes(1), TestCancellation));
+        Assert.Equal(
+            RenewAnswer.Renewed, await store.RenewAsync(reclaimed.Term, TimeSpan.FromMinutes(1), TestCancellation));
     }
 
     [Fact]

@@ -15,11 +15,17 @@ public sealed class PermissionTests(RedisServer server) : RedisTests(server)
     {
         await using var store = await StoreForUserAsync("sufficient", RedisErrors.Permissions);
         var id = new CandidateId("node-1", "1");
-        var grant = await store.AcquireAsync(new Candidacy("rights", id, WaitTimeout) { FailoverOnDisconnect = true }, CancellationToken.None).AsTask().WaitAsync(WaitTimeout);
+        var grant = await store.AcquireAsync(
+            new Candidacy("rights", id, WaitTimeout) { FailoverOnDisconnect = true }, CancellationToken.None)
+            .AsTask()
+            .WaitAsync(WaitTimeout);
         var leaderChannel = RedisKeys.LeaderChannel("election:0:rights:", grant.Term.Token);
-        await Until(async () => (long)((RedisResult[])(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", leaderChannel))!)[1] == 1, "the leader subscribes on its dedicated connection");
+        await Until(
+            async () => (long)((RedisResult[])(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", leaderChannel))!)[1] == 1,
+            "the leader subscribes on its dedicated connection");
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, WaitTimeout, CancellationToken.None));
-        Assert.Single(await store.HeartbeatAsync(new Member("rights", id, Role.Leader, 0, null, 0), CancellationToken.None));
+        Assert.Single(
+            await store.HeartbeatAsync(new Member("rights", id, Role.Leader, 0, null, 0), CancellationToken.None));
         Assert.Single(await store.ListAsync("rights", CancellationToken.None));
         Assert.Equal(0, await store.RemoveStaleAsync("rights", WaitTimeout, CancellationToken.None));
         await store.WriteAsync(grant.Term, "key", "value", CancellationToken.None);
@@ -40,19 +46,34 @@ public sealed class PermissionTests(RedisServer server) : RedisTests(server)
     [InlineData(" +hset ", " ")]
     [InlineData(" +evalsha ", " ")]
     [InlineData("~election:*", "~other:*")]
-    public async Task The_error_for_a_missing_permission_lists_all_required_permissions(string permission, string replacement)
+    public async Task The_error_for_a_missing_permission_lists_all_required_permissions(
+        string permission, string replacement)
     {
         var permissions = RedisErrors.Permissions.Replace(permission, replacement, StringComparison.Ordinal);
         await using var store = await StoreForUserAsync("poor", permissions);
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => store.AcquireAsync(new Candidacy("rights", new CandidateId("node-1", "1"), WaitTimeout), CancellationToken.None).AsTask().WaitAsync(WaitTimeout));
+            () =>
+                store.AcquireAsync(
+                    new Candidacy("rights", new CandidateId("node-1", "1"), WaitTimeout), CancellationToken.None)
+                    .AsTask()
+                    .WaitAsync(WaitTimeout));
         Assert.EndsWith($"ACL SETUSER <user> {RedisErrors.Permissions}", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, error.ToString(), StringComparison.Ordinal);
     }
 
     private async Task<RedisStore> StoreForUserAsync(string user, string permissions)
     {
-        await Admin.ExecuteAsync("ACL", ["SETUSER", user, "reset", "on", $">{Secret}", .. permissions.Split(' ', StringSplitOptions.RemoveEmptyEntries)]);
-        return new RedisStore(await ConnectAsync($"127.0.0.1:{Server.Port},user={user},password={Secret}"), BootClock.Instance);
+        await Admin.ExecuteAsync(
+            "ACL",
+            [
+                "SETUSER",
+                user,
+                "reset",
+                "on",
+                $">{Secret}",
+                .. permissions.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            ]);
+        return new RedisStore(
+            await ConnectAsync($"127.0.0.1:{Server.Port},user={user},password={Secret}"), BootClock.Instance);
     }
 }

@@ -17,11 +17,14 @@ internal static class RedisInspection
             .Sum(m => int.Parse(m.Groups[1].Value, CultureInfo.InvariantCulture));
 
     /// <summary>Waits until the response to a command contains the given text.</summary>
-    public static Task UntilResponseContainsAsync(this IRedisAsync server, string text, string command, string argument) => Wait.UntilAsync(
-        async () => (await server.TextAsync(command, argument)).Contains(text, StringComparison.Ordinal), $"{command} {argument} contains {text}");
+    public static Task UntilResponseContainsAsync(
+        this IRedisAsync server, string text, string command, string argument) => Wait.UntilAsync(
+        async () => (await server.TextAsync(command, argument)).Contains(text, StringComparison.Ordinal),
+        $"{command} {argument} contains {text}");
 
     /// <summary>Waits until a paused server is blocking a request.</summary>
-    public static Task UntilClientBlockedAsync(this IRedisAsync server) => server.UntilResponseContainsAsync("blocked_clients:1", "INFO", "clients");
+    public static Task UntilClientBlockedAsync(this IRedisAsync server) =>
+        server.UntilResponseContainsAsync("blocked_clients:1", "INFO", "clients");
 
     /// <summary>
     /// Waits until the leader has subscribed on its dedicated connection and the first waiter has seen that.
@@ -30,7 +33,8 @@ internal static class RedisInspection
     {
         var leaderChannel = RedisChannel.Literal(RedisKeys.LeaderChannel($"election:0:{election}:", token));
         IServer? leaderServer = null;
-        await Wait.UntilAsync(async () => (leaderServer = await FindLeaderServerAsync()) is not null, "the leader subscribes");
+        await Wait.UntilAsync(
+            async () => (leaderServer = await FindLeaderServerAsync()) is not null, "the leader subscribes");
         // The second poll is sent only after the response to the first has arrived.
         await leaderServer!.UntilPolledAsync(times: 2);
 
@@ -52,11 +56,13 @@ internal static class RedisInspection
     public static async Task UntilPolledAsync(this IRedisAsync server, int times)
     {
         var before = await server.CountCallsAsync(PollCommand);
-        await Wait.UntilAsync(async () => await server.CountCallsAsync(PollCommand) >= before + times, "the first waiter polls");
+        await Wait.UntilAsync(
+            async () => await server.CountCallsAsync(PollCommand) >= before + times, "the first waiter polls");
     }
 
     /// <summary>Runs a command and returns its response as text.</summary>
-    public static async Task<string> TextAsync(this IRedisAsync server, string command, params object[] arguments) => (string)(await (server is IServer one
-        ? one.ExecuteAsync(command, arguments)
-        : ((IDatabaseAsync)server).ExecuteAsync(command, arguments)))!;
+    public static async Task<string> TextAsync(this IRedisAsync server, string command, params object[] arguments) =>
+        (string)(await (server is IServer one
+            ? one.ExecuteAsync(command, arguments)
+            : ((IDatabaseAsync)server).ExecuteAsync(command, arguments)))!;
 }

@@ -45,11 +45,14 @@ public abstract class RedisTests(RedisServer server) : StoreTestBase, IClassFixt
         return (dedicated, (await ConnectAsync(dedicated.AdminConnectionString)).GetDatabase());
     }
 
-    protected async Task<RedisStore> StoreAsync(string? connectionString = null) => Store(await ConnectAsync(connectionString));
+    protected async Task<RedisStore> StoreAsync(string? connectionString = null) =>
+        Store(await ConnectAsync(connectionString));
 
-    protected RedisStore Store(IConnectionMultiplexer connection) => DisposeAfterTest(new RedisStore(connection, Clock));
+    protected RedisStore Store(IConnectionMultiplexer connection) =>
+        DisposeAfterTest(new RedisStore(connection, Clock));
 
-    protected Task UntilWaiting(int count) => Until(async () => await WaitingAsync() == count, $"{count} candidates are in the queue");
+    protected Task UntilWaiting(int count) =>
+        Until(async () => await WaitingAsync() == count, $"{count} candidates are in the queue");
 
     protected async Task<int> WaitingAsync() => (int)await Admin.SortedSetLengthAsync(Key("line"));
 
@@ -87,12 +90,14 @@ public abstract class RedisTests(RedisServer server) : StoreTestBase, IClassFixt
     /// Whether a test can rely on the reservation of a release that began at <paramref name="releasedAt"/>. A busy
     /// machine may miss it.
     /// </summary>
-    protected static bool ReservationHolds(long releasedAt) => TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < ReservationDuration * 0.9;
+    protected static bool ReservationHolds(long releasedAt) =>
+        TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < ReservationDuration * 0.9;
 
     /// <summary>
     /// Asserts that a grant came at least the given duration after a timestamp, allowing for the server's rounding.
     /// </summary>
     protected static void AssertWaited(Grant grant, long since, TimeSpan duration) => Assert.True(
         grant.AnchoredAt >= since + (duration - TimeSpan.FromMilliseconds(2)).ToTicksOf(Clock),
-        $"Granted after {Clock.GetElapsedTime(since, grant.AnchoredAt).TotalMilliseconds} ms, expected at least {duration.TotalMilliseconds} ms.");
+        $"Granted after {Clock.GetElapsedTime(since, grant.AnchoredAt).TotalMilliseconds} ms, " +
+        $"expected at least {duration.TotalMilliseconds} ms.");
 }

@@ -39,7 +39,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     /// <summary>
     /// Acquires with retries, because the replica may confirm late or the connection may close during a failover.
     /// </summary>
-    private Task<Grant> AcquireConfirmed(RedisStore store, Candidacy candidacy) => AcquireWhenAvailable(store, () => candidacy);
+    private Task<Grant> AcquireConfirmed(RedisStore store, Candidacy candidacy) =>
+        AcquireWhenAvailable(store, () => candidacy);
 
     [Fact]
     public async Task With_confirmation_a_promoted_replica_grants_no_lease_before_a_confirmed_term_expires()
@@ -62,7 +63,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var one = await StoreAsync(confirmByReplicas: 1);
         await DisconnectReplicaAsync();
 
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(one, CreateCandidacy("node-1", LongLease)));
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Acquire(one, CreateCandidacy("node-1", LongLease)));
 
         Assert.StartsWith($"redis 127.0.0.1:{_proxy.Port} ", error.Message, StringComparison.Ordinal);
         Assert.Contains("0 of 1 replicas", error.Message, StringComparison.Ordinal);
@@ -77,9 +79,11 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var one = await StoreAsync(confirmByReplicas: 1);
         var grant = await AcquireConfirmed(one, CreateCandidacy("node-1"));
         await DisconnectReplicaAsync();
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => one.RenewAsync(grant.Term, LeaseDuration, TestCancellation).AsTask());
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            one.RenewAsync(grant.Term, LeaseDuration, TestCancellation).AsTask());
         await AttachReplicaAsync();
-        await Until(async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "the replica confirms a renewal");
+        await Until(
+            async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "the replica confirms a renewal");
     }
 
     [Fact]
@@ -91,12 +95,15 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var grant = await AcquireConfirmed(two, CreateCandidacy("node-1"));
 
         second.Freeze();
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => two.RenewAsync(grant.Term, LongLease, TestCancellation).AsTask());
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            two.RenewAsync(grant.Term, LongLease, TestCancellation).AsTask());
         Assert.Contains("1 of 2 replicas", error.Message, StringComparison.Ordinal);
         var one = await StoreAsync(confirmByReplicas: 1);
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => one.RenewAsync(grant.Term, LeaseDuration, TestCancellation).AsTask());
+        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            one.RenewAsync(grant.Term, LeaseDuration, TestCancellation).AsTask());
         second.Continue();
-        await Until(async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "both replicas confirm a renewal");
+        await Until(
+            async () => await TryRenewAsync(one, grant.Term) == RenewAnswer.Renewed, "both replicas confirm a renewal");
     }
 
     [Fact]
@@ -121,11 +128,16 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     {
         // As in a host, there is one client and a store for each election.
         var connection = await ConnectAsync(AddressOf(_proxy.Port));
-        var stores = Enumerable.Range(0, 100).Select(_ => DisposeAfterTest(new RedisStore(connection, Clock, confirmByReplicas: 1))).ToArray();
+        var stores = Enumerable.Range(0, 100)
+            .Select(_ => DisposeAfterTest(new RedisStore(connection, Clock, confirmByReplicas: 1)))
+            .ToArray();
         var grants = await Task.WhenAll(stores.Select((store, i) => store.AcquireAsync(
-            new Candidacy($"{Election}-{i}", new CandidateId("node", "x"), TimeSpan.FromMinutes(1)), TestCancellation).AsTask()));
+            new Candidacy($"{Election}-{i}", new CandidateId("node", "x"), TimeSpan.FromMinutes(1)), TestCancellation)
+                .AsTask()));
         await ResetCommandStatsAsync();
-        var results = await Task.WhenAll(stores.Select((store, i) => store.RenewAsync(grants[i].Term, TimeSpan.FromMinutes(1), TestCancellation).AsTask()));
+        var results = await Task.WhenAll(
+            stores.Select((store, i) =>
+                store.RenewAsync(grants[i].Term, TimeSpan.FromMinutes(1), TestCancellation).AsTask()));
         Assert.All(results, a => Assert.Equal(RenewAnswer.Renewed, a));
         Assert.InRange(await Admin.CountCallsAsync("wait"), 1, 50);
     }
@@ -136,13 +148,16 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var renewRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var one = await WarmStoreAsync(AddressOf(_proxy.Port));
         await DisconnectReplicaAsync();
-        var first = await AcquireConfirmed(one, CreateCandidacy("node-1", renewNow: () => renewRequested.TrySetResult()));
+        var first =
+            await AcquireConfirmed(one, CreateCandidacy("node-1", renewNow: () => renewRequested.TrySetResult()));
 
         await PromoteAsync();
         var second = await Acquire(await StoreAsync(confirmByReplicas: 0), CreateCandidacy("node-2"));
 
         await renewRequested.Task.WaitAsync(WaitTimeout);
-        await Until(async () => await TryRenewAsync(one, first.Term) == RenewAnswer.Lost, "the promoted server reports the term as lost");
+        await Until(
+            async () => await TryRenewAsync(one, first.Term) == RenewAnswer.Lost,
+            "the promoted server reports the term as lost");
         Assert.True(second.Term.Token > first.Term.Token);
         await Assert.ThrowsAsync<StaleTermException>(
             () => RedisFence.SetAsync(_replicaAdmin, first.Term, Key("cache"), "stale"));
@@ -153,7 +168,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     {
         var one = await WarmStoreAsync();
         var first = await AcquireConfirmed(one, CreateDisconnectAwareCandidacy("node-1"));
-        var waiting = AcquireConfirmed(await StoreAsync(confirmByReplicas: 0), CreateDisconnectAwareCandidacy("node-2"));
+        var waiting =
+            AcquireConfirmed(await StoreAsync(confirmByReplicas: 0), CreateDisconnectAwareCandidacy("node-2"));
         await UntilWaiting(1);
         await Admin.Multiplexer.UntilSeenConnectedAsync(Election, first.Term.Token);
         await Until(async () => await _replicaAdmin.KeyExistsAsync(Key("seat")), "the replica has the term");
@@ -164,7 +180,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         AssertWaited(second, first.AnchoredAt, LeaseDuration);
     }
 
-    private Candidacy CreateDisconnectAwareCandidacy(string node) => new(Election, new CandidateId(node, "1"), LeaseDuration) { FailoverOnDisconnect = true };
+    private Candidacy CreateDisconnectAwareCandidacy(string node) =>
+        new(Election, new CandidateId(node, "1"), LeaseDuration) { FailoverOnDisconnect = true };
 
     [Fact]
     public async Task Renewals_fail_while_the_server_is_a_read_only_replica_and_succeed_once_it_is_promoted()
@@ -178,20 +195,26 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var renewalError = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation).AsTask());
         Assert.Contains("replica", renewalError.Message, StringComparison.Ordinal);
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-2", LeaseDuration)));
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            Acquire(store, CreateCandidacy("node-2", LeaseDuration)));
         Assert.Contains("replica", error.Message, StringComparison.Ordinal);
 
         await admin.ExecuteAsync("REPLICAOF", "NO", "ONE");
-        await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the renewal succeeds again");
+        await Until(
+            async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the renewal succeeds again");
     }
 
     [Fact]
     public async Task A_candidate_on_a_read_only_replica_reports_the_error_and_leads_after_the_promotion()
     {
         await using var candidate = new Candidate(
-            Election, Store(await ConnectAsync(AddressOf(_replica.Port))), new ElectionOptions { NodeId = "node-1", LeaseDuration = LeaseDuration });
+            Election,
+            Store(await ConnectAsync(AddressOf(_replica.Port))),
+            new ElectionOptions { NodeId = "node-1", LeaseDuration = LeaseDuration });
         await candidate.StartAsync();
-        await Until(() => candidate.StoreError?.Contains("replica", StringComparison.Ordinal) == true, "the candidate reports the replica error");
+        await Until(
+            () => candidate.StoreError?.Contains("replica", StringComparison.Ordinal) == true,
+            "the candidate reports the replica error");
         Assert.False(candidate.IsLeader);
         await _replicaAdmin.ExecuteAsync("REPLICAOF", "NO", "ONE");
         await Until(() => candidate.IsLeader, "the candidate leads on the promoted server");

@@ -29,7 +29,9 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
 
         var better = await Acquire(store, CreateCandidacy("better", priority: 9));
 
-        Assert.True(Clock.GetElapsedTime(releasedAt) >= ReservationDuration - TimeSpan.FromMilliseconds(2), "The lease was acquired during the reservation.");
+        Assert.True(
+            Clock.GetElapsedTime(releasedAt) >= ReservationDuration - TimeSpan.FromMilliseconds(2),
+            "The lease was acquired during the reservation.");
         // A busy server may run a request after the reservation although it was sent, and so anchored, during it.
         if (TimingBounds.Enforced)
             AssertWaited(better, releasedAt, ReservationDuration);
@@ -42,7 +44,8 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         var held = await Acquire(leading, CreateCandidacy("leader"));
         await EnqueueFrozenAsync("frozen", priority: 9);
         RedisStore[] stores = [await StoreAsync(), await StoreAsync()];
-        var waiting = Enumerable.Range(0, 20).Select(i => Campaign(stores[i % 2], CreateCandidacy($"node-{i:00}"))).ToArray();
+        var waiting =
+            Enumerable.Range(0, 20).Select(i => Campaign(stores[i % 2], CreateCandidacy($"node-{i:00}"))).ToArray();
         await UntilWaiting(21);
         await ResetCommandStatsAsync();
 
@@ -72,7 +75,9 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         for (var dead = 0; dead < deadAhead; dead++)
             await Admin.SortedSetAddAsync(Key("line"), $"dead-{dead:00}#x", -9);
         RedisStore[] stores = [await StoreAsync(), await StoreAsync(), await StoreAsync()];
-        var waiting = Enumerable.Range(0, 50).Select(i => Campaign(stores[i % 3], CreateCandidacy($"node-{i:00}", leaseDuration))).ToArray();
+        var waiting = Enumerable.Range(0, 50)
+            .Select(i => Campaign(stores[i % 3], CreateCandidacy($"node-{i:00}", leaseDuration)))
+            .ToArray();
         await UntilWaiting(deadAhead + 50);
         // Renew once more, so that all waiters schedule their attempts from the same expiry, whenever they joined.
         Assert.Equal(RenewAnswer.Renewed, await leading.RenewAsync(held.Term, leaseDuration, TestCancellation));
@@ -92,9 +97,11 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         var other = await StoreAsync(Server.ConnectionString + ",defaultDatabase=1");
         var first = await Acquire(one, CreateCandidacy("node-1"));
         var second = await Acquire(other, CreateCandidacy("node-1"));
-        var waiting = Campaign(await StoreAsync(Server.ConnectionString + ",defaultDatabase=1"), CreateCandidacy("node-2"));
+        var waiting =
+            Campaign(await StoreAsync(Server.ConnectionString + ",defaultDatabase=1"), CreateCandidacy("node-2"));
         await one.ReleaseAsync(first.Term, TestCancellation);
-        Assert.Equal(RenewAnswer.Renewed, await other.RenewAsync(second.Term, TimeSpan.FromMinutes(1), TestCancellation));
+        Assert.Equal(
+            RenewAnswer.Renewed, await other.RenewAsync(second.Term, TimeSpan.FromMinutes(1), TestCancellation));
         Assert.False(waiting.IsCompleted);
         await other.ReleaseAsync(second.Term, TestCancellation);
         Assert.Equal("node-2", (await waiting.WaitAsync(WaitTimeout)).Term.Candidate.NodeId);
@@ -107,7 +114,8 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
     {
         var frozen = $"{node}#{Guid.NewGuid():N}";
         var subscriber = await ConnectAsync();
-        var reservationChannel = new RedisChannel($"election:0:{Election}:turn:{frozen}", RedisChannel.PatternMode.Literal);
+        var reservationChannel =
+            new RedisChannel($"election:0:{Election}:turn:{frozen}", RedisChannel.PatternMode.Literal);
         await subscriber.GetSubscriber().SubscribeAsync(reservationChannel, (_, _) => { });
         // If the connection is not established yet, the client completes the call before the server has the
         // subscription.

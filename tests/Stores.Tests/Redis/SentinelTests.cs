@@ -93,7 +93,8 @@ public sealed class SentinelTests : RespServerTests
             async () =>
             {
                 Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
-                return (await lagging.Sentinels[0].SendAsync("CLIENT LIST")).Contains("get-master-addr-by-name", StringComparison.Ordinal);
+                return (await lagging.Sentinels[0].SendAsync("CLIENT LIST"))
+                    .Contains("get-master-addr-by-name", StringComparison.Ordinal);
             },
             "the store queries the lagging Sentinel");
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));

@@ -16,7 +16,8 @@ internal abstract class ControlledProcess : IAsyncDisposable
         _name = name;
         info.RedirectStandardInput = info.RedirectStandardOutput = info.RedirectStandardError = true;
         Process = Process.Start(info)!;
-        Process.OutputDataReceived += (_, line) => _ = line.Data is null ? _lines.Writer.TryComplete() : _lines.Writer.TryWrite(line.Data);
+        Process.OutputDataReceived +=
+            (_, line) => _ = line.Data is null ? _lines.Writer.TryComplete() : _lines.Writer.TryWrite(line.Data);
         Process.ErrorDataReceived += (_, line) => _errors.Add(line.Data);
         Process.BeginOutputReadLine();
         Process.BeginErrorReadLine();

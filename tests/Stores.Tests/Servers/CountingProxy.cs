@@ -23,8 +23,10 @@ internal sealed class CountingProxy : TcpProxy
     public CountingProxy(int target)
         : base(target)
     {
-        ToServer.OnChunk = (connection, text) => OnRequest(_connections.GetOrAdd(connection, _ => new ConnectionState()), text);
-        ToNode.OnChunk = (connection, text) => OnResponse(_connections.GetOrAdd(connection, _ => new ConnectionState()), text);
+        ToServer.OnChunk =
+            (connection, text) => OnRequest(_connections.GetOrAdd(connection, _ => new ConnectionState()), text);
+        ToNode.OnChunk =
+            (connection, text) => OnResponse(_connections.GetOrAdd(connection, _ => new ConnectionState()), text);
     }
 
     public int RoundTrips => Requests + Volatile.Read(ref _resumedWaits);
@@ -62,7 +64,8 @@ internal sealed class CountingProxy : TcpProxy
         lock (state)
         {
             state.HasResponse = true;
-            state.HasTimedOut |= Encoding.Latin1.GetString(bytes.Span).Contains(LockTimeoutCode, StringComparison.Ordinal);
+            state.HasTimedOut |=
+                Encoding.Latin1.GetString(bytes.Span).Contains(LockTimeoutCode, StringComparison.Ordinal);
         }
     }
 

@@ -37,7 +37,10 @@ public sealed class EtcdServer : RealServer
     public static IReadOnlyList<EtcdServer> Cluster(int size)
     {
         int[] peers = [.. Enumerable.Range(0, size).Select(_ => FreePorts.Next())];
-        return [.. peers.Select(own => new EtcdServer(s_shortElectionTimeout, [own, .. peers.Where(p => p != own)], ""))];
+        return
+        [
+            .. peers.Select(own => new EtcdServer(s_shortElectionTimeout, [own, .. peers.Where(p => p != own)], "")),
+        ];
     }
 
     internal override async Task ProbeAsync(CancellationToken cancellation)

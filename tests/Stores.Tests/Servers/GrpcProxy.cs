@@ -31,7 +31,8 @@ internal sealed class GrpcProxy : IAsyncDisposable
         Address = $"http://127.0.0.1:{port}";
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, port, l => l.Protocols = HttpProtocols.Http2));
+        builder.WebHost.ConfigureKestrel(k =>
+            k.Listen(IPAddress.Loopback, port, l => l.Protocols = HttpProtocols.Http2));
         _app = builder.Build();
         _app.Run(ServeAsync);
     }
@@ -46,7 +47,8 @@ internal sealed class GrpcProxy : IAsyncDisposable
     /// Receives the method and the message. Returns a response, returns null to forward the request, or throws an
     /// <see cref="RpcException"/> to reject it.
     /// </param>
-    public static async Task<GrpcProxy> StartAsync(string target, Func<string, ByteString, Task<IMessage?>>? handler = null)
+    public static async Task<GrpcProxy> StartAsync(
+        string target, Func<string, ByteString, Task<IMessage?>>? handler = null)
     {
         var proxy = new GrpcProxy(target, handler);
         await proxy._app.StartAsync();
@@ -71,13 +73,20 @@ internal sealed class GrpcProxy : IAsyncDisposable
         {
             var frameHeader = new byte[5];
             await context.Request.Body.ReadExactlyAsync(frameHeader, context.RequestAborted);
-            var message = new byte[BitConverter.ToInt32([frameHeader[4], frameHeader[3], frameHeader[2], frameHeader[1]])];
+            var message =
+                new byte[BitConverter.ToInt32([frameHeader[4], frameHeader[3], frameHeader[2], frameHeader[1]])];
             await context.Request.Body.ReadExactlyAsync(message, context.RequestAborted);
             Requests.Enqueue((method, ByteString.CopyFrom(message)));
-            if (_handler is not null && await _handler(method, ByteString.CopyFrom(message)).WaitAsync(context.RequestAborted) is { } response)
+            if (_handler is not null &&
+                await _handler(method, ByteString.CopyFrom(message)).WaitAsync(context.RequestAborted) is { } response)
             {
                 var size = response.CalculateSize();
-                await context.Response.Body.WriteAsync((byte[])[0, (byte)(size >> 24), (byte)(size >> 16), (byte)(size >> 8), (byte)size, .. response.ToByteArray()]);
+                await context.Response.Body.WriteAsync(
+                    (byte[])
+                    [
+                        0, (byte)(size >> 24), (byte)(size >> 16), (byte)(size >> 8), (byte)size,
+                        .. response.ToByteArray(),
+                    ]);
                 context.Response.AppendTrailer("grpc-status", "0");
             }
             else
@@ -87,10 +96,12 @@ internal sealed class GrpcProxy : IAsyncDisposable
         }
         catch (RpcException refused)
         {
-            context.Response.AppendTrailer("grpc-status", ((int)refused.StatusCode).ToString(CultureInfo.InvariantCulture));
+            context.Response.AppendTrailer(
+                "grpc-status", ((int)refused.StatusCode).ToString(CultureInfo.InvariantCulture));
             context.Response.AppendTrailer("grpc-message", refused.Status.Detail);
         }
-        catch (Exception exception) when (exception is OperationCanceledException or IOException or HttpRequestException)
+        catch (Exception exception)
+            when (exception is OperationCanceledException or IOException or HttpRequestException)
         {
             context.Abort(); // The client or the server disconnected, or the test has finished.
         }
@@ -116,7 +127,8 @@ internal sealed class GrpcProxy : IAsyncDisposable
 
         async Task ReadAsync()
         {
-            await context.Request.Body.CopyToAsync(rest.Writer, completed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await context.Request.Body.CopyToAsync(rest.Writer, completed.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await rest.Writer.CompleteAsync();
         }
     }
@@ -136,7 +148,8 @@ internal sealed class GrpcProxy : IAsyncDisposable
         }
 
         using var response = await _upstream.SendAsync(request, context.RequestAborted);
-        Copy(response.Headers.Where(h => h.Key.StartsWith("grpc-", StringComparison.Ordinal)), (n, v) => context.Response.Headers[n] = v);
+        Copy(response.Headers.Where(h => h.Key.StartsWith("grpc-", StringComparison.Ordinal)), (n, v) =>
+            context.Response.Headers[n] = v);
         await context.Response.StartAsync(context.RequestAborted);
         var stream = await response.Content.ReadAsStreamAsync(context.RequestAborted);
         var buffer = new byte[64 * 1024];

@@ -40,12 +40,14 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
 
     public EtcdServer Etcd { get; } = new();
 
-    private static ServerExecutable Executable => Programs.Require("kube-apiserver", () => ServerExecutable.Find("kube-apiserver"));
+    private static ServerExecutable Executable =>
+        Programs.Require("kube-apiserver", () => ServerExecutable.Find("kube-apiserver"));
 
     /// <summary>
     /// Returns a client configuration for a token. <c>worker</c> has only the permissions that a test grants.
     /// </summary>
-    public KubernetesClientConfiguration Configuration(string token = "admin", string namespaceName = "default", int? port = null) => new()
+    public KubernetesClientConfiguration Configuration(
+        string token = "admin", string namespaceName = "default", int? port = null) => new()
     {
         Host = $"https://127.0.0.1:{port ?? Port}",
         SkipTlsVerify = true,
@@ -55,7 +57,8 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
 
     public IKubernetes Client() => new k8s.Kubernetes(Configuration());
 
-    internal KubernetesStore Store(string namespaceName = "default", int? port = null) => new(new KubernetesOptions(Configuration(namespaceName: namespaceName, port: port)));
+    internal KubernetesStore Store(string namespaceName = "default", int? port = null) =>
+        new(new KubernetesOptions(Configuration(namespaceName: namespaceName, port: port)));
 
     /// <summary>Creates a dedicated namespace for a test.</summary>
     public async Task<string> NewNamespaceAsync()
@@ -83,7 +86,8 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
     {
         using var key = RSA.Create(2048);
         await File.WriteAllTextAsync(Path.Combine(_folder, "key.pem"), key.ExportRSAPrivateKeyPem());
-        await File.WriteAllLinesAsync(Path.Combine(_folder, "tokens.csv"), ["admin,admin,1,system:masters", "worker,worker,2"]);
+        await File.WriteAllLinesAsync(
+            Path.Combine(_folder, "tokens.csv"), ["admin,admin,1,system:masters", "worker,worker,2"]);
         await Etcd.StartAsync();
         await StartAsync();
     }
@@ -93,12 +97,21 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
     {
         string[] flags =
         [
-            $"--etcd-servers={Etcd.ConnectionString}", $"--secure-port={Port}", "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
-            "--cert-dir=certs", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC", "--endpoint-reconciler-type=none",
-            "--service-account-issuer=https://127.0.0.1", "--service-account-key-file=key.pem", "--service-account-signing-key-file=key.pem",
+            $"--etcd-servers={Etcd.ConnectionString}",
+            $"--secure-port={Port}",
+            "--bind-address=127.0.0.1",
+            "--advertise-address=127.0.0.1",
+            "--cert-dir=certs",
+            "--token-auth-file=tokens.csv",
+            "--authorization-mode=RBAC",
+            "--endpoint-reconciler-type=none",
+            "--service-account-issuer=https://127.0.0.1",
+            "--service-account-key-file=key.pem",
+            "--service-account-signing-key-file=key.pem",
         ];
         _log.Clear();
-        var process = _process = Process.Start(new ProcessStartInfo(Executable.Path, flags) { WorkingDirectory = _folder, RedirectStandardError = true })!;
+        var process = _process = Process.Start(
+            new ProcessStartInfo(Executable.Path, flags) { WorkingDirectory = _folder, RedirectStandardError = true })!;
         process.ErrorDataReceived += (_, line) => _log.Add(line.Data);
         process.BeginErrorReadLine();
 
@@ -109,7 +122,10 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
         });
         http.DefaultRequestHeaders.Authorization = new("Bearer", "admin");
         await Wait.UntilAsync(
-            async () => process.HasExited ? throw new InvalidOperationException($"kube-apiserver exited:\n{_log}") : await IsReadyAsync(http),
+            async () =>
+                process.HasExited
+                    ? throw new InvalidOperationException($"kube-apiserver exited:\n{_log}")
+                    : await IsReadyAsync(http),
             "the API server is ready", _log.ToString, s_startTimeout);
     }
 

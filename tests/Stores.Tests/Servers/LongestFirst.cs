@@ -41,9 +41,13 @@ public sealed class LongestFirst : ITestCollectionOrderer
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
         where T : ITestCollection =>
-        [.. testCollections.OrderBy(c => Array.FindIndex(Longest, name => HasName(c, name)) is >= 0 and var index ? index : Longest.Length)];
+        [
+            .. testCollections.OrderBy(c =>
+                Array.FindIndex(Longest, name => HasName(c, name)) is >= 0 and var index ? index : Longest.Length),
+        ];
 
     /// <summary>The implicit collection of a class is named "Test collection for Namespace.Class (id: ...)".</summary>
     private static bool HasName(ITestCollection collection, string name) =>
-        collection.TestCollectionDisplayName == name || $"{collection.TestCollectionDisplayName} ".Contains($".{name} ", StringComparison.Ordinal);
+        collection.TestCollectionDisplayName == name ||
+        $"{collection.TestCollectionDisplayName} ".Contains($".{name} ", StringComparison.Ordinal);
 }

@@ -41,7 +41,11 @@ public sealed class PgBouncer : IAsyncDisposable
 
     /// <summary>An Npgsql connection string that goes through the pooler.</summary>
     public string ConnectionString =>
-        new NpgsqlConnectionStringBuilder(_server.ConnectionString) { Port = _port, NoResetOnClose = true }.ConnectionString;
+        new NpgsqlConnectionStringBuilder(_server.ConnectionString)
+        {
+            Port = _port,
+            NoResetOnClose = true,
+        }.ConnectionString;
 
     /// <param name="server">The PostgreSQL server.</param>
     /// <param name="mode"><c>session</c>, <c>transaction</c> or <c>statement</c>.</param>
@@ -65,7 +69,9 @@ public sealed class PgBouncer : IAsyncDisposable
     public async Task ReconfigureAsync(string mode)
     {
         await WriteSettingsAsync(mode);
-        int server = int.Parse(await File.ReadAllTextAsync(Path.Combine(_folder, "server.pid")), System.Globalization.CultureInfo.InvariantCulture);
+        int server = int.Parse(
+            await File.ReadAllTextAsync(Path.Combine(_folder, "server.pid")),
+            System.Globalization.CultureInfo.InvariantCulture);
         Signal.Send(server, Hangup);
     }
 
@@ -87,7 +93,16 @@ public sealed class PgBouncer : IAsyncDisposable
         Directory.CreateDirectory(_folder);
         string executablePath = MakeReachable(executable.Path);
         await WriteSettingsAsync(mode);
-        var info = new ProcessStartInfo("/bin/sh", ["-c", ServeScript, "serve", ServerAccount.ForRoot() ?? "", executablePath, Path.Combine(_folder, "pgbouncer.ini")])
+        var info = new ProcessStartInfo(
+            "/bin/sh",
+            [
+                "-c",
+                ServeScript,
+                "serve",
+                ServerAccount.ForRoot() ?? "",
+                executablePath,
+                Path.Combine(_folder, "pgbouncer.ini"),
+            ])
         {
             WorkingDirectory = _folder,
             RedirectStandardInput = true,
@@ -110,7 +125,8 @@ public sealed class PgBouncer : IAsyncDisposable
     {
         string tree = Path.GetDirectoryName(Path.GetDirectoryName(executable))!;
         if (!Environment.IsPrivilegedProcess || !File.Exists(Path.Combine(tree, "unpacked"))) return executable;
-        using Process copy = Process.Start("/bin/sh", ["-c", "cp -R \"$1\" \"$2/program\" && chmod -R go+rX \"$2\"", "copy", tree, _folder]);
+        using Process copy = Process.Start(
+            "/bin/sh", ["-c", "cp -R \"$1\" \"$2/program\" && chmod -R go+rX \"$2\"", "copy", tree, _folder]);
         copy.WaitForExit();
         return Path.Combine(_folder, "program", "bin", Path.GetFileName(executable));
     }

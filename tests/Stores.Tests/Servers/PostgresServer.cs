@@ -43,7 +43,8 @@ public sealed class PostgresServer : RealServer
     /// <summary>Executes a statement and returns the first value of its result.</summary>
     public async Task<object?> QueryAsync(string sql, string? database = null)
     {
-        await using var source = NpgsqlDataSource.Create(database is null ? ConnectionString : $"{ConnectionString};Database={database}");
+        await using var source =
+            NpgsqlDataSource.Create(database is null ? ConnectionString : $"{ConnectionString};Database={database}");
         await using var command = source.CreateCommand(sql);
         return await command.ExecuteScalarAsync();
     }
@@ -56,5 +57,6 @@ public sealed class PostgresServer : RealServer
 
     private protected override bool IsNotReadyError(Exception exception) => exception is NpgsqlException;
 
-    private static LocalServer Locate() => Programs.Require("postgres", () => LocalServer.Postgres(FreePorts.Next(), "election"));
+    private static LocalServer Locate() =>
+        Programs.Require("postgres", () => LocalServer.Postgres(FreePorts.Next(), "election"));
 }

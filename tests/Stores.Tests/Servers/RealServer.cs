@@ -19,7 +19,8 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     private bool _frozen;
 
     /// <param name="find">Called on first use, so that a missing server skips the test that uses it.</param>
-    private protected RealServer(Func<LocalServer> find) => _settings = new(() => find() with { KeepData = true, ShutdownGracePeriod = TimeSpan.Zero });
+    private protected RealServer(Func<LocalServer> find) =>
+        _settings = new(() => find() with { KeepData = true, ShutdownGracePeriod = TimeSpan.Zero });
 
     public int Port => Settings.Port;
 
@@ -113,7 +114,8 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
         GC.SuppressFinalize(this);
         await StopAsync();
         if (_inUse is not null) await _inUse.DisposeAsync();
-        if (_settings.IsValueCreated && Directory.Exists(Settings.Folder)) Directory.Delete(Settings.Folder, recursive: true);
+        if (_settings.IsValueCreated &&
+            Directory.Exists(Settings.Folder)) Directory.Delete(Settings.Folder, recursive: true);
     }
 
     /// <summary>Contacts the server once. An exception from its client means that it is not ready yet.</summary>

@@ -31,7 +31,12 @@ public sealed class RedisServer : RealServer
     public static RedisServer CreateClusterNode(string password)
     {
         var (found, bus) = (Locate(), FreePorts.Next());
-        return new RedisServer(() => found with { Password = password.Length > 0 ? password : found.Password, Flags = $"--cluster-enabled yes --cluster-port {bus}" }) { BusPort = bus };
+        return new RedisServer(() =>
+            found with
+            {
+                Password = password.Length > 0 ? password : found.Password,
+                Flags = $"--cluster-enabled yes --cluster-port {bus}",
+            }) { BusPort = bus };
     }
 
     internal override async Task ProbeAsync(CancellationToken cancellation)

@@ -16,7 +16,13 @@ public sealed class ServerTests
     [Fact]
     public void Formatting_a_server_as_text_does_not_reveal_its_password()
     {
-        var server = new LocalServer { Kind = "redis", Executable = new ServerExecutable("redis-server"), Folder = "/tmp/none", Port = 1 };
+        var server = new LocalServer
+        {
+            Kind = "redis",
+            Executable = new ServerExecutable("redis-server"),
+            Folder = "/tmp/none",
+            Port = 1,
+        };
         Assert.DoesNotContain(server.Password, $"{server} {server.Executable}", StringComparison.Ordinal);
     }
 
@@ -24,7 +30,8 @@ public sealed class ServerTests
     public async Task A_server_exits_and_deletes_its_folder_when_its_owner_is_killed(string kind)
     {
         using Process owner = Process.Start("sleep", "120");
-        LocalServer server = Programs.Require(kind, () => kind == "redis" ? LocalServer.Redis(LoopbackPort.Free()) : LocalServer.Postgres(LoopbackPort.Free()))
+        LocalServer server = Programs.Require(kind, () =>
+            kind == "redis" ? LocalServer.Redis(LoopbackPort.Free()) : LocalServer.Postgres(LoopbackPort.Free()))
             with
         { OwnerProcessId = owner.Id };
         var info = new ProcessStartInfo(LocalServer.Command, server.Arguments)
@@ -38,13 +45,17 @@ public sealed class ServerTests
         using var timeout = new CancellationTokenSource(s_timeout);
         Task<string> output = process.StandardOutput.ReadToEndAsync(timeout.Token);
         Task<string> errors = process.StandardError.ReadToEndAsync(timeout.Token);
-        while (!File.Exists(Path.Combine(server.Folder, "server.pid"))) await Task.Delay(TimeSpan.FromMilliseconds(20), timeout.Token);
+        while (!File.Exists(Path.Combine(server.Folder, "server.pid"))) await Task
+            .Delay(TimeSpan.FromMilliseconds(20), timeout.Token);
 
         owner.Kill();
         await process.WaitForExitAsync(timeout.Token);
 
         Assert.False(Directory.Exists(server.Folder));
-        Assert.DoesNotContain(server.Password, await output + await errors + string.Join(' ', server.Arguments), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            server.Password,
+            await output + await errors + string.Join(' ', server.Arguments),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,13 +63,17 @@ public sealed class ServerTests
     {
         await using var server = new RedisServer();
         string parent = Path.GetDirectoryName(server.Folder)!;
-        string leftover = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-left-by-a-test")).FullName;
+        string leftover =
+            Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-left-by-a-test")).FullName;
         string used = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-used-by-a-test")).FullName;
-        string unrelated = Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-foreign-to-a-test")).FullName;
+        string unrelated =
+            Directory.CreateDirectory(Path.Combine(parent, "aspire-election-redis-foreign-to-a-test")).FullName;
         await File.WriteAllTextAsync(Path.Combine(leftover, "in-use"), "");
-        await using (new FileStream(Path.Combine(used, "in-use"), FileMode.Create, FileAccess.ReadWrite, FileShare.None))
+        await using (new FileStream(
+            Path.Combine(used, "in-use"), FileMode.Create, FileAccess.ReadWrite, FileShare.None))
         {
-            foreach (string folder in new[] { leftover, used, unrelated }) Directory.SetLastWriteTimeUtc(folder, DateTime.UnixEpoch);
+            foreach (string folder in new[] { leftover, used, unrelated }) Directory
+                .SetLastWriteTimeUtc(folder, DateTime.UnixEpoch);
 
             await server.StartAsync();
 

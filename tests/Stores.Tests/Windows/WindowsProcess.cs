@@ -28,7 +28,8 @@ internal sealed class WindowsProcess : IDisposable
 
     public async Task WaitForOutputAsync(string text)
     {
-        await Wait.UntilAsync(() => HasPrinted() || _process.HasExited, $"the process prints '{text}'", () => Output, Timeout);
+        await Wait.UntilAsync(
+            () => HasPrinted() || _process.HasExited, $"the process prints '{text}'", () => Output, Timeout);
         if (_process.HasExited)
             await WaitForExitAsync();
         Assert.True(HasPrinted(), $"The process exited without printing '{text}':\n{Output}");

@@ -24,11 +24,18 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 
         using var runner = wine.Start(
             Command.AssemblyPath("Election.Tests"),
-            [.. classes.SelectMany(type => new[] { "-class", type.FullName! }), "-trait-", "Run=all", "-result-xml", Wine.WindowsPath(report)],
+            [
+                .. classes.SelectMany(type => new[] { "-class", type.FullName! }),
+                "-trait-",
+                "Run=all",
+                "-result-xml",
+                Wine.WindowsPath(report),
+            ],
             ("TIMING_BOUNDS", "0"));
 
         Assert.True(await runner.WaitForExitAsync() == 0, runner.Output);
-        var results = XDocument.Load(report).Descendants("test").ToLookup(test => (string?)test.Attribute("result"), test => (string?)test.Attribute("method"));
+        var results = XDocument.Load(report).Descendants("test")
+            .ToLookup(test => (string?)test.Attribute("result"), test => (string?)test.Attribute("method"));
         var expected = classes.SelectMany(type => type.GetMethods())
             .Where(method => method.IsDefined(typeof(FactAttribute)) && !method.IsDefined(typeof(FullTierAttribute)))
             .Select(method => method.Name);
@@ -44,14 +51,17 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     {
         await wine.RequireAsync();
         var program = await BuildReadmeProgramAsync();
-        using WindowsProcess first = wine.Start(program, []), second = wine.Start(program, []), third = wine.Start(program, []);
+        using WindowsProcess first =
+            wine.Start(program, []), second = wine.Start(program, []), third = wine.Start(program, []);
         WindowsProcess[] nodes = [first, second, third];
         await Task.WhenAll(nodes.Select(node => node.WaitForOutputAsync("Application started")));
 
         await UntilAsync(() => JobRuns().Count >= 2, "a leader runs the job twice");
         var (leader, token) = JobRuns()[^1];
         leader.Kill();
-        await UntilAsync(() => JobRuns().Count(run => run.Node != leader && run.Token > token) >= 2, "another node runs the job twice");
+        await UntilAsync(
+            () => JobRuns().Count(run => run.Node != leader && run.Token > token) >= 2,
+            "another node runs the job twice");
 
         // Two leaders would share a token, or run the job alternately under different tokens.
         var runs = JobRuns();
@@ -59,7 +69,8 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         Assert.Equal(runs.Select(run => run.Token).Order(), runs.Select(run => run.Token));
 
         Task UntilAsync(Func<bool> condition, string what) =>
-            Wait.UntilAsync(condition, what, () => string.Join("\n\n", nodes.Select(node => node.Output)), WindowsProcess.Timeout);
+            Wait.UntilAsync(
+                condition, what, () => string.Join("\n\n", nodes.Select(node => node.Output)), WindowsProcess.Timeout);
 
         List<(WindowsProcess Node, long Token)> JobRuns() =>
         [

@@ -68,7 +68,8 @@ public sealed class Wine : IAsyncDisposable
     internal WindowsProcess Start(string assembly, string[] arguments, params (string Name, string Value)[] variables)
     {
         var info = StartInfo("wine", [Deploy(assembly), .. arguments]);
-        foreach (var name in info.Environment.Keys.Where(name => name.StartsWith("DOTNET_", StringComparison.Ordinal)).ToList())
+        foreach (var name in info.Environment.Keys.Where(name => name.StartsWith("DOTNET_", StringComparison.Ordinal))
+            .ToList())
             info.Environment.Remove(name);
         info.Environment["DOTNET_ROOT"] = WindowsPath(s_runtime);
         // Under Wine 8 the runtime crashes when it finalizes a dynamic method. With an allocation budget of 1 GB, no
@@ -93,18 +94,23 @@ public sealed class Wine : IAsyncDisposable
     }
 
     private static string? FindOnPath(string program) =>
-        Environment.GetEnvironmentVariable("PATH")?.Split(':').Select(directory => Path.Combine(directory, program)).FirstOrDefault(File.Exists);
+        Environment.GetEnvironmentVariable("PATH")
+            ?.Split(':')
+            .Select(directory => Path.Combine(directory, program))
+            .FirstOrDefault(File.Exists);
 
     private async Task StartSessionAsync()
     {
         Directory.CreateDirectory(s_cache);
         // Concurrent test runs share the prefix and would stop each other's server, so they take turns.
-        _session = Process.Start(StartInfo("flock", ["--close", Path.Combine(s_cache, "lock"), "sh", "-c", SessionScript]))!;
+        _session =
+            Process.Start(StartInfo("flock", ["--close", Path.Combine(s_cache, "lock"), "sh", "-c", SessionScript]))!;
         var line = await _session.StandardOutput.ReadLineAsync().WaitAsync(s_timeout);
         Assert.True(line == "ready", $"Wine did not start. See {Path.Combine(s_cache, "prefix.log")}.");
         if (File.Exists(Path.Combine(s_runtime, "complete")))
             return;
-        var project = Path.Combine(Directory.CreateDirectory(Path.Combine(Scratch, "runtime")).FullName, "WindowsRuntime.csproj");
+        var project =
+            Path.Combine(Directory.CreateDirectory(Path.Combine(Scratch, "runtime")).FullName, "WindowsRuntime.csproj");
         File.Copy(Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Windows", "WindowsRuntime.proj"), project);
         await Command.SucceedAsync("dotnet", [
             "msbuild", project, "-restore", "-t:LayOut", "-nodeReuse:false",
@@ -143,7 +149,11 @@ public sealed class Wine : IAsyncDisposable
         if (File.Exists(executable))
             return executable;
         Directory.CreateDirectory(directory);
-        string[] entries = [.. Directory.GetFileSystemEntries(Path.GetDirectoryName(assembly)!), .. Directory.GetFiles(Path.Combine(s_runtime, "icu"))];
+        string[] entries =
+        [
+            .. Directory.GetFileSystemEntries(Path.GetDirectoryName(assembly)!),
+            .. Directory.GetFiles(Path.Combine(s_runtime, "icu")),
+        ];
         foreach (var entry in entries)
             File.CreateSymbolicLink(Path.Combine(directory, Path.GetFileName(entry)), entry);
 
@@ -151,13 +161,15 @@ public sealed class Wine : IAsyncDisposable
         // have none.
         var configurationFile = Path.Combine(directory, $"{name}.runtimeconfig.json");
         var configuration = JsonNode.Parse(File.ReadAllText(configurationFile))!;
-        (configuration["runtimeOptions"]!["configProperties"] ??= new JsonObject())["Switch.System.Reflection.ForceEmitInvoke"] = true;
+        (configuration["runtimeOptions"]!["configProperties"] ??= new JsonObject())[
+            "Switch.System.Reflection.ForceEmitInvoke"] = true;
         // Writing through the link would change the build output.
         File.Delete(configurationFile);
         File.WriteAllText(configurationFile, configuration.ToJsonString());
 
         var image = File.ReadAllBytes(Path.Combine(s_runtime, "apphost.exe"));
-        Encoding.UTF8.GetBytes($"{name}.dll\0").CopyTo(image, image.AsSpan().IndexOf(Encoding.ASCII.GetBytes(AssemblyPlaceholder)));
+        Encoding.UTF8.GetBytes($"{name}.dll\0")
+            .CopyTo(image, image.AsSpan().IndexOf(Encoding.ASCII.GetBytes(AssemblyPlaceholder)));
         File.WriteAllBytes(executable, image);
         return executable;
     }

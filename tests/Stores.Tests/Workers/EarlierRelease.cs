@@ -22,7 +22,8 @@ internal static class EarlierRelease
     /// <summary>
     /// Returns the path of <c>Workers.dll</c>. Skips the test if the checkout does not have the commit.
     /// </summary>
-    public static Task<string> WorkerAsync(string commit) => s_builds.GetOrAdd(commit, new Lazy<Task<string>>(() => BuildAsync(commit))).Value;
+    public static Task<string> WorkerAsync(string commit) =>
+        s_builds.GetOrAdd(commit, new Lazy<Task<string>>(() => BuildAsync(commit))).Value;
 
     private static async Task<string> BuildAsync(string commit)
     {
@@ -40,7 +41,11 @@ internal static class EarlierRelease
             await ExportAsync(commit, $"{work}/source.tar");
             await Command.SucceedAsync("tar", ["-xf", $"{work}/source.tar", "-C", work]);
             await Command.SucceedAsync(
-                "dotnet", ["build", $"{work}/Workers", "--configuration", "Release", "--output", $"{work}/bin", "-p:RunAnalyzers=false", "-nodeReuse:false"]);
+                "dotnet",
+                [
+                    "build", $"{work}/Workers", "--configuration", "Release", "--output", $"{work}/bin",
+                    "-p:RunAnalyzers=false", "-nodeReuse:false",
+                ]);
             if (!Directory.Exists(built))
                 Directory.Move($"{work}/bin", built);
             return worker;
@@ -56,7 +61,9 @@ internal static class EarlierRelease
         try
         {
             var (exitCode, _, errors) = await Command.RunAsync("git", ["archive", $"--output={archive}", commit]);
-            Assert.SkipUnless(exitCode == 0, $"This checkout does not have commit {commit}; clone it with its full history. {errors.Trim()}");
+            Assert.SkipUnless(
+                exitCode == 0,
+                $"This checkout does not have commit {commit}; clone it with its full history. {errors.Trim()}");
         }
         catch (Win32Exception)
         {

@@ -13,7 +13,8 @@ namespace AspireElection.Workers;
 /// <summary>Tests failing and modified migrations on a real database.</summary>
 public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<PostgresServer>
 {
-    private static readonly SqlMigration ValidMigration = new("0001_good.sql", "CREATE TABLE good (id int); INSERT INTO good VALUES (1)");
+    private static readonly SqlMigration ValidMigration =
+        new("0001_good.sql", "CREATE TABLE good (id int); INSERT INTO good VALUES (1)");
 
     [Fact]
     public async Task A_failed_migration_is_rolled_back_and_the_next_leader_retries_it()
@@ -26,7 +27,8 @@ public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<Pos
         Assert.Equal(1L, await postgres.QueryAsync("SELECT count(*) FROM good"));
         Assert.Equal(DBNull.Value, await postgres.QueryAsync("SELECT to_regclass('half')::text"));
 
-        var done = await LeadAsync(folder, "retried", [ValidMigration, broken with { Sql = "CREATE TABLE half (id int)" }]);
+        var done =
+            await LeadAsync(folder, "retried", [ValidMigration, broken with { Sql = "CREATE TABLE half (id int)" }]);
         Assert.Equal("done", done.State);
         Assert.Null(done.LastError);
         Assert.Equal(2, done.Runs);
@@ -43,20 +45,23 @@ public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<Pos
         Assert.Equal("done", (await LeadAsync(folder, "changed", [file])).State);
         var rejected = await LeadAsync(folder, "changed", [file with { Sql = "CREATE TABLE other (id int)" }]);
         Assert.Equal("failed", rejected.State);
-        Assert.StartsWith("0100_changed.sql was changed after it had been applied", rejected.LastError, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "0100_changed.sql was changed after it had been applied", rejected.LastError, StringComparison.Ordinal);
         Assert.Equal(DBNull.Value, await postgres.QueryAsync("SELECT to_regclass('other')::text"));
     }
 
     /// <summary>Runs one node as the leader until the migration job has completed or failed.</summary>
     private async Task<JobState> LeadAsync(LockFolder folder, string election, IReadOnlyList<SqlMigration> files)
     {
-        var (settings, _, _) = SettingsReader.Read(["--store", "memory", "--lock-name", election], _ => null, _ => null);
+        var (settings, _, _) =
+            SettingsReader.Read(["--store", "memory", "--lock-name", election], _ => null, _ => null);
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLogging();
         builder.Services.AddSingleton(settings!);
         builder.Services.AddSingleton(files);
         builder.Services.AddSingleton(NpgsqlDataSource.Create(postgres.ConnectionString));
-        builder.AddElection(election, settings!.ApplyTo).UseStore(_ => new FileStore(folder.Path, BootClock.Instance)).AddSqlMigrations(_ => files);
+        builder.AddElection(election, settings!.ApplyTo).UseStore(_ => new FileStore(folder.Path, BootClock.Instance))
+            .AddSqlMigrations(_ => files);
         await using var store = new FileStore(folder.Path, BootClock.Instance);
         var before = (await JobState.ReadAllAsync(store, election, default)).SingleOrDefault()?.LastTerm ?? 0;
         using var host = builder.Build();

@@ -35,14 +35,20 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         await UntilAsync("the first node is the leader", r => r is [{ Id: "n2", Status: "leader", Priority: 0 }]);
         var second = Start("n1");
         await second.WaitUntilListeningAsync();
-        await UntilAsync("a node with equal priority joins as a follower", r => r is [{ Id: "n1", Status: "follower" }, { Id: "n2", Status: "leader" }] && r[0].Term == r[1].Term);
+        await UntilAsync("a node with equal priority joins as a follower", r =>
+            r is [{ Id: "n1", Status: "follower" }, { Id: "n2", Status: "leader" }] && r[0].Term == r[1].Term);
         var records = await ReadAsync();
-        Assert.All(records, r => Assert.Equal((TermOf(first), true, true), (r.Term, r.Created <= r.LastHeartbeat, r.LastHeartbeat <= r.Updated)));
+        Assert.All(
+            records,
+            r =>
+                Assert.Equal(
+                    (TermOf(first), true, true), (r.Term, r.Created <= r.LastHeartbeat, r.LastHeartbeat <= r.Updated)));
 
         // A killed node cannot update its record, so its successor and the removal of stale members have to.
         Process.GetProcessById(first.Id).Kill();
-        await UntilAsync("the successor updates both records", r => r.Exists(n => n is { Id: "n1", Status: "leader" } && n.Term == TermOf(second)) &&
-            r.TrueForAll(n => n.Id == "n1" || n.Status == "follower"));
+        await UntilAsync("the successor updates both records", r =>
+            r.Exists(n => n is { Id: "n1", Status: "leader" } && n.Term == TermOf(second)) &&
+                r.TrueForAll(n => n.Id == "n1" || n.Status == "follower"));
         await UntilAsync("the record of the killed node is removed", r => r is [{ Id: "n1", Status: "leader" }]);
         Assert.Equal(records[0].Created, (await ReadAsync())[0].Created);
 
@@ -63,7 +69,12 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     }
 
     private WorkerProcess Start(string id) => _workers.Track(new WorkerProcess(
-        string.Empty, $"NODE_ID={id}", $"DATABASE_URL={Url}", "NODE_PRIORITY=0", $"LOCK_NAME={_election}", $"LEASE_DURATION={LeaseDuration}"));
+        string.Empty,
+        $"NODE_ID={id}",
+        $"DATABASE_URL={Url}",
+        "NODE_PRIORITY=0",
+        $"LOCK_NAME={_election}",
+        $"LEASE_DURATION={LeaseDuration}"));
 
     private async Task<List<Record>> ReadAsync()
     {
@@ -108,11 +119,19 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
     private async Task UntilAsync(string description, Predicate<List<Record>> condition)
     {
         List<Record> records = [];
-        await Wait.UntilAsync(async () => condition(records = await ReadAsync()), description, () => $"The table contains:\n{string.Join('\n', records)}", TimeSpan.FromMinutes(1));
+        await Wait.UntilAsync(
+            async () => condition(records = await ReadAsync()),
+            description,
+            () => $"The table contains:\n{string.Join('\n', records)}",
+            TimeSpan.FromMinutes(1));
     }
 
     private static long TermOf(WorkerProcess worker) =>
-        EventLine.Parse(worker.Output.LastOrDefault(l => l.Contains(EventLine.BecameLeader, StringComparison.Ordinal)) ?? string.Empty)?.Term ?? -1;
+        EventLine.Parse(
+            worker.Output.LastOrDefault(l => l.Contains(EventLine.BecameLeader, StringComparison.Ordinal))
+            ?? string.Empty)
+            ?.Term
+        ?? -1;
 
     private sealed record Record(
         string Id, string Status, long Term, int Priority, DateTime LastHeartbeat, DateTime Created, DateTime Updated);

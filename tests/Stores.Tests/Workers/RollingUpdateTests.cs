@@ -29,14 +29,17 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     public static TheoryData<string> FirstStores => [.. Fault.AllStores.Except(["kubernetes"])];
 
     [Theory, MemberData(nameof(LatestStores))]
-    public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) => UpdateAsync(EarlierRelease.Latest, store);
+    public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) =>
+        UpdateAsync(EarlierRelease.Latest, store);
 
     [Theory, MemberData(nameof(FirstStores)), FullTier]
-    public Task A_rolling_update_with_the_first_release_never_has_two_leaders(string store) => UpdateAsync(EarlierRelease.First, store);
+    public Task A_rolling_update_with_the_first_release_never_has_two_leaders(string store) =>
+        UpdateAsync(EarlierRelease.First, store);
 
     private async Task UpdateAsync(string commit, string store)
     {
-        var (old, current) = (await EarlierRelease.WorkerAsync(commit), Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
+        var (old, current) =
+            (await EarlierRelease.WorkerAsync(commit), Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
         var (outgoing, incoming) = isUpgrade ? (old, current) : (current, old);
         await (_environment = Testbed.Create(store)).StartAsync();
         string[] nodes = ["n1", "n2", "n3"];
@@ -69,7 +72,9 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
         var periods = _started.SelectMany(GetLeadershipPeriods).OrderBy(period => period.Term).ToList();
         Assert.True(periods.Count >= 4, _started.GetOutput());
         foreach (var (one, next) in periods.Zip(periods.Skip(1)))
-            Assert.True(next.Term > one.Term && next.Begin >= one.End, $"Term {next.Term} started before term {one.Term} had ended.\n{_started.GetOutput()}");
+            Assert.True(
+                next.Term > one.Term && next.Begin >= one.End,
+                $"Term {next.Term} started before term {one.Term} had ended.\n{_started.GetOutput()}");
     }
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -84,8 +89,12 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
 
     private Task StartAsync(string node, string worker, int priority = 0)
     {
-        var flags = $"--store {_environment!.Store} --lock-name {Testbed.Election} --node-id {node} --priority {priority} --lease-duration 3s {_environment.Flags}";
-        _running[node] = _started.Track(new WorkerProcess(new ProcessStartInfo("dotnet", $"\"{worker}\" {flags}"), _environment.Variables(_environment.Server?.Port ?? 0)));
+        var flags =
+            $"--store {_environment!.Store} --lock-name {Testbed.Election} --node-id {node} --priority {priority} " +
+            $"--lease-duration 3s {_environment.Flags}";
+        _running[node] = _started.Track(new WorkerProcess(
+            new ProcessStartInfo("dotnet", $"\"{worker}\" {flags}"),
+            _environment.Variables(_environment.Server?.Port ?? 0)));
         return _running[node].WaitUntilListeningAsync();
     }
 
@@ -114,7 +123,8 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
             return views.Where(view => view.IsLeader).ToList() is [var leader]
                 && leader.NodeId == (expected ?? leader.NodeId)
                 && views.All(view => view.Term == leader.Term && view.Leader?.NodeId == leader.NodeId)
-                && views.All(view => views.All(other => view.Members.Contains(new NodeReference(other.NodeId, other.InstanceId))));
+                && views.All(view =>
+                    views.All(other => view.Members.Contains(new NodeReference(other.NodeId, other.InstanceId))));
         });
         return views.Single(view => view.IsLeader).NodeId;
     }
@@ -128,7 +138,11 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
         var runs = 0L;
         await UntilAsync($"a job has run more than {before} times", async () =>
         {
-            runs = (await QueryAllAsync<Job>("jobs")).Where(job => job.Name == "alerts").Select(job => job.Runs).DefaultIfEmpty(before).Min();
+            runs = (await QueryAllAsync<Job>("jobs"))
+                .Where(job => job.Name == "alerts")
+                .Select(job => job.Runs)
+                .DefaultIfEmpty(before)
+                .Min();
             Assert.True(runs >= before, $"The run count decreased from {before} to {runs}.");
             return runs > before;
         });
@@ -142,7 +156,12 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     {
         try
         {
-            return [.. (await Task.WhenAll(_running.Values.Select(w => _http.GetFromJsonAsync<T[]>($"{w.Address}/{route}")))).SelectMany(all => all!)];
+            return
+            [
+                .. (await Task.WhenAll(
+                    _running.Values.Select(w => _http.GetFromJsonAsync<T[]>($"{w.Address}/{route}"))))
+                    .SelectMany(all => all!),
+            ];
         }
         catch (HttpRequestException exception) when (exception.StatusCode is HttpStatusCode.ServiceUnavailable)
         {
@@ -150,17 +169,20 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
         }
     }
 
-    private Task UntilAsync(string description, Func<Task<bool>> condition) => Wait.UntilAsync(condition, description, _started.GetOutput, WaitTimeout);
+    private Task UntilAsync(string description, Func<Task<bool>> condition) =>
+        Wait.UntilAsync(condition, description, _started.GetOutput, WaitTimeout);
 
     private IEnumerable<(long Term, TimeSpan Begin, TimeSpan End)> GetLeadershipPeriods(WorkerProcess worker)
     {
         var events = worker.Output.Select(EventLine.Parse).OfType<EventLine>().ToLookup(line => line.Kind);
         var ends = events[EventLine.Lost].ToDictionary(lost => lost.Term, lost => lost.At);
         var last = _killedAt.GetValueOrDefault(worker, TimeSpan.MaxValue);
-        return events[EventLine.BecameLeader].Select(became => (became.Term, became.At, ends.GetValueOrDefault(became.Term, last)));
+        return events[EventLine.BecameLeader]
+            .Select(became => (became.Term, became.At, ends.GetValueOrDefault(became.Term, last)));
     }
 
-    private sealed record ElectionView(string NodeId, string InstanceId, bool IsLeader, long Term, NodeReference? Leader, NodeReference[] Members);
+    private sealed record ElectionView(
+        string NodeId, string InstanceId, bool IsLeader, long Term, NodeReference? Leader, NodeReference[] Members);
 
     private sealed record NodeReference(string NodeId, string? InstanceId);
 

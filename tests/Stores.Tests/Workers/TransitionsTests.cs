@@ -22,7 +22,8 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     [InlineData("redis", "disconnected", Traits = ["Run", "all"])]
     [InlineData("redis", "expired", Traits = ["Run", "all"])]
     [InlineData("postgres", "expired")]
-    public async Task A_resignation_and_a_kill_are_recorded_with_their_reason_and_leaderless_time(string kind, string reason)
+    public async Task A_resignation_and_a_kill_are_recorded_with_their_reason_and_leaderless_time(
+        string kind, string reason)
     {
         var election = $"transitions-{kind}-{reason}";
         using var connection = await ConnectionMultiplexer.ConnectAsync(redis.AdminConnectionString);
@@ -32,11 +33,17 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         await using var processes = new WorkerProcesses();
         var workers = new Dictionary<string, WorkerProcess>();
         foreach (var id in (string[])["n1", "n2", "n3"])
-            workers[id] = processes.Track(Start(kind, election, id, $"--replace-dead {reason == "died"} --replace-disconnected {reason == "disconnected" || kind == "postgres"}"));
+            workers[id] = processes.Track(Start(
+                kind,
+                election,
+                id,
+                $"--replace-dead {reason == "died"} --replace-disconnected " +
+                $"{reason == "disconnected" || kind == "postgres"}"));
         await Task.WhenAll(processes.Select(p => p.WaitUntilListeningAsync()));
         await Wait.UntilAsync(async () => (await store.ListAsync(election, default)).Count == 3, "three members");
         var first = (await WaitForTransitionsAsync(store, election, 1))[0];
-        Assert.Equal(("first", 0, null, null), (first.Reason, first.PreviousTerm, first.PreviousNode, first.LeaderlessMs));
+        Assert.Equal(
+            ("first", 0, null, null), (first.Reason, first.PreviousTerm, first.PreviousNode, first.LeaderlessMs));
 
         await ResignAsync(workers[first.Node], election);
         var second = (await WaitForTransitionsAsync(store, election, 2))[1];
@@ -54,13 +61,16 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         // connection.
         Assert.Contains(third.Reason, reason == "disconnected" ? [reason, "released"] : (string[])[reason]);
         Assert.Equal((second.Term, second.Node), (third.PreviousTerm, third.PreviousNode));
-        AssertPlausible(third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);
+        AssertPlausible(
+            third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);
         Assert.NotEqual(second.Node, third.Node);
     }
 
     private void AssertPlausible(Transition transition, params string[] steps)
     {
-        output.WriteLine($"{transition.Reason}, leaderless {transition.LeaderlessMs} ms: {string.Join(", ", transition.Steps.Select(s => $"{s.Name} {s.Ms}"))}");
+        output.WriteLine(
+            $"{transition.Reason}, leaderless {transition.LeaderlessMs} ms: " +
+            $"{string.Join(", ", transition.Steps.Select(s => $"{s.Name} {s.Ms}"))}");
         var names = transition.Steps.Select(s => s.Name).ToList();
         Assert.Empty(steps.Except(names));
         Assert.Equal(StepOrder.Where(names.Contains), names);
@@ -73,11 +83,14 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     /// Waits until there are at least <paramref name="count"/> transitions and the last one includes its "first job"
     /// step.
     /// </summary>
-    private static async Task<IReadOnlyList<Transition>> WaitForTransitionsAsync(IElectionStore store, string election, int count)
+    private static async Task<IReadOnlyList<Transition>> WaitForTransitionsAsync(
+        IElectionStore store, string election, int count)
     {
         IReadOnlyList<Transition> all = [];
         await Wait.UntilAsync(
-            async () => (all = await Transition.ReadAllAsync(store, election, default)).Count >= count && all[^1].Steps.Any(s => s.Name == "first job"),
+            async () =>
+                (all = await Transition.ReadAllAsync(store, election, default)).Count >= count &&
+                all[^1].Steps.Any(s => s.Name == "first job"),
             $"{count} transitions");
         return all;
     }
@@ -89,19 +102,24 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     private static async Task UntilSeenConnectedAsync(ConnectionMultiplexer connection, string election, long term)
     {
         var database = connection.GetDatabase();
-        await Wait.UntilAsync(async () => await database.SortedSetLengthAsync($"election:{{{election}}}:line") == 2, "both followers are in the wait queue");
+        await Wait.UntilAsync(
+            async () => await database.SortedSetLengthAsync($"election:{{{election}}}:line") == 2,
+            "both followers are in the wait queue");
         var sequence = await ReadSequenceAsync();
         await Wait.UntilAsync(async () => await ReadSequenceAsync() >= sequence + 2, "two renewals");
         await connection.UntilSeenConnectedAsync(election, term);
 
-        async Task<long> ReadSequenceAsync() => (long)await database.HashGetAsync($"election:{{{election}}}:term", "seq");
+        async Task<long> ReadSequenceAsync() =>
+            (long)await database.HashGetAsync($"election:{{{election}}}:term", "seq");
     }
 
     private static async Task WaitForObservedTermAsync(WorkerProcess worker, long term)
     {
         using var http = new HttpClient();
         await Wait.UntilAsync(
-            async () => (await http.GetStringAsync($"{worker.Address}/election")).Contains($"\"term\":{term},\"since\"", StringComparison.Ordinal),
+            async () =>
+                (await http.GetStringAsync($"{worker.Address}/election"))
+                    .Contains($"\"term\":{term},\"since\"", StringComparison.Ordinal),
             "the worker observes the current leader");
     }
 

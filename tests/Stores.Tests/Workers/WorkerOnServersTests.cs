@@ -8,7 +8,8 @@ namespace AspireElection.Workers;
 /// <summary>
 /// Tests real workers on real servers: their jobs, and servers that are unavailable, misconfigured or frozen.
 /// </summary>
-public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer redis) : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
+public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer redis)
+    : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
     [Theory]
     [InlineData("redis", Traits = ["Run", "all"])]
@@ -21,7 +22,8 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await UntilJobAsync(first, "cache-warming", j => j.GetProperty("runs").GetInt64() > 0);
         var term = (await first.ElectionAsync()).GetProperty("term").GetInt64();
         Assert.Equal("done", (await first.JobAsync("migrations")).GetProperty("state").GetString());
-        var applied = await postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations");
+        var applied = await postgres.QueryAsync(
+            "SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations");
         Assert.Equal(4L, await postgres.QueryAsync("SELECT count(*) FROM products"));
         using (var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString))
         {
@@ -36,7 +38,10 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await first.StopAsync();
         await second.WaitUntilLeaderAsync();
         await UntilJobAsync(second, "stale-members", j => j.GetProperty("lastNode").GetString() == "n2");
-        Assert.Equal(applied, await postgres.QueryAsync("SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations"));
+        Assert.Equal(
+            applied,
+            await postgres.QueryAsync(
+                "SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations"));
         var migrations = await second.JobAsync("migrations");
         Assert.Equal(1, migrations.GetProperty("runs").GetInt64());
         Assert.Equal("n1", migrations.GetProperty("lastNode").GetString());
@@ -47,7 +52,8 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     public async Task Without_Redis_cache_warming_is_reported_as_skipped_and_migrations_still_run()
     {
         await using var worker = await WorkerInProcess.StartAsync(
-            "--store memory --node-id n1 --lock-name no-redis", $"ConnectionStrings__postgres={postgres.ConnectionString}");
+            "--store memory --node-id n1 --lock-name no-redis",
+            $"ConnectionStrings__postgres={postgres.ConnectionString}");
         await UntilJobAsync(worker, "cache-warming", j => j.GetProperty("state").GetString() == "skipped: no database");
         await UntilJobAsync(worker, "migrations", j => j.GetProperty("state").GetString() == "done");
     }
@@ -63,12 +69,15 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await using RealServer server = store == "redis" ? new RedisServer() : new PostgresServer();
         var stopwatch = Stopwatch.StartNew();
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--node-id n1 --lease-duration 3s --lock-name outage", $"ConnectionStrings__{store}={server.ConnectionString}");
+            $"--node-id n1 --lease-duration 3s --lock-name outage",
+            $"ConnectionStrings__{store}={server.ConnectionString}");
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(3), stopwatch.Elapsed, "The first HTTP response");
-        await Wait.UntilAsync(async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
+        await Wait.UntilAsync(
+            async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
         var (_, healthText) = await worker.GetAsync("/health");
-        Assert.StartsWith($"Unhealthy; the {store} store has been unavailable for ", healthText, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Unhealthy; the {store} store has been unavailable for ", healthText, StringComparison.Ordinal);
         Assert.DoesNotContain(server.Password, healthText, StringComparison.Ordinal);
         Assert.Equal(503, (await worker.GetAsync("/jobs")).Status);
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);
@@ -95,7 +104,8 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         Assert.Equal(0, await worker.WaitForExitAsync());
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(6), stopwatch.Elapsed, "The shutdown");
         Assert.Contains(worker.Output, l => l.EndsWith("reason=stopped", StringComparison.Ordinal));
-        Assert.DoesNotContain(worker.Errors.Concat(worker.Output), l => l.Contains(server.Password, StringComparison.Ordinal));
+        Assert.DoesNotContain(worker.Errors.Concat(worker.Output), l =>
+            l.Contains(server.Password, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -103,18 +113,28 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     {
         await using var etcd = EtcdServer.WithDefaultTiming();
         // The worker starts before etcd. It waits for the server as usual, and detects the error once it connects.
-        await using var worker = new WorkerProcess("--node-id n1", $"ConnectionStrings__etcd={etcd.ConnectionString}", "LEASE_DURATION=800ms");
+        await using var worker = new WorkerProcess(
+            "--node-id n1", $"ConnectionStrings__etcd={etcd.ConnectionString}", "LEASE_DURATION=800ms");
         await worker.WaitUntilListeningAsync();
         await etcd.StartAsync();
         Assert.Equal(2, await worker.WaitForExitAsync());
         Assert.Contains(worker.Errors, l =>
-            l.StartsWith($"LEASE_DURATION is '800ms': etcd 127.0.0.1:{etcd.Port} grants no lease below 2 s", StringComparison.Ordinal) &&
-            l.EndsWith("increase the lease duration to at least 2 s, or lower etcd's --election-timeout", StringComparison.Ordinal));
+            l.StartsWith(
+                $"LEASE_DURATION is '800ms': etcd 127.0.0.1:{etcd.Port} grants no lease below 2 s",
+                StringComparison.Ordinal) &&
+            l.EndsWith(
+                "increase the lease duration to at least 2 s, or lower etcd's --election-timeout",
+                StringComparison.Ordinal));
     }
 
     private Task<WorkerInProcess> StartAsync(string flags) => WorkerInProcess.StartAsync(
-        flags, $"ConnectionStrings__redis={redis.ConnectionString}", $"ConnectionStrings__postgres={postgres.ConnectionString}");
+        flags,
+        $"ConnectionStrings__redis={redis.ConnectionString}",
+        $"ConnectionStrings__postgres={postgres.ConnectionString}");
 
-    private static Task UntilJobAsync(WorkerInProcess worker, string job, Func<JsonElement, bool> condition) => Wait.UntilAsync(
-        async () => (await worker.GetAsync("/jobs")).Status == 200 && condition(await worker.JobAsync(job)), $"the state of {job}", within: TimeSpan.FromMinutes(1));
+    private static Task UntilJobAsync(WorkerInProcess worker, string job, Func<JsonElement, bool> condition) =>
+        Wait.UntilAsync(
+            async () => (await worker.GetAsync("/jobs")).Status == 200 && condition(await worker.JobAsync(job)),
+            $"the state of {job}",
+            within: TimeSpan.FromMinutes(1));
 }

@@ -37,13 +37,16 @@ internal sealed class AdminSession(PageSettings settings)
     }
 
     /// <summary>Returns the key if a policy is configured and the user satisfies it; otherwise null.</summary>
-    public async Task<string?> GetKeyAsync(HttpContext http) => settings.Policy is not null && await SatisfiesPolicyAsync(http) ? _key : null;
+    public async Task<string?> GetKeyAsync(HttpContext http) =>
+        settings.Policy is not null && await SatisfiesPolicyAsync(http) ? _key : null;
 
     /// <summary>Whether the request has the key and its user still satisfies the policy, if there is one.</summary>
-    public async Task<bool> IsAuthorizedAsync(HttpContext http, string? key) => IsValidKey(key) && await SatisfiesPolicyAsync(http);
+    public async Task<bool> IsAuthorizedAsync(HttpContext http, string? key) =>
+        IsValidKey(key) && await SatisfiesPolicyAsync(http);
 
     private async Task<bool> SatisfiesPolicyAsync(HttpContext http) => settings.Policy is not { } policy
-        || (await http.RequestServices.GetRequiredService<IAuthorizationService>().AuthorizeAsync(http.User, policy)).Succeeded;
+        || (await http.RequestServices.GetRequiredService<IAuthorizationService>()
+            .AuthorizeAsync(http.User, policy)).Succeeded;
 
     /// <summary>Creates the token of a new admin link for another browser.</summary>
     public string CreateLinkToken()

@@ -14,5 +14,12 @@ internal sealed class AdminTokens(string? page, string? workers)
 
     /// <summary>The names of the token variables that are not set.</summary>
     public IReadOnlyList<string> Missing =>
-        [.. new[] { page is null ? PageSettings.PageToken : null, workers is null ? PageSettings.WorkersToken : null }.OfType<string>()];
+        [
+            .. new[]
+            {
+                page is null ? PageSettings.PageToken : null,
+                workers is null ? PageSettings.WorkersToken : null,
+            }
+                .OfType<string>(),
+        ];
 }

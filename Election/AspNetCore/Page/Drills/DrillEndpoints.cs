@@ -27,12 +27,14 @@ internal static class DrillEndpoints
         if (page.Get<PageSettings>().Policy is null)
         {
             group.MapGet(AdminPath, PageEndpoints.ToDelegate(http => RedeemLinkAsync(http, page)));
-            group.MapPost(AdminPath, PageEndpoints.ToDelegate(http => CreateLinkAsync(http, page))).WithMetadata(new RequestSizeLimitAttribute(MaxFormBytes));
+            group.MapPost(AdminPath, PageEndpoints.ToDelegate(http => CreateLinkAsync(http, page)))
+                .WithMetadata(new RequestSizeLimitAttribute(MaxFormBytes));
         }
 
         group.MapGet($"/{Scorecards.Path}", (HttpContext http) => GetScorecard(http, page));
         group.MapGet(FormPath, PageEndpoints.ToDelegate(http => GetFormsAsync(http, page)));
-        group.MapPost(FormPath, PageEndpoints.ToDelegate(http => RunAsync(http, page))).WithMetadata(new RequestSizeLimitAttribute(MaxFormBytes));
+        group.MapPost(FormPath, PageEndpoints.ToDelegate(http => RunAsync(http, page)))
+            .WithMetadata(new RequestSizeLimitAttribute(MaxFormBytes));
     }
 
     /// <summary>
@@ -43,16 +45,23 @@ internal static class DrillEndpoints
     {
         var session = page.Get<AdminSession>();
         if (!session.IsEnabled)
-            return RejectAsync(page, "Failover tests are disabled. The election page explains how to enable them.", StatusCodes.Status404NotFound);
+            return RejectAsync(
+                page,
+                "Failover tests are disabled. The election page explains how to enable them.",
+                StatusCodes.Status404NotFound);
         // A browser may discard a prefetched page, which would waste the single-use link.
         if (http.Request.Headers["Sec-Purpose"].Count > 0)
             return Task.FromResult(Results.StatusCode(StatusCodes.Status503ServiceUnavailable));
         http.Response.Headers.CacheControl = "no-store";
         return session.Redeem(http.Request.Query["token"]) is { } key
-            ? page.RenderAsync<Page>(StatusCodes.Status200OK, (nameof(Page.View), new PageView(TimelineRange.Default)), (nameof(Page.Key), key))
+            ? page.RenderAsync<Page>(
+                StatusCodes.Status200OK,
+                (nameof(Page.View), new PageView(TimelineRange.Default)),
+                (nameof(Page.Key), key))
             : RejectAsync(
                 page,
-                "This admin link is invalid, was already used, or was issued before the election page restarted. An admin can create a new one with 'Create admin link'.",
+                "This admin link is invalid, was already used, or was issued before the election page restarted. " +
+                "An admin can create a new one with 'Create admin link'.",
                 StatusCodes.Status401Unauthorized);
     }
 
@@ -61,7 +70,10 @@ internal static class DrillEndpoints
         http.Response.Headers.CacheControl = "no-store";
         var key = (string?)http.Request.Headers[KeyHeader];
         return await page.Get<AdminSession>().IsAuthorizedAsync(http, key)
-            ? await page.RenderAsync<DrillsSection>(StatusCodes.Status200OK, (nameof(DrillsSection.Range), RangeOf(http.Request.Query["range"])), (nameof(DrillsSection.Key), key))
+            ? await page.RenderAsync<DrillsSection>(
+                StatusCodes.Status200OK,
+                (nameof(DrillsSection.Range), RangeOf(http.Request.Query["range"])),
+                (nameof(DrillsSection.Key), key))
             : Results.StatusCode(StatusCodes.Status403Forbidden);
     }
 
@@ -73,7 +85,9 @@ internal static class DrillEndpoints
         return session.IsValidKey(form[DrillSubmission.KeyField])
             ? await page.RenderAsync<AdminLinkPage>(
                 StatusCodes.Status200OK,
-                (nameof(AdminLinkPage.Address), $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}?token={session.CreateLinkToken()}"))
+                (
+                    nameof(AdminLinkPage.Address),
+                    $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}?token={session.CreateLinkToken()}"))
             : await RejectAsync(page, AccessDenied, StatusCodes.Status403Forbidden);
     }
 
@@ -85,23 +99,37 @@ internal static class DrillEndpoints
             return await RejectAsync(page, AccessDenied, StatusCodes.Status403Forbidden);
         var returnUrl = PageLinks.LiveView(RangeOf(form[DrillSubmission.RangeField]));
         if (DrillSubmission.Read(form, page.Get<ElectionMonitors>().Snapshots) is not { } submission)
-            return await RejectAsync(page, "The selected election, test or member no longer exists. Reload the page.", StatusCodes.Status400BadRequest, returnUrl);
+            return await RejectAsync(
+                page,
+                "The selected election, test or member no longer exists. Reload the page.",
+                StatusCodes.Status400BadRequest,
+                returnUrl);
         return !page.Get<FormNonces>().TryUse(submission.Nonce) || await StartAsync(submission, page)
             // The script submits with fetch and needs no redirect.
-            ? http.Request.Headers.ContainsKey(KeyHeader) ? Results.NoContent() : new SeeOther($"{returnUrl}#{ResultsId}")
-            : await RejectAsync(page, "Too many failover tests are running. Wait for them to finish.", StatusCodes.Status429TooManyRequests, returnUrl);
+            ? http.Request.Headers.ContainsKey(KeyHeader)
+                ? Results.NoContent()
+                : new SeeOther($"{returnUrl}#{ResultsId}")
+            : await RejectAsync(
+                page,
+                "Too many failover tests are running. Wait for them to finish.",
+                StatusCodes.Status429TooManyRequests,
+                returnUrl);
     }
 
-    private static async Task<bool> StartAsync(DrillSubmission submission, ElectionPage page) => submission.Kind == DrillKind.RunAll
-        ? page.Get<Scorecards>() is { IsEnabled: true } cards && cards.TryStart(submission.Election)
-        : await page.Get<DrillRunner>().RunAsync(submission) is not null;
+    private static async Task<bool> StartAsync(DrillSubmission submission, ElectionPage page) =>
+        submission.Kind == DrillKind.RunAll
+            ? page.Get<Scorecards>() is { IsEnabled: true } cards && cards.TryStart(submission.Election)
+            : await page.Get<DrillRunner>().RunAsync(submission) is not null;
 
     private static IResult GetScorecard(HttpContext http, ElectionPage page)
     {
         http.Response.Headers.CacheControl = "no-store";
         var election = (string?)http.Request.Query["election"] ?? page.Get<PageSettings>().Elections[0];
         return page.Get<Scorecards>().Find(election) is null
-            ? Results.Text("There is no scorecard yet. Select 'Run all tests' on the election page.", "text/plain; charset=utf-8", statusCode: StatusCodes.Status404NotFound)
+            ? Results.Text(
+                "There is no scorecard yet. Select 'Run all tests' on the election page.",
+                "text/plain; charset=utf-8",
+                statusCode: StatusCodes.Status404NotFound)
             : Results.Text(page.Get<Scorecards>().ToMarkdown(election), "text/markdown; charset=utf-8");
     }
 
@@ -110,7 +138,8 @@ internal static class DrillEndpoints
     private const string AccessDenied = "Failover tests require admin access to the election page.";
 
     private static Task<IResult> RejectAsync(ElectionPage page, string message, int status, string returnUrl = "./") =>
-        page.RenderAsync<ErrorPage>(status, (nameof(ErrorPage.Message), message), (nameof(ErrorPage.ReturnUrl), returnUrl));
+        page.RenderAsync<ErrorPage>(
+            status, (nameof(ErrorPage.Message), message), (nameof(ErrorPage.ReturnUrl), returnUrl));
 
     /// <summary>A 303 redirect (Post/Redirect/Get), so that reloading the page does not repeat the test.</summary>
     private sealed class SeeOther(string location) : IResult

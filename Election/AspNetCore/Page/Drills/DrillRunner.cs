@@ -8,7 +8,12 @@ namespace AspireElection.Dashboard.Drills;
 
 /// <summary>Sends a drill to its target node and records the leader change that follows.</summary>
 internal sealed class DrillRunner(
-    PageSettings settings, ElectionMonitors monitors, DrillList list, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
+    PageSettings settings,
+    ElectionMonitors monitors,
+    DrillList list,
+    NodeClient nodes,
+    TimeProvider clock,
+    IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan TimeoutMargin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MinLeaseDuration = TimeSpan.FromSeconds(1);
@@ -22,7 +27,9 @@ internal sealed class DrillRunner(
         var snapshot = monitors.SnapshotOf(submission.Election);
         var leader = snapshot.Leader;
         var target = submission.Node is { } id
-            ? snapshot.Members.FirstOrDefault(m => m.Id == id) is { } member ? (id, member.Address) : ((CandidateId, string?)?)null
+            ? snapshot.Members.FirstOrDefault(m => m.Id == id) is { } member
+                ? (id, member.Address)
+                : ((CandidateId, string?)?)null
             : leader is null ? null : (new CandidateId(leader.NodeId, leader.Incarnation), leader.Address);
         var previous = leader ?? snapshot.Vacancy?.PreviousLeader;
         if (list.TryAdd(new DrillRun
@@ -41,7 +48,8 @@ internal sealed class DrillRunner(
         }
 
         if (target is not var (node, address))
-            MarkRejected(drill, submission.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
+            MarkRejected(
+                drill, submission.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
         else if (settings.LocalCandidate?.Invoke(submission.Election) is { } localNode)
             await RunLocallyAsync(drill, localNode, node, submission.Job, snapshot.LeaseDuration);
         else if (NodeClient.DrillUrl(address) is not { } baseUrl)
@@ -51,7 +59,11 @@ internal sealed class DrillRunner(
         else if (submission.Job is { } job)
             await RunJobAsync(drill, baseUrl, node, job);
         else
-            await InjectFaultAsync(drill, command => SendCommandAsync(baseUrl, drill, command, node), leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation), snapshot.LeaseDuration);
+            await InjectFaultAsync(
+                drill,
+                command => SendCommandAsync(baseUrl, drill, command, node),
+                leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation),
+                snapshot.LeaseDuration);
         return drill;
     }
 
@@ -65,19 +77,25 @@ internal sealed class DrillRunner(
         try
         {
             var details = await nodes.GetDetailsAsync(baseUrl, NodeClient.DrillTimeout, lifetime.ApplicationStopping);
-            return details.Any(a => a.Matches(election, node)) ? null : $"a different node responded at {baseUrl.Authority}";
+            return details.Any(a => a.Matches(election, node))
+                ? null
+                : $"a different node responded at {baseUrl.Authority}";
         }
-        catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
+        catch (Exception exception)
+            when (exception is HttpRequestException or JsonException or OperationCanceledException)
         {
             return Describe(exception, baseUrl);
         }
     }
 
     /// <summary>Runs a drill on the local node. A page embedded in an application controls no other node.</summary>
-    private async Task RunLocallyAsync(DrillRun drill, Candidate localNode, CandidateId node, string? job, TimeSpan leaseDuration)
+    private async Task RunLocallyAsync(
+        DrillRun drill, Candidate localNode, CandidateId node, string? job, TimeSpan leaseDuration)
     {
         if (localNode.Id != node)
-            MarkRejected(drill, $"not sent: this page controls only {localNode.Id.NodeId}; open the election page of {node.NodeId}");
+            MarkRejected(
+                drill,
+                $"not sent: this page controls only {localNode.Id.NodeId}; open the election page of {node.NodeId}");
         else if (job is null && localNode.IsLeader)
             await InjectFaultAsync(drill, _ => ResignAsync(localNode), isLeader: true, leaseDuration);
         else if (job is not null && localNode.TryRunJob(job))
@@ -93,7 +111,13 @@ internal sealed class DrillRunner(
         return Task.FromResult<string?>(null);
     }
 
-    private void MarkJobAccepted(DrillRun drill) => list.Replace(drill with { State = DrillState.Obeyed, Note = $"{drill.Node} accepted the job; see the Jobs table for the outcome" });
+    private void MarkJobAccepted(DrillRun drill) =>
+        list.Replace(
+            drill with
+            {
+                State = DrillState.Obeyed,
+                Note = $"{drill.Node} accepted the job; see the Jobs table for the outcome",
+            });
 
     private async Task RunJobAsync(DrillRun drill, Uri baseUrl, CandidateId node, string job)
     {
@@ -108,10 +132,12 @@ internal sealed class DrillRunner(
     /// <param name="send">Sends the command. Returns an error, or null if the node accepted it.</param>
     /// <param name="isLeader">Whether the target is the leader.</param>
     /// <param name="leaseDuration">The lease duration of the election.</param>
-    private async Task InjectFaultAsync(DrillRun drill, Func<string, Task<string?>> send, bool isLeader, TimeSpan leaseDuration)
+    private async Task InjectFaultAsync(
+        DrillRun drill, Func<string, Task<string?>> send, bool isLeader, TimeSpan leaseDuration)
     {
         leaseDuration = leaseDuration < MinLeaseDuration ? MinLeaseDuration : leaseDuration;
-        var timeout = (drill.Duration ?? TimeSpan.Zero) + (isLeader ? 2 * leaseDuration : TimeSpan.Zero) + TimeoutMargin;
+        var timeout =
+            (drill.Duration ?? TimeSpan.Zero) + (isLeader ? 2 * leaseDuration : TimeSpan.Zero) + TimeoutMargin;
         var path = drill.Kind.Name;
         if (drill.Duration is { } length)
             path += $"?for={(int)length.TotalSeconds}s";
@@ -144,12 +170,17 @@ internal sealed class DrillRunner(
     {
         try
         {
-            return await nodes.SendCommandAsync(baseUrl, drill.Election, command, node, settings.Admin.Workers!, lifetime.ApplicationStopping) switch
+            return await nodes.SendCommandAsync(
+                baseUrl, drill.Election, command, node, settings.Admin.Workers!, lifetime.ApplicationStopping) switch
             {
                 HttpStatusCode.Accepted => null,
                 HttpStatusCode.Conflict => "rejected: the node is not the leader (409)",
-                HttpStatusCode.Unauthorized => $"rejected: the node and the election page have different values of {PageSettings.WorkersToken} (401)",
-                HttpStatusCode.NotFound => $"rejected: the node was started without {PageSettings.WorkersToken}, or runs an older version and must be updated (404)",
+                HttpStatusCode.Unauthorized =>
+                    "rejected: the node and the election page have different " +
+                    $"values of {PageSettings.WorkersToken} (401)",
+                HttpStatusCode.NotFound =>
+                    $"rejected: the node was started without {PageSettings.WorkersToken}, " +
+                    "or runs an older version and must be updated (404)",
                 var status => $"rejected: the node returned HTTP {(int)status}",
             };
         }
@@ -167,7 +198,8 @@ internal sealed class DrillRunner(
         }
     }
 
-    private async Task<DrillRun> WaitForNextTermAsync(DrillRun drill, long sentAt, TimeSpan timeout, CancellationToken rejected)
+    private async Task<DrillRun> WaitForNextTermAsync(
+        DrillRun drill, long sentAt, TimeSpan timeout, CancellationToken rejected)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(rejected, lifetime.ApplicationStopping);
         try
@@ -180,7 +212,11 @@ internal sealed class DrillRunner(
                 if (snapshot.Leader is { } leader && leader.Term > drill.PreviousTerm)
                     return drill with { State = DrillState.Changed, NextLeader = leader };
                 if (elapsed >= timeout)
-                    return drill with { State = DrillState.Unchanged, Note = DescribeUnchanged(snapshot, drill, elapsed) };
+                    return drill with
+                    {
+                        State = DrillState.Unchanged,
+                        Note = DescribeUnchanged(snapshot, drill, elapsed),
+                    };
                 await ChangeSignal.WaitAsync(change, timeout - elapsed, end.Token);
             }
         }
@@ -191,20 +227,24 @@ internal sealed class DrillRunner(
         }
     }
 
-    private static string DescribeUnchanged(MonitorSnapshot snapshot, DrillRun drill, TimeSpan elapsed) => snapshot switch
-    {
-        { Outage: not null } => "unknown: the election page cannot reach the store",
-        { Leader: { } leader } => $"no leader change: {leader.NodeId} is still the leader in term {leader.Term}",
-        _ when drill.PreviousLeader is null => "there is still no leader",
-        _ => $"no leader after {DisplayFormat.Duration(elapsed)}",
-    };
+    private static string DescribeUnchanged(MonitorSnapshot snapshot, DrillRun drill, TimeSpan elapsed) =>
+        snapshot switch
+        {
+            { Outage: not null } => "unknown: the election page cannot reach the store",
+            { Leader: { } leader } => $"no leader change: {leader.NodeId} is still the leader in term {leader.Term}",
+            _ when drill.PreviousLeader is null => "there is still no leader",
+            _ => $"no leader after {DisplayFormat.Duration(elapsed)}",
+        };
 
-    private void MarkRejected(DrillRun drill, string reason) => list.Replace(drill with { State = DrillState.Refused, Note = reason });
+    private void MarkRejected(DrillRun drill, string reason) =>
+        list.Replace(drill with { State = DrillState.Refused, Note = reason });
 
     private static string Describe(Exception exception, Uri baseUrl) => exception switch
     {
-        HttpRequestException { StatusCode: { } status } => $"{baseUrl.Authority} returned HTTP {(int)status}, which is not a worker's response",
-        HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } => $"{baseUrl.Authority} refused the connection",
+        HttpRequestException { StatusCode: { } status } =>
+            $"{baseUrl.Authority} returned HTTP {(int)status}, which is not a worker's response",
+        HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } =>
+            $"{baseUrl.Authority} refused the connection",
         OperationCanceledException => $"{baseUrl.Authority} timed out",
         _ => $"{baseUrl.Authority} returned an invalid response",
     };

@@ -10,10 +10,13 @@ namespace AspireElection.Dashboard.Drills;
 /// <param name="Duration">The duration of the fault, if the kind has one.</param>
 /// <param name="Nonce">The form's nonce, which identifies a duplicate submission.</param>
 /// <param name="Job">The job that the leader should run, or null for a fault.</param>
-internal sealed record DrillSubmission(string Election, DrillKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, string? Job = null)
+internal sealed record DrillSubmission(
+    string Election, DrillKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, string? Job = null)
 {
     /// <summary>The names of the form fields.</summary>
-    public const string KeyField = "key", ElectionField = "election", KindField = "drill", NodeField = "node", JobField = "job", DurationField = "for", NonceField = "number", RangeField = "range";
+    public const string KeyField = "key", ElectionField =
+        "election", KindField = "drill", NodeField = "node", JobField = "job", DurationField = "for", NonceField =
+            "number", RangeField = "range";
 
     /// <summary>The value of the node field that targets the current leader.</summary>
     public const string CurrentLeader = "leader";
@@ -24,16 +27,20 @@ internal sealed record DrillSubmission(string Election, DrillKind Kind, Candidat
         var snapshot = snapshots.FirstOrDefault(p => p.Election == form[ElectionField]);
         // A job's button submits the job name but no drill kind.
         var kind = string.IsNullOrEmpty(form[KindField]) && !string.IsNullOrEmpty(form[JobField]) ? DrillKind.RunJob
-            : DrillKind.Faults.Append(DrillKind.RunJob).Append(DrillKind.RunAll).FirstOrDefault(k => k.Name == form[KindField]);
+            : DrillKind.Faults.Append(DrillKind.RunJob).Append(DrillKind.RunAll)
+                .FirstOrDefault(k => k.Name == form[KindField]);
         var nonce = (string?)form[NonceField];
         if (snapshot is null || kind is null || nonce is null || !FormNonces.IsWellFormed(nonce))
             return null;
         if (kind == DrillKind.RunJob)
-            return snapshot.Jobs.FirstOrDefault(j => j.Job == form[JobField]) is { } job ? new(snapshot.Election, kind, null, null, nonce, job.Job) : null;
+            return snapshot.Jobs.FirstOrDefault(j => j.Job == form[JobField]) is { } job
+                ? new(snapshot.Election, kind, null, null, nonce, job.Job)
+                : null;
         TimeSpan? length = null;
         if (kind.HasDuration)
         {
-            if (!int.TryParse(form[DurationField], NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) || !DrillKind.Seconds.Contains(seconds))
+            if (!int.TryParse(form[DurationField], NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) ||
+                !DrillKind.Seconds.Contains(seconds))
                 return null;
             length = TimeSpan.FromSeconds(seconds);
         }

@@ -18,7 +18,8 @@ internal static class DrillText
     {
         { State: DrillState.Asked } => "sending the request…",
         { State: DrillState.Watched } => "accepted; waiting for the next leader…",
-        { NextLeader: { } next } when next.NodeId == drill.PreviousLeader => $"{next.NodeId} became leader again in term {DisplayFormat.Term(next.Term)}",
+        { NextLeader: { } next } when next.NodeId == drill.PreviousLeader =>
+            $"{next.NodeId} became leader again in term {DisplayFormat.Term(next.Term)}",
         { NextLeader: { } next } => $"{next.NodeId} became leader in term {DisplayFormat.Term(next.Term)}",
         _ => drill.Note ?? "",
     };
@@ -29,7 +30,8 @@ internal static class DrillText
     public static string LeaderlessTime(DrillRun drill, IReadOnlyList<MonitorSnapshot> snapshots) =>
         drill.NextLeader is { } next
         && snapshots.FirstOrDefault(p => p.Election == drill.Election) is { } snapshot
-        && PlacedTransition.Place(snapshot.History, snapshot.Leader, DateTimeOffset.MaxValue).LastOrDefault(t => t.Transition.Term == next.Term) is { } placed
+        && PlacedTransition.Place(snapshot.History, snapshot.Leader, DateTimeOffset.MaxValue)
+            .LastOrDefault(t => t.Transition.Term == next.Term) is { } placed
             ? TransitionText.Gap(placed) ?? "unknown"
             : "–";
 }

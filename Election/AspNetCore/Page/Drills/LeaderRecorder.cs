@@ -45,7 +45,10 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrl
             lock (_gate)
             {
                 var inOrder = _periods.Values.OrderBy(r => r.FirstResponseAt).ToList();
-                return inOrder.Where((r, i) => inOrder.Take(i).Any(o => o.LastRequestAt > r.FirstResponseAt && r.LastRequestAt > r.FirstResponseAt)).Any();
+                return inOrder.Where((r, i) =>
+                    inOrder.Take(i)
+                        .Any(o => o.LastRequestAt > r.FirstResponseAt && r.LastRequestAt > r.FirstResponseAt))
+                    .Any();
             }
         }
     }
@@ -62,7 +65,8 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrl
                     RecordLeader(leader.InstanceId, term, sentAt, clock.GetTimestamp());
                 await Task.Delay(PollInterval, clock, stopping);
             }
-            catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
+            catch (Exception exception)
+                when (exception is HttpRequestException or JsonException or OperationCanceledException)
             {
                 // The node is down, frozen or restarting.
                 await Task.WhenAny(Task.Delay(PollInterval, clock, stopping));
@@ -73,7 +77,9 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrl
     private void RecordLeader(string instance, long term, long sentAt, long receivedAt)
     {
         lock (_gate)
-            _periods[(instance, term)] = _periods.TryGetValue((instance, term), out var known) ? known with { LastRequestAt = sentAt } : new ObservedPeriod(receivedAt, sentAt);
+            _periods[(instance, term)] = _periods.TryGetValue((instance, term), out var known)
+                ? known with { LastRequestAt = sentAt }
+                : new ObservedPeriod(receivedAt, sentAt);
         _leaderObserved.TrySetResult();
     }
 

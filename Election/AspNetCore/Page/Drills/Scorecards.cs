@@ -7,7 +7,13 @@ namespace AspireElection.Dashboard.Drills;
 
 /// <summary>Runs every fault against the leader of an election in sequence and keeps the results.</summary>
 internal sealed class Scorecards(
-    PageSettings settings, ElectionMonitors monitors, DrillList list, DrillRunner runner, NodeClient nodes, TimeProvider clock, IHostApplicationLifetime lifetime)
+    PageSettings settings,
+    ElectionMonitors monitors,
+    DrillList list,
+    DrillRunner runner,
+    NodeClient nodes,
+    TimeProvider clock,
+    IHostApplicationLifetime lifetime)
 {
     /// <summary>The relative URL of the latest scorecard.</summary>
     public const string Path = "scorecard.md";
@@ -34,7 +40,9 @@ internal sealed class Scorecards(
     public bool TryStart(string election)
     {
         var started = new Scorecard(clock.GetUtcNow(), [], IsComplete: false);
-        if (_cards.TryGetValue(election, out var last) ? !last.IsComplete || !_cards.TryUpdate(election, started, last) : !_cards.TryAdd(election, started))
+        if (_cards.TryGetValue(election, out var last)
+            ? !last.IsComplete || !_cards.TryUpdate(election, started, last)
+            : !_cards.TryAdd(election, started))
             return false;
         _ = RunAsync(election, started);
         return true;
@@ -45,7 +53,8 @@ internal sealed class Scorecards(
     {
         var card = _cards[election];
         var snapshot = monitors.SnapshotOf(election);
-        var rows = card.Rows.Select(r => $"| {r.Fault} | {r.Gap} | {r.Overlap} | {Incidents.Markdown.Escape(r.Outcome)} |\n");
+        var rows =
+            card.Rows.Select(r => $"| {r.Fault} | {r.Gap} | {r.Overlap} | {Incidents.Markdown.Escape(r.Outcome)} |\n");
         var name = Incidents.Markdown.Escape(election);
         var store = Incidents.Markdown.Escape(snapshot.Store);
         var nodeCount = DisplayFormat.Count(snapshot.Members.Count, "node", "nodes");
@@ -76,7 +85,10 @@ internal sealed class Scorecards(
         }
         catch (OperationCanceledException)
         {
-            card = card with { Rows = [.. card.Rows, new("Remaining tests", "–", "–", "skipped: the election did not stabilize")] };
+            card = card with
+            {
+                Rows = [.. card.Rows, new("Remaining tests", "–", "–", "skipped: the election did not stabilize")],
+            };
         }
         finally
         {
@@ -93,7 +105,9 @@ internal sealed class Scorecards(
         while (true)
         {
             var (snapshot, now) = (monitors.SnapshotOf(election), clock.GetUtcNow());
-            if (snapshot is { Outage: null, Leader: { } leader } && now - leader.Since > snapshot.LeaseDuration * StableLeaseCount && snapshot.HasOtherCandidates(leader, now) && snapshot.UnresponsiveSince(leader) is null)
+            if (snapshot is { Outage: null, Leader: { } leader } &&
+                now - leader.Since > snapshot.LeaseDuration * StableLeaseCount &&
+                snapshot.HasOtherCandidates(leader, now) && snapshot.UnresponsiveSince(leader) is null)
                 return;
             monitors.Viewers.RecordView();
             await Task.Delay(TimeSpan.FromMilliseconds(200), clock, timeout.Token);
@@ -104,25 +118,35 @@ internal sealed class Scorecards(
     {
         var snapshot = monitors.SnapshotOf(election);
         // The fault must outlast the lease, or the leader might keep it.
-        var seconds = DrillKind.Seconds.FirstOrDefault(s => s > snapshot.LeaseDuration.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
+        var seconds =
+            DrillKind.Seconds.FirstOrDefault(s => s > snapshot.LeaseDuration.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
         baseUrls.UnionWith(snapshot.Members.Select(m => NodeClient.DrillUrl(m.Address)).OfType<Uri>());
         var recorder = new LeaderRecorder(election, [.. baseUrls], nodes, clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         var recording = recorder.RunAsync(stop.Token);
         try
         {
-            await Task.WhenAny(recorder.LeaderObserved, Task.Delay(FirstResponseTimeout, clock, lifetime.ApplicationStopping));
+            await Task.WhenAny(
+                recorder.LeaderObserved, Task.Delay(FirstResponseTimeout, clock, lifetime.ApplicationStopping));
             // The leader may have changed during the wait.
             await WaitUntilStableAsync(election);
-            var submitted = await runner.RunAsync(new DrillSubmission(election, kind, null, kind.HasDuration ? TimeSpan.FromSeconds(seconds) : null, FormNonces.Create()));
+            var submitted = await runner.RunAsync(new DrillSubmission(
+                election, kind, null, kind.HasDuration ? TimeSpan.FromSeconds(seconds) : null, FormNonces.Create()));
             DrillRun? drill;
-            while ((drill = list.All.FirstOrDefault(d => d.Number == submitted?.Number)) is { State: DrillState.Asked or DrillState.Watched })
-                await ChangeSignal.WaitAsync(monitors.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
+            while ((drill = list.All.FirstOrDefault(d => d.Number == submitted?.Number))
+                is { State: DrillState.Asked or DrillState.Watched })
+                await ChangeSignal.WaitAsync(
+                    monitors.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
             // Keep recording, because the faulted node may recover and still act as the leader.
-            await Task.Delay(kind.HasDuration ? TimeSpan.FromSeconds(seconds) : snapshot.LeaseDuration, clock, lifetime.ApplicationStopping);
+            await Task.Delay(
+                kind.HasDuration ? TimeSpan.FromSeconds(seconds) : snapshot.LeaseDuration,
+                clock,
+                lifetime.ApplicationStopping);
             return new(
                 drill is null ? kind.Title : DrillText.Title(drill),
-                submitted is not null && recorder.GapAfter(submitted.PreviousTerm) is { } gap ? DisplayFormat.Milliseconds(gap.TotalMilliseconds) : "–",
+                submitted is not null && recorder.GapAfter(submitted.PreviousTerm) is { } gap
+                    ? DisplayFormat.Milliseconds(gap.TotalMilliseconds)
+                    : "–",
                 recorder.HasOverlap ? "**yes**" : "never",
                 drill is null ? "too many failover tests were running" : DrillText.Result(drill));
         }

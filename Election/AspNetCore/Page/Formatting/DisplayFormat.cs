@@ -11,11 +11,14 @@ internal static class DisplayFormat
 
     /// <summary>Formats the time of day, with the date if it is not today.</summary>
     public static string Time(DateTimeOffset when, DateTimeOffset now) =>
-        when.UtcDateTime.ToString(when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm:ss" : "d MMM HH:mm:ss", CultureInfo.InvariantCulture);
+        when.UtcDateTime.ToString(
+            when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm:ss" : "d MMM HH:mm:ss",
+            CultureInfo.InvariantCulture);
 
     /// <summary>Formats the time of day without seconds, with the date if it is not today.</summary>
     public static string ShortTime(DateTimeOffset when, DateTimeOffset now) =>
-        when.UtcDateTime.ToString(when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm" : "d MMM HH:mm", CultureInfo.InvariantCulture);
+        when.UtcDateTime.ToString(
+            when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm" : "d MMM HH:mm", CultureInfo.InvariantCulture);
 
     public static string Iso(DateTimeOffset when) =>
         when.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
@@ -39,7 +42,9 @@ internal static class DisplayFormat
 
     /// <summary>Formats the age of a time. A future time indicates clock skew and is shown as <c>now</c>.</summary>
     public static string Ago(DateTimeOffset when, DateTimeOffset now) =>
-        now - when is { TotalSeconds: >= 1 } age ? $"{Duration(TimeSpan.FromSeconds(Math.Floor(age.TotalSeconds)))} ago".Replace(".0 s", " s") : "now";
+        now - when is { TotalSeconds: >= 1 } age
+            ? $"{Duration(TimeSpan.FromSeconds(Math.Floor(age.TotalSeconds)))} ago".Replace(".0 s", " s")
+            : "now";
 
     /// <summary>
     /// Formats a duration given in milliseconds. The value may come from the store or a node, so it is clamped: an

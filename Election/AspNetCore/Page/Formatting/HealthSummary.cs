@@ -12,18 +12,21 @@ internal static class HealthSummary
     public static string Format(MonitorSnapshot snapshot, LeadershipTimeline timeline, DateTimeOffset now)
     {
         var unresponsive = snapshot.Members.Count(m => snapshot.IsUnresponsive(m, now));
-        var nodes = DisplayFormat.Count(snapshot.Members.Count, "node", "nodes") + (unresponsive > 0 ? $" ({unresponsive} unresponsive)" : "");
+        var nodes = DisplayFormat.Count(snapshot.Members.Count, "node", "nodes") +
+            (unresponsive > 0 ? $" ({unresponsive} unresponsive)" : "");
         return string.Join(", ", [nodes, CurrentLeader(snapshot, timeline.Segments[^1], now), LastFailover(timeline)]);
     }
 
-    private static string CurrentLeader(MonitorSnapshot snapshot, TimelineSegment last, DateTimeOffset now) => last.Kind switch
-    {
-        // Use the same clock as the status banner, so that the two times agree.
-        SegmentKind.Led when snapshot.Leader is { } leader && leader.Term == last.Term => $"{last.Node} has led since {DisplayFormat.ShortTime(leader.Since, now)}",
-        SegmentKind.Led => $"{last.Node} has led since {DisplayFormat.ShortTime(last.From, now)}",
-        SegmentKind.Leaderless => $"no leader since {DisplayFormat.ShortTime(last.From, now)}",
-        _ => "leader unknown",
-    };
+    private static string CurrentLeader(MonitorSnapshot snapshot, TimelineSegment last, DateTimeOffset now) =>
+        last.Kind switch
+        {
+            // Use the same clock as the status banner, so that the two times agree.
+            SegmentKind.Led when snapshot.Leader is { } leader && leader.Term == last.Term =>
+                $"{last.Node} has led since {DisplayFormat.ShortTime(leader.Since, now)}",
+            SegmentKind.Led => $"{last.Node} has led since {DisplayFormat.ShortTime(last.From, now)}",
+            SegmentKind.Leaderless => $"no leader since {DisplayFormat.ShortTime(last.From, now)}",
+            _ => "leader unknown",
+        };
 
     private static string LastFailover(LeadershipTimeline timeline)
     {

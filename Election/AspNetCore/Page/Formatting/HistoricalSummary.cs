@@ -11,7 +11,8 @@ namespace AspireElection.Dashboard.Formatting;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HistoricalSummary(Condition Condition, string Headline, string Detail, string Title)
 {
-    public static HistoricalSummary Create(string election, LeadershipTimeline timeline, DateTimeOffset at, DateTimeOffset now)
+    public static HistoricalSummary Create(
+        string election, LeadershipTimeline timeline, DateTimeOffset at, DateTimeOffset now)
     {
         var segment = timeline.At(at);
         var next = timeline.Segments.FirstOrDefault(s => s.From >= segment.To && s != segment);
@@ -22,19 +23,28 @@ public sealed record HistoricalSummary(Condition Condition, string Headline, str
             SegmentKind.Led => new(
                 Condition.Healthy,
                 $"{when}, {segment.Node} had led {election} in term {DisplayFormat.Term(segment.Term)}{since}.",
-                next is null ? $"It is still the leader after {DisplayFormat.Duration(now - segment.From)}." : $"{DescribeEnd(segment, next, now)} {DescribeNext(next)}",
+                next is null
+                    ? $"It is still the leader after {DisplayFormat.Duration(now - segment.From)}."
+                    : $"{DescribeEnd(segment, next, now)} {DescribeNext(next)}",
                 $"{segment.Node} led · {DisplayFormat.Time(at, now)} · {election}"),
             SegmentKind.Leaderless => new(
                 Condition.Leaderless,
-                $"{when}, {election} had been without a leader{since}{(segment.Reason.Length > 0 ? $": {segment.Reason}" : "")}.",
+                $"{when}, {election} had been without a " +
+                $"leader{since}{(segment.Reason.Length > 0 ? $": {segment.Reason}" : "")}.",
                 next is null ? $"There is still no leader after {DisplayFormat.Duration(now - segment.From)}."
-                    : $"The gap lasted {TransitionText.ShortDuration(segment.Length)}, until {DisplayFormat.Time(segment.To, now)}. {DescribeNext(next)}",
+                    : $"The gap lasted {TransitionText.ShortDuration(segment.Length)}, " +
+                      $"until {DisplayFormat.Time(segment.To, now)}. {DescribeNext(next)}",
                 $"no leader · {DisplayFormat.Time(at, now)} · {election}"),
             _ => new(
                 Condition.Loading,
                 $"The leader of {election} at {DisplayFormat.Time(at, now)} UTC is unknown because {segment.Reason}.",
-                (segment.Node is { } node ? $"{node} led in term {DisplayFormat.Term(segment.Term)}{since}, but the end of that term is unknown. " : "")
-                    + (next is null ? "There is no later data." : $"Data is available from {DisplayFormat.Time(segment.To, now)}. {DescribeNext(next)}"),
+                (segment.Node is { } node
+                    ? $"{node} led in term {DisplayFormat.Term(segment.Term)}{since}, " +
+                      "but the end of that term is unknown. "
+                    : "")
+                    + (next is null
+                        ? "There is no later data."
+                        : $"Data is available from {DisplayFormat.Time(segment.To, now)}. {DescribeNext(next)}"),
                 $"no data · {DisplayFormat.Time(at, now)} · {election}"),
         };
     }
@@ -45,7 +55,9 @@ public sealed record HistoricalSummary(Condition Condition, string Headline, str
     private static string DescribeNext(TimelineSegment next) => next.Kind switch
     {
         SegmentKind.Led => $"Then {next.Node} became leader in term {DisplayFormat.Term(next.Term)}.",
-        SegmentKind.Leaderless => $"Then there was no leader for {TransitionText.ShortDuration(next.Length)}{(next.Reason.Length > 0 ? $": {next.Reason}" : "")}.",
+        SegmentKind.Leaderless =>
+            "Then there was no leader for " +
+            $"{TransitionText.ShortDuration(next.Length)}{(next.Reason.Length > 0 ? $": {next.Reason}" : "")}.",
         _ => $"The next leader is unknown because {next.Reason}.",
     };
 }

@@ -17,7 +17,8 @@ internal static class MemberLiveness
     {
         var timeout = snapshot.LeaseDuration * 2 > MinTimeout ? snapshot.LeaseDuration * 2 : MinTimeout;
         var knownUntil = snapshot is { Outage: not null, LastResponseAt: { } lastResponseAt } ? lastResponseAt : now;
-        return snapshot.NewestHeartbeat - member.LastHeartbeat > timeout || knownUntil - member.LastHeartbeat > timeout + ClockTolerance;
+        return snapshot.NewestHeartbeat - member.LastHeartbeat > timeout ||
+            knownUntil - member.LastHeartbeat > timeout + ClockTolerance;
     }
 
     /// <summary>When the leader stopped responding to probes, or null if it responds or never did.</summary>
@@ -26,9 +27,11 @@ internal static class MemberLiveness
 
     /// <summary>Whether another responsive candidate could take over from the leader.</summary>
     public static bool HasOtherCandidates(this MonitorSnapshot snapshot, Leader leader, DateTimeOffset now) =>
-        snapshot.Members.Any(m => m.Role != Role.Observer && m.Id.Incarnation != leader.Incarnation && !snapshot.IsUnresponsive(m, now));
+        snapshot.Members.Any(m =>
+            m.Role != Role.Observer && m.Id.Incarnation != leader.Incarnation && !snapshot.IsUnresponsive(m, now));
 
     /// <summary>Whether the election has neither a leader nor a responsive member.</summary>
     public static bool HasNoLiveNodes(this MonitorSnapshot snapshot, DateTimeOffset now) =>
-        snapshot is { Outage: null, IsComplete: true, Leader: null } && snapshot.Members.All(m => snapshot.IsUnresponsive(m, now));
+        snapshot is { Outage: null, IsComplete: true, Leader: null } &&
+        snapshot.Members.All(m => snapshot.IsUnresponsive(m, now));
 }

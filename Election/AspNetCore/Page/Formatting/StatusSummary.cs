@@ -34,8 +34,16 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
             return Leaderless(snapshot, now);
         var overdue = -snapshot.LeaseRemaining(clock);
         return overdue > ExpiryGrace ? Expired(snapshot, leader, now - overdue, now)
-            : snapshot.UnresponsiveSince(leader) is { } unresponsive ? Unresponsive(snapshot, leader, unresponsive + snapshot.LeaseDuration, now - overdue, now)
-            : snapshot.IsRenewalOverdue(clock) ? Suspect(snapshot, leader, "has missed a renewal", "Unless it renews, failover occurs within", now - overdue, now)
+            : snapshot.UnresponsiveSince(leader) is { } unresponsive
+                ? Unresponsive(snapshot, leader, unresponsive + snapshot.LeaseDuration, now - overdue, now)
+            : snapshot.IsRenewalOverdue(clock)
+            ? Suspect(
+                snapshot,
+                leader,
+                "has missed a renewal",
+                "Unless it renews, failover occurs within",
+                now - overdue,
+                now)
             : HasLeader(snapshot, leader, now);
     }
 
@@ -50,14 +58,17 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         {
             var newest = all.Max(v => v.Since)!.Value;
             return new(Condition.Healthy,
-                $"Healthy: all {all.Count} elections have a leader, with no leader change since {DisplayFormat.Time(newest, clock.GetUtcNow())} UTC.",
+                $"Healthy: all {all.Count} elections have a leader, " +
+                $"with no leader change since {DisplayFormat.Time(newest, clock.GetUtcNow())} UTC.",
                 $"✔ {all.Count} elections", newest);
         }
 
         var others = all.Count(v => v.Condition != Condition.Healthy) - 1;
         return others == 0 ? worst : worst with
         {
-            Headline = $"{worst.Headline} {DisplayFormat.Count(others, "other election needs", "other elections need")} attention too.",
+            Headline =
+                $"{worst.Headline} {DisplayFormat.Count(others, "other election needs", "other elections need")} " +
+                "attention too.",
         };
     }
 
@@ -66,21 +77,42 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
     /// expires by <paramref name="latestExpiry"/>. The limit matters because some stores keep reporting a later expiry
     /// until they revoke the lease.
     /// </summary>
-    private static StatusSummary Unresponsive(MonitorSnapshot snapshot, Leader leader, DateTimeOffset latestExpiry, DateTimeOffset until, DateTimeOffset now) =>
-        now < latestExpiry + ExpiryGrace ? Suspect(snapshot, leader, "is not responding", "Failover occurs within", until < latestExpiry ? until : latestExpiry, now)
+    private static StatusSummary Unresponsive(
+        MonitorSnapshot snapshot,
+        Leader leader,
+        DateTimeOffset latestExpiry,
+        DateTimeOffset until,
+        DateTimeOffset now) =>
+        now < latestExpiry + ExpiryGrace
+            ? Suspect(
+                snapshot,
+                leader,
+                "is not responding",
+                "Failover occurs within",
+                until < latestExpiry ? until : latestExpiry,
+                now)
             : new(
                 Condition.Warning,
-                $"{leader.NodeId}, the leader of {snapshot.Election}, is renewing its lease but not responding to this page.",
+                $"{leader.NodeId}, the leader of {snapshot.Election}, " +
+                "is renewing its lease but not responding to this page.",
                 $"▲ {leader.NodeId} is not responding · {snapshot.Election}",
                 leader.Since);
 
-    private static StatusSummary Suspect(MonitorSnapshot snapshot, Leader leader, string symptom, string countdownLabel, DateTimeOffset until, DateTimeOffset now) => new(
+    private static StatusSummary Suspect(
+        MonitorSnapshot snapshot,
+        Leader leader,
+        string symptom,
+        string countdownLabel,
+        DateTimeOffset until,
+        DateTimeOffset now) => new(
         Condition.Warning,
         $"{leader.NodeId}, the leader of {snapshot.Election}, {symptom}.",
         $"▲ {leader.NodeId} {symptom} · {snapshot.Election}",
         snapshot.UnresponsiveSince(leader) ?? now)
     {
-        CountdownLabel = snapshot.HasOtherCandidates(leader, now) ? countdownLabel : "No other candidate is available to take over",
+        CountdownLabel = snapshot.HasOtherCandidates(leader, now)
+            ? countdownLabel
+            : "No other candidate is available to take over",
         FailoverBy = snapshot.HasOtherCandidates(leader, now) ? until : null,
     };
 
@@ -88,8 +120,16 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
     {
         var leads = $"{leader.NodeId} has led {snapshot.Election} since {DisplayFormat.Time(leader.Since, now)} UTC";
         return DescribeWarnings(snapshot, now) is { Length: > 0 } warnings
-            ? new(Condition.Warning, $"{leads}, but {warnings}.", $"▲ {leader.NodeId} leads · {snapshot.Election}", leader.Since)
-            : new(Condition.Healthy, $"Healthy: {leads}.", $"✔ {leader.NodeId} leads · {snapshot.Election}", leader.Since);
+            ? new(
+                Condition.Warning,
+                $"{leads}, but {warnings}.",
+                $"▲ {leader.NodeId} leads · {snapshot.Election}",
+                leader.Since)
+            : new(
+                Condition.Healthy,
+                $"Healthy: {leads}.",
+                $"✔ {leader.NodeId} leads · {snapshot.Election}",
+                leader.Since);
     }
 
     private static string DescribeWarnings(MonitorSnapshot snapshot, DateTimeOffset now)
@@ -112,13 +152,17 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         _ => $"{names[0]}, {names[1]} and {names.Count - 2} more",
     };
 
-    private static StatusSummary Expired(MonitorSnapshot snapshot, Leader leader, DateTimeOffset expiredAt, DateTimeOffset now)
+    private static StatusSummary Expired(
+        MonitorSnapshot snapshot, Leader leader, DateTimeOffset expiredAt, DateTimeOffset now)
     {
         var unresponsiveSince = snapshot.UnresponsiveSince(leader);
         return new(
             Condition.Leaderless,
-            $"{snapshot.Election} has had no leader since {DisplayFormat.Time(unresponsiveSince ?? expiredAt, now)} UTC: "
-                + (unresponsiveSince is null ? $"the lease of {leader.NodeId} expired." : $"{leader.NodeId} is not responding."),
+            $"{snapshot.Election} has had no "
+            + $"leader since {DisplayFormat.Time(unresponsiveSince ?? expiredAt, now)} UTC: "
+                + (unresponsiveSince is null
+                    ? $"the lease of {leader.NodeId} expired."
+                    : $"{leader.NodeId} is not responding."),
             $"✖ no leader · {snapshot.Election}",
             unresponsiveSince ?? expiredAt);
     }
@@ -141,8 +185,10 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         return new(
             Condition.Unreachable,
             snapshot.LastResponseAt is null
-                ? $"The leader of {snapshot.Election} is unknown: the {snapshot.Store} store has been unavailable since the election page started at {since} UTC."
-                : $"The leader of {snapshot.Election} is unknown: the {snapshot.Store} store has been unavailable since {since} UTC.",
+                ? $"The leader of {snapshot.Election} is unknown: " +
+                  $"the {snapshot.Store} store has been unavailable since the election page started at {since} UTC."
+                : $"The leader of {snapshot.Election} is unknown: " +
+                  $"the {snapshot.Store} store has been unavailable since {since} UTC.",
             $"? {snapshot.Store} unavailable · {snapshot.Election}",
             outage.Since);
     }

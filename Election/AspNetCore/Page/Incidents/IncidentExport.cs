@@ -8,20 +8,27 @@ namespace AspireElection.Dashboard.Incidents;
 internal static class IncidentExport
 {
     public static void MapIncidentExport(this RouteGroupBuilder group, ElectionPage page) =>
-        group.MapGet($"/{PageLinks.IncidentPath}", (HttpContext http) => Export(http, page.Get<ElectionMonitors>(), page.Get<TimeProvider>()));
+        group.MapGet($"/{PageLinks.IncidentPath}", (HttpContext http) =>
+            Export(http, page.Get<ElectionMonitors>(), page.Get<TimeProvider>()));
 
     private static IResult Export(HttpContext http, ElectionMonitors monitors, TimeProvider clock)
     {
         http.Response.Headers.CacheControl = "no-store";
         var snapshots = monitors.Snapshots;
         var election = (string?)http.Request.Query["election"];
-        if ((string.IsNullOrEmpty(election) ? snapshots[0] : snapshots.FirstOrDefault(p => p.Election == election)) is not { } snapshot)
-            return PlainText($"Unknown election. This page shows: {string.Join(", ", snapshots.Select(p => p.Election))}", StatusCodes.Status404NotFound);
+        if ((string.IsNullOrEmpty(election) ? snapshots[0] : snapshots.FirstOrDefault(p => p.Election == election))
+            is not { } snapshot)
+            return PlainText(
+                $"Unknown election. This page shows: {string.Join(", ", snapshots.Select(p => p.Election))}",
+                StatusCodes.Status404NotFound);
         var termText = (string?)http.Request.Query["term"];
         if (ParseTerm(termText) is not { } term)
-            return PlainText("The 'term' parameter must be a term number. Omit it to export the latest leader change.", StatusCodes.Status400BadRequest);
+            return PlainText(
+                "The 'term' parameter must be a term number. Omit it to export the latest leader change.",
+                StatusCodes.Status400BadRequest);
         if (snapshot.History.Count == 0 && snapshot.HistoryError is { } error)
-            return PlainText($"The history of {snapshot.Election} is unavailable: {error}", StatusCodes.Status503ServiceUnavailable);
+            return PlainText(
+                $"The history of {snapshot.Election} is unavailable: {error}", StatusCodes.Status503ServiceUnavailable);
         var timeline = LeadershipTimeline.Build(snapshot, clock);
         if (timeline.Transitions.LastOrDefault(t => term < 0 || t.Transition.Term == term) is not { } placed)
         {
@@ -29,12 +36,14 @@ internal static class IncidentExport
             return PlainText($"The history of {snapshot.Election} contains {missing}.", StatusCodes.Status404NotFound);
         }
 
-        return Results.Text(IncidentReport.Format(snapshot, placed, timeline, clock.GetUtcNow()), "text/markdown; charset=utf-8");
+        return Results.Text(
+            IncidentReport.Format(snapshot, placed, timeline, clock.GetUtcNow()), "text/markdown; charset=utf-8");
     }
 
     /// <summary>Parses the term parameter. Returns -1 if it is absent and null if it is invalid.</summary>
     private static long? ParseTerm(string? text) => string.IsNullOrEmpty(text) ? -1
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var term) ? term : null;
 
-    private static IResult PlainText(string text, int status) => Results.Text(text, "text/plain; charset=utf-8", statusCode: status);
+    private static IResult PlainText(string text, int status) =>
+        Results.Text(text, "text/plain; charset=utf-8", statusCode: status);
 }

@@ -12,7 +12,8 @@ internal static class IncidentReport
     /// <summary>
     /// Formats the three lines: the leader change, the leaderless time with its phases, and the current state.
     /// </summary>
-    public static string Format(MonitorSnapshot snapshot, PlacedTransition placed, LeadershipTimeline timeline, DateTimeOffset now) =>
+    public static string Format(
+        MonitorSnapshot snapshot, PlacedTransition placed, LeadershipTimeline timeline, DateTimeOffset now) =>
         $"{ChangeLine(snapshot, placed)}\n{GapLine(placed)}\n{CurrentStateLine(snapshot, timeline, now)}\n";
 
     private static string ChangeLine(MonitorSnapshot snapshot, PlacedTransition placed)
@@ -20,7 +21,8 @@ internal static class IncidentReport
         var transition = placed.Transition;
         var ending = TransitionText.DescribeEnding(transition);
         var previousTerm = transition.PreviousTerm > 0 ? $" (term {transition.PreviousTerm})" : "";
-        return $"**{Markdown.Escape(snapshot.Election)}**, {DisplayFormat.Iso(placed.At)}: {Markdown.Escape(ending)}{previousTerm}; "
+        return $"**{Markdown.Escape(snapshot.Election)}**, {DisplayFormat.Iso(placed.At)}: "
+        + $"{Markdown.Escape(ending)}{previousTerm}; "
             + $"**{Markdown.Escape(transition.Node)}** became leader in term {transition.Term}.";
     }
 
@@ -30,8 +32,11 @@ internal static class IncidentReport
         var length = !TransitionText.IsFailover(transition) ? "No previous leader is known"
             : TransitionText.Gap(placed) is { } gap ? $"No leader for **{gap}**"
             : "The leaderless time is unknown";
-        var steps = transition.Steps.Take(12).Select(s => $"{Markdown.Escape(s.Name)} {DisplayFormat.Number(Math.Round(s.Ms, 1))} ms").ToList();
-        return $"{length}; reason: {Markdown.Escape(transition.Reason)}{(steps.Count == 0 ? "" : $"; phases measured by the new leader: {string.Join(", ", steps)}")}.";
+        var steps = transition.Steps.Take(12)
+            .Select(s => $"{Markdown.Escape(s.Name)} {DisplayFormat.Number(Math.Round(s.Ms, 1))} ms")
+            .ToList();
+        return $"{length}; reason: " +
+            $"{Markdown.Escape(transition.Reason)}{(steps.Count == 0 ? "" : $"; phases measured by the new leader: {string.Join(", ", steps)}")}.";
     }
 
     private static string CurrentStateLine(MonitorSnapshot snapshot, LeadershipTimeline timeline, DateTimeOffset now)
@@ -39,12 +44,14 @@ internal static class IncidentReport
         var last = timeline.Segments[^1];
         var leadership = last.Kind switch
         {
-            SegmentKind.Led => $"{Markdown.Escape(last.Node!)} has led in term {last.Term} since {DisplayFormat.Iso(last.From)}",
+            SegmentKind.Led =>
+                $"{Markdown.Escape(last.Node!)} has led in term {last.Term} since {DisplayFormat.Iso(last.From)}",
             SegmentKind.Leaderless => $"no leader since {DisplayFormat.Iso(last.From)}",
             _ => $"the leader is unknown because {Markdown.Escape(last.Reason)}",
         };
         var unresponsive = snapshot.Members.Count(m => snapshot.IsUnresponsive(m, now));
-        var members = DisplayFormat.Count(snapshot.Members.Count, "member", "members") + (unresponsive > 0 ? $" ({unresponsive} unresponsive)" : "");
+        var members = DisplayFormat.Count(snapshot.Members.Count, "member", "members") +
+            (unresponsive > 0 ? $" ({unresponsive} unresponsive)" : "");
         return $"As of {DisplayFormat.Iso(now)}: {leadership}; {members}; {Jobs(snapshot)}.";
     }
 
@@ -55,6 +62,7 @@ internal static class IncidentReport
         if (failed.Count == 0)
             return $"{jobs}, none failed";
         var named = failed.Take(MaxListedJobs).Select(j => Markdown.Escape(j.Job));
-        return $"{jobs}, failed: {string.Join(", ", named)}{(failed.Count > MaxListedJobs ? $" and {failed.Count - MaxListedJobs} more" : "")}";
+        return $"{jobs}, failed: " +
+            $"{string.Join(", ", named)}{(failed.Count > MaxListedJobs ? $" and {failed.Count - MaxListedJobs} more" : "")}";
     }
 }

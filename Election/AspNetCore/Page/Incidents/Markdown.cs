@@ -18,7 +18,8 @@ internal static partial class Markdown
     }
 
     private static bool IsVisible(Rune rune) => Rune.GetUnicodeCategory(rune)
-        is not (UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
+        is not (UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator
+            or UnicodeCategory.ParagraphSeparator);
 
     /// <summary>
     /// Wraps the text in a code span whose delimiter is longer than any run of backticks in the text. Spaces separate

@@ -15,7 +15,12 @@ namespace AspireElection.Dashboard.Live;
 /// change and otherwise every second, and is idle while there are no subscribers.
 /// </summary>
 internal sealed class LiveBoard(
-    TimelineRange range, ElectionMonitors monitors, TimeProvider clock, IServiceProvider services, ILoggerFactory loggers, ILogger<LiveBoard> logger) : BackgroundService
+    TimelineRange range,
+    ElectionMonitors monitors,
+    TimeProvider clock,
+    IServiceProvider services,
+    ILoggerFactory loggers,
+    ILogger<LiveBoard> logger) : BackgroundService
 {
     private static readonly TimeSpan RenderInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinRenderInterval = TimeSpan.FromMilliseconds(50);
@@ -145,7 +150,9 @@ internal sealed class LiveBoard(
         private static byte[] Encode(string kind, string text, DateTimeOffset at)
         {
             var data = string.Join('\n', text.Split('\n').Select(l => $"data: {l}"));
-            return Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"event: {kind}\nid: {at.ToUnixTimeMilliseconds()}\n{data}\n\n"));
+            return Encoding.UTF8.GetBytes(
+                string.Create(
+                    CultureInfo.InvariantCulture, $"event: {kind}\nid: {at.ToUnixTimeMilliseconds()}\n{data}\n\n"));
         }
     }
 }

@@ -18,7 +18,10 @@ internal static class LiveUpdates
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
 
     public static void MapLiveUpdates(this RouteGroupBuilder group, ElectionPage page) =>
-        group.MapGet("/live", PageEndpoints.ToDelegate(http => StreamAsync(http, page.Get<LiveBoards>(), page.Get<IHostApplicationLifetime>())));
+        group.MapGet(
+            "/live",
+            PageEndpoints.ToDelegate(http =>
+                StreamAsync(http, page.Get<LiveBoards>(), page.Get<IHostApplicationLifetime>())));
 
     /// <summary>
     /// Shrinks the socket send buffer. By default, the operating system buffers megabytes for a client that does not
@@ -32,16 +35,22 @@ internal static class LiveUpdates
         return socket;
     };
 
-    private static async Task<IResult> StreamAsync(HttpContext http, LiveBoards boards, IHostApplicationLifetime lifetime)
+    private static async Task<IResult> StreamAsync(
+        HttpContext http, LiveBoards boards, IHostApplicationLifetime lifetime)
     {
         if (TimelineRange.Find(http.Request.Query["range"]) is not { } range)
-            return Results.Text($"The 'range' parameter must be one of: {string.Join(", ", TimelineRange.All.Select(r => r.Name))}", statusCode: StatusCodes.Status400BadRequest);
+            return Results.Text(
+                $"The 'range' parameter must be one of: {string.Join(", ", TimelineRange.All.Select(r => r.Name))}",
+                statusCode: StatusCodes.Status400BadRequest);
         if (boards.SubscriberCount >= MaxOpenPages)
-            return Results.Text($"The limit of {MaxOpenPages} open pages has been reached. Close another page.", statusCode: StatusCodes.Status503ServiceUnavailable);
+            return Results.Text(
+                $"The limit of {MaxOpenPages} open pages has been reached. Close another page.",
+                statusCode: StatusCodes.Status503ServiceUnavailable);
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
         // An open page must not delay the shutdown of the application.
-        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, http.RequestAborted);
+        using var stopping =
+            CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, http.RequestAborted);
         try
         {
             await http.Response.StartAsync(stopping.Token);
@@ -66,7 +75,8 @@ internal static class LiveUpdates
         for (var sent = 0; sent < rendering.Length; sent += ChunkSize)
         {
             timeout.CancelAfter(WriteTimeout);
-            await http.Response.Body.WriteAsync(rendering[sent..Math.Min(rendering.Length, sent + ChunkSize)], timeout.Token);
+            await http.Response.Body.WriteAsync(
+                rendering[sent..Math.Min(rendering.Length, sent + ChunkSize)], timeout.Token);
             await http.Response.Body.FlushAsync(timeout.Token);
         }
     }

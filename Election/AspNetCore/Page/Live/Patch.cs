@@ -10,7 +10,8 @@ namespace AspireElection.Dashboard.Live;
 internal static class Patch
 {
     /// <summary>Relaxed escaping is safe because the output is parsed as JSON and never embedded in HTML.</summary>
-    private static readonly JsonSerializerOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions JsonOptions =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>How many parts ahead to search for the next match.</summary>
     private const int SearchDistance = 400;
@@ -88,7 +89,8 @@ internal static class Patch
 
         return (old.Length, next.Length);
 
-        bool Matches(int a, int b) => a >= old.Length || b >= next.Length ? old.Length - a == next.Length - b : old[a] == next[b];
+        bool Matches(int a, int b) =>
+            a >= old.Length || b >= next.Length ? old.Length - a == next.Length - b : old[a] == next[b];
     }
 
     private static object[] DiffPart(int part, string old, string next)

@@ -23,8 +23,11 @@ internal sealed class AspireLink(Uri? dashboard)
     public string? AllLogs => Build("structuredlogs", Workers);
 
     private string? Build(string page, string? resource) =>
-        dashboard is null || resource is null ? null : new Uri(dashboard, $"/{page}/resource/{Uri.EscapeDataString(resource)}").AbsoluteUri;
+        dashboard is null || resource is null
+            ? null
+            : new Uri(dashboard, $"/{page}/resource/{Uri.EscapeDataString(resource)}").AbsoluteUri;
 
     /// <summary>A replica's node ID is its resource name. A manually started node is named after its host.</summary>
-    private static string? ResourceOf(string node) => node.StartsWith($"{Workers}-", StringComparison.Ordinal) ? node : null;
+    private static string? ResourceOf(string node) =>
+        node.StartsWith($"{Workers}-", StringComparison.Ordinal) ? node : null;
 }

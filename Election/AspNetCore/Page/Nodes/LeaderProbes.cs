@@ -6,7 +6,8 @@ namespace AspireElection.Dashboard.Nodes;
 /// Probes the leaders twice per second while the page has viewers. The store reveals a dead leader only when its lease
 /// expires, and never the time of its death.
 /// </summary>
-internal sealed class LeaderProbes(PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
+internal sealed class LeaderProbes(
+    PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
     private const int MaxLeaders = 64;
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(500);
@@ -21,9 +22,13 @@ internal sealed class LeaderProbes(PageSettings settings, ElectionMonitors monit
             while (true)
             {
                 await monitors.Viewers.WaitForViewerAsync(stoppingToken);
-                var leadersByUrl = monitors.Snapshots.Where(p => NodeClient.QueryUrl(p.Leader?.Address, settings) is not null).Take(MaxLeaders)
+                var leadersByUrl = monitors.Snapshots.Where(p =>
+                    NodeClient.QueryUrl(p.Leader?.Address, settings) is not null)
+                    .Take(MaxLeaders)
                     .GroupBy(p => NodeClient.QueryUrl(p.Leader!.Address, settings)!);
-                await Task.WhenAll(leadersByUrl.Select(p => ProbeAsync(p.Key, [.. p], stoppingToken)).Append(Task.Delay(ProbeInterval, clock, stoppingToken)));
+                await Task.WhenAll(
+                    leadersByUrl.Select(p => ProbeAsync(p.Key, [.. p], stoppingToken))
+                        .Append(Task.Delay(ProbeInterval, clock, stoppingToken)));
             }
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)

@@ -42,14 +42,18 @@ internal sealed class NodeClient : IDisposable
     /// Returns the base URL for sending drills to a node, or null if that is not allowed. Only loopback is allowed,
     /// because the requests are not encrypted.
     /// </summary>
-    public static Uri? DrillUrl(string? address) => ParseBaseUrl(address) is { } root && HostList.IsLoopback(root.Host) ? root : null;
+    public static Uri? DrillUrl(string? address) =>
+        ParseBaseUrl(address) is { } root && HostList.IsLoopback(root.Host) ? root : null;
 
     /// <summary>
     /// Returns the base URL for querying a node, or null if that is not allowed. A public page queries only the
     /// configured hosts, because it would otherwise probe this machine's ports on behalf of remote users.
     /// </summary>
     public static Uri? QueryUrl(string? address, PageSettings settings) =>
-        ParseBaseUrl(address) is { } root && (settings.AllowedWorkerHosts.Contains(root.Host) || (!settings.IsPublic && HostList.IsLoopback(root.Host))) ? root : null;
+        ParseBaseUrl(address) is { } root &&
+            (settings.AllowedWorkerHosts.Contains(root.Host) || (!settings.IsPublic && HostList.IsLoopback(root.Host)))
+            ? root
+            : null;
 
     /// <summary>
     /// Checks whether a node responds and is the leader. Any HTTP response counts as alive, so older workers are
@@ -61,7 +65,8 @@ internal sealed class NodeClient : IDisposable
         cancellation.CancelAfter(PollTimeout);
         try
         {
-            using var response = await _http.GetAsync(new Uri(baseUrl, "leader"), HttpCompletionOption.ResponseHeadersRead, cancellation.Token);
+            using var response = await _http.GetAsync(
+                new Uri(baseUrl, "leader"), HttpCompletionOption.ResponseHeadersRead, cancellation.Token);
             return response.IsSuccessStatusCode ? ProbeResult.Leader : ProbeResult.NotLeader;
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
@@ -77,13 +82,15 @@ internal sealed class NodeClient : IDisposable
     /// </exception>
     /// <exception cref="OperationCanceledException">The request timed out.</exception>
     /// <exception cref="JsonException">The response is not that of a worker.</exception>
-    public async Task<IReadOnlyList<WorkerDetails>> GetDetailsAsync(Uri baseUrl, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<WorkerDetails>> GetDetailsAsync(
+        Uri baseUrl, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         cancellation.CancelAfter(timeout);
         using var response = await _http.GetAsync(new Uri(baseUrl, "election"), cancellation.Token);
         if (response.StatusCode != HttpStatusCode.OK)
-            throw new HttpRequestException($"The worker returned HTTP {(int)response.StatusCode}.", null, response.StatusCode);
+            throw new HttpRequestException(
+                $"The worker returned HTTP {(int)response.StatusCode}.", null, response.StatusCode);
         return WorkerDetails.Read(await response.Content.ReadAsByteArrayAsync(cancellation.Token));
     }
 
@@ -93,11 +100,24 @@ internal sealed class NodeClient : IDisposable
     /// </summary>
     /// <exception cref="HttpRequestException">No response was received.</exception>
     /// <exception cref="OperationCanceledException">The request timed out.</exception>
-    public async Task<HttpStatusCode> SendCommandAsync(Uri baseUrl, string election, string command, CandidateId node, string token, CancellationToken cancellationToken)
+    public async Task<HttpStatusCode> SendCommandAsync(
+        Uri baseUrl,
+        string election,
+        string command,
+        CandidateId node,
+        string token,
+        CancellationToken cancellationToken)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         cancellation.CancelAfter(DrillTimeout);
-        return await DrillProof.SendAsync(_http, baseUrl, election, $"/election/{election}/{command}", $"{node.NodeId}#{node.InstanceId}", token, cancellation.Token);
+        return await DrillProof.SendAsync(
+            _http,
+            baseUrl,
+            election,
+            $"/election/{election}/{command}",
+            $"{node.NodeId}#{node.InstanceId}",
+            token,
+            cancellation.Token);
     }
 
     public void Dispose() => _http.Dispose();
@@ -106,5 +126,8 @@ internal sealed class NodeClient : IDisposable
     /// Parses an HTTP or HTTPS URL without user info, path, query or fragment. Returns null otherwise.
     /// </summary>
     private static Uri? ParseBaseUrl(string? address) =>
-        Uri.TryCreate(address, UriKind.Absolute, out var uri) && uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/", Fragment: "" } ? uri : null;
+        Uri.TryCreate(address, UriKind.Absolute, out var uri) &&
+            uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/", Fragment: "" }
+            ? uri
+            : null;
 }

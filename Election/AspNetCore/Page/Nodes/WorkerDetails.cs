@@ -9,7 +9,8 @@ namespace AspireElection.Dashboard.Nodes;
 /// <param name="Version">The application version, or null if it is not reported.</param>
 /// <param name="RoundTripMs">The round-trip time of the last heartbeat in milliseconds, or null if unknown.</param>
 /// <param name="LeaderTerm">The term in which the node is the leader, or null if it is not the leader.</param>
-internal sealed record WorkerDetails(string Election, string NodeId, string InstanceId, string? Version, double? RoundTripMs, long? LeaderTerm)
+internal sealed record WorkerDetails(
+    string Election, string NodeId, string InstanceId, string? Version, double? RoundTripMs, long? LeaderTerm)
 {
     private const int MaxElections = 1000;
     private const int MaxVersionLength = 40;
@@ -42,18 +43,32 @@ internal sealed record WorkerDetails(string Election, string NodeId, string Inst
     {
         if (entry.ValueKind != JsonValueKind.Object)
             throw new JsonException("An element of the response is not an object.");
-        return new(Text("election") ?? "", Text("nodeId") ?? "", Text("instanceId") ?? "", Truncate(Text("version")), Milliseconds(), ReadLeaderTerm());
+        return new(
+            Text("election") ?? "",
+            Text("nodeId") ?? "",
+            Text("instanceId") ?? "",
+            Truncate(Text("version")),
+            Milliseconds(),
+            ReadLeaderTerm());
 
         string? Text(string name) =>
-            entry.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
+            entry.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String
+                ? value.GetString()
+                : null;
 
-        long? ReadLeaderTerm() => entry.TryGetProperty("isLeader", out var isLeader) && isLeader.ValueKind == JsonValueKind.True
-            && entry.TryGetProperty("term", out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var term) ? term : null;
+        long? ReadLeaderTerm() =>
+            entry.TryGetProperty("isLeader", out var isLeader) && isLeader.ValueKind == JsonValueKind.True
+                && entry.TryGetProperty("term", out var value) && value.ValueKind == JsonValueKind.Number
+                && value.TryGetInt64(out var term)
+                ? term
+                : null;
 
         double? Milliseconds() =>
-            entry.TryGetProperty("storeRoundTripMs", out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetDouble(out var ms)
+            entry.TryGetProperty("storeRoundTripMs", out var value) && value.ValueKind == JsonValueKind.Number
+                && value.TryGetDouble(out var ms)
             && double.IsFinite(ms) && ms >= 0 ? ms : null;
     }
 
-    private static string? Truncate(string? version) => version is { Length: > MaxVersionLength } ? version[..MaxVersionLength] + "…" : version;
+    private static string? Truncate(string? version) =>
+        version is { Length: > MaxVersionLength } ? version[..MaxVersionLength] + "…" : version;
 }

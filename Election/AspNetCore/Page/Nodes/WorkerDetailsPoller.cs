@@ -8,7 +8,8 @@ namespace AspireElection.Dashboard.Nodes;
 /// Polls each node for the details that the store does not have: its version and store latency. Polling runs every few
 /// seconds, and only while the page has viewers.
 /// </summary>
-internal sealed class WorkerDetailsPoller(PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
+internal sealed class WorkerDetailsPoller(
+    PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
     /// <summary>How many members of an election are queried in addition to its leader.</summary>
     public const int MaxMembersPerElection = 16;
@@ -17,7 +18,8 @@ internal sealed class WorkerDetailsPoller(PageSettings settings, ElectionMonitor
     private const int MaxConcurrency = 8;
 
     private static readonly string NotQueried =
-        $"Not queried: the page queries only the leader and the first {MaxMembersPerElection} members of each election, up to {MaxNodes} nodes";
+        $"Not queried: the page queries only the leader and the first {MaxMembersPerElection} members of each " +
+        $"election, up to {MaxNodes} nodes";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(3);
 
@@ -33,7 +35,11 @@ internal sealed class WorkerDetailsPoller(PageSettings settings, ElectionMonitor
             return new(null, null);
         _viewers.RecordView();
         if (NodeClient.QueryUrl(member.Address, settings) is not { } baseUrl)
-            return new(null, member.Address is null ? "This node has no address" : $"Not queried: {PageSettings.WorkerHosts} does not allow this host");
+            return new(
+                null,
+                member.Address is null
+                    ? "This node has no address"
+                    : $"Not queried: {PageSettings.WorkerHosts} does not allow this host");
         var round = Volatile.Read(ref _round);
         if (!round.Results.TryGetValue(baseUrl, out var result))
             return new(null, round.Skipped.Contains(baseUrl) ? NotQueried : "Not queried yet");
@@ -64,17 +70,22 @@ internal sealed class WorkerDetailsPoller(PageSettings settings, ElectionMonitor
         // One request per address is enough, because a worker's response covers all of its elections.
         var snapshots = monitors.Snapshots;
         var leaders = snapshots.SelectMany(p => p.Members.Where(p.IsLedBy));
-        var baseUrls = BaseUrls(leaders.Concat(snapshots.SelectMany(p => p.Members.Take(MaxMembersPerElection)))).Take(MaxNodes).ToList();
+        var baseUrls = BaseUrls(leaders.Concat(snapshots.SelectMany(p => p.Members.Take(MaxMembersPerElection))))
+            .Take(MaxNodes)
+            .ToList();
         var results = new ConcurrentDictionary<Uri, PollResult>();
         await Parallel.ForEachAsync(
             baseUrls,
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = stoppingToken },
             async (baseUrl, token) => results[baseUrl] = await PollAsync(baseUrl, token));
         // Replacing the whole round also drops the results of former members.
-        Volatile.Write(ref _round, new Round(results, BaseUrls(snapshots.SelectMany(p => p.Members)).Except(baseUrls).ToHashSet()));
+        Volatile.Write(
+            ref _round,
+            new Round(results, BaseUrls(snapshots.SelectMany(p => p.Members)).Except(baseUrls).ToHashSet()));
     }
 
-    private IEnumerable<Uri> BaseUrls(IEnumerable<Member> members) => members.Select(m => NodeClient.QueryUrl(m.Address, settings)).OfType<Uri>().Distinct();
+    private IEnumerable<Uri> BaseUrls(IEnumerable<Member> members) =>
+        members.Select(m => NodeClient.QueryUrl(m.Address, settings)).OfType<Uri>().Distinct();
 
     private async Task<PollResult> PollAsync(Uri baseUrl, CancellationToken cancellationToken)
     {
@@ -82,10 +93,15 @@ internal sealed class WorkerDetailsPoller(PageSettings settings, ElectionMonitor
         {
             return new(await nodes.GetDetailsAsync(baseUrl, NodeClient.PollTimeout, cancellationToken), null);
         }
-        catch (Exception exception) when (exception is HttpRequestException or JsonException or OperationCanceledException)
+        catch (Exception exception)
+            when (exception is HttpRequestException or JsonException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return new(null, exception is OperationCanceledException ? "The node did not respond within 1 s" : "The node could not be queried");
+            return new(
+                null,
+                exception is OperationCanceledException
+                    ? "The node did not respond within 1 s"
+                    : "The node could not be queried");
         }
     }
 

@@ -25,7 +25,8 @@ public sealed record FailoverBreakdown(PlacedTransition Transition, IReadOnlyLis
         var elapsed = 0.0;
         foreach (var step in steps)
         {
-            phases.Add(new FailoverPhase(step, total > 0 ? 100 * elapsed / total : 0, total > 0 ? 100 * step.Ms / total : 0));
+            phases.Add(
+                new FailoverPhase(step, total > 0 ? 100 * elapsed / total : 0, total > 0 ? 100 * step.Ms / total : 0));
             elapsed += step.Ms;
         }
 

@@ -22,7 +22,8 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
             .. job.LastRuns.Where(r => r.Started >= lane.From && r.Started <= lane.To).Select(r =>
             {
                 var left = Math.Min(lane.Position(r.Started), 100 - MinWidth);
-                var duration = TimeSpan.FromMilliseconds(Math.Clamp(r.DurationMs ?? 0, 0, (lane.To - lane.From).TotalMilliseconds));
+                var duration = TimeSpan.FromMilliseconds(
+                    Math.Clamp(r.DurationMs ?? 0, 0, (lane.To - lane.From).TotalMilliseconds));
                 return (r, left, Math.Max(MinWidth, lane.Position(r.Started + duration) - left));
             }),
         ])).Where(j => j.Runs.Count > 0).Take(MaxLanes),

@@ -34,7 +34,11 @@ public sealed class Lane
 
     public static Lane Create(LeadershipTimeline timeline, DateTimeOffset from, DateTimeOffset to, TimelineRange range)
     {
-        var lane = new Lane(from, to) { Segments = [.. timeline.Between(from, to)], Ticks = CreateTicks(from, to, range.Tick) };
+        var lane = new Lane(from, to)
+        {
+            Segments = [.. timeline.Between(from, to)],
+            Ticks = CreateTicks(from, to, range.Tick),
+        };
         foreach (var segment in lane.Segments)
         {
             if (segment.Kind == SegmentKind.Leaderless)
@@ -62,15 +66,22 @@ public sealed class Lane
     {
         var (left, right) = (Position(segment.From), Position(segment.To));
         if (_gaps is [.., var last] && left - (last.Left + last.Width) < MinWidth)
-            _gaps[^1] = last with { Width = Math.Max(right - last.Left, MinWidth), Count = last.Count + 1, Length = last.Length + segment.Length };
+            _gaps[^1] = last with
+            {
+                Width = Math.Max(right - last.Left, MinWidth),
+                Count = last.Count + 1,
+                Length = last.Length + segment.Length,
+            };
         else
-            _gaps.Add(new LaneBox(Math.Min(left, 100 - MinWidth), Math.Max(right - left, MinWidth), segment, 1, segment.Length));
+            _gaps.Add(new LaneBox(
+                Math.Min(left, 100 - MinWidth), Math.Max(right - left, MinWidth), segment, 1, segment.Length));
     }
 
     private static List<DateTimeOffset> CreateTicks(DateTimeOffset from, DateTimeOffset to, TimeSpan interval)
     {
         var ticks = new List<DateTimeOffset>();
-        var first = new DateTimeOffset((from.UtcTicks + interval.Ticks - 1) / interval.Ticks * interval.Ticks, TimeSpan.Zero);
+        var first =
+            new DateTimeOffset((from.UtcTicks + interval.Ticks - 1) / interval.Ticks * interval.Ticks, TimeSpan.Zero);
         for (var at = first; at <= to; at += interval)
             ticks.Add(at);
         return ticks;

@@ -32,17 +32,27 @@ internal static class LaneLabels
     public static LabelFit Inside(LaneBox box, string label)
     {
         var needed = label.Length * CharacterWidth + Padding;
-        return box.Width / 100 * NarrowWidth >= needed ? LabelFit.Always : box.Width / 100 * WideWidth >= needed ? LabelFit.Wide : LabelFit.None;
+        return box.Width / 100 * NarrowWidth >= needed ? LabelFit.Always
+            : box.Width / 100 * WideWidth >= needed ? LabelFit.Wide : LabelFit.None;
     }
 
     /// <summary>Lays out labels in a separate row without overlap. Longer gaps take precedence.</summary>
-    public static IReadOnlyList<(LaneBox Box, string Label, LabelFit Fit)> LayOutRow(IReadOnlyList<LaneBox> boxes, Func<LaneBox, string> label)
+    public static IReadOnlyList<(LaneBox Box, string Label, LabelFit Fit)> LayOutRow(
+        IReadOnlyList<LaneBox> boxes, Func<LaneBox, string> label)
     {
-        var row = boxes.OrderByDescending(b => b.Length).Take(MaxLabels).Select(b => (Box: b, Label: label(b))).ToList();
+        var row =
+            boxes.OrderByDescending(b => b.Length).Take(MaxLabels).Select(b => (Box: b, Label: label(b))).ToList();
         var narrow = Fitting(row, NarrowWidth, []);
         // Every label that is shown on a phone is also shown on a wide screen.
         var wide = Fitting(row, WideWidth, narrow);
-        return [.. row.Select((r, i) => (r.Box, r.Label, narrow.Contains(i) ? LabelFit.Always : wide.Contains(i) ? LabelFit.Wide : LabelFit.None))];
+        return
+        [
+            .. row.Select((r, i) =>
+                (
+                    r.Box,
+                    r.Label,
+                    narrow.Contains(i) ? LabelFit.Always : wide.Contains(i) ? LabelFit.Wide : LabelFit.None)),
+        ];
     }
 
     /// <summary>Returns the text anchor that keeps a label at this position inside the lane.</summary>

@@ -34,7 +34,9 @@ public sealed class LeadershipTimeline
     public static LeadershipTimeline Build(MonitorSnapshot snapshot, TimeProvider clock)
     {
         var now = clock.GetUtcNow();
-        var knownUntil = snapshot is { Outage: not null, LastResponseAt: { } lastResponseAt } && lastResponseAt < now ? lastResponseAt : now;
+        var knownUntil = snapshot is { Outage: not null, LastResponseAt: { } lastResponseAt } && lastResponseAt < now
+            ? lastResponseAt
+            : now;
         var transitions = PlacedTransition.Place(snapshot.History, snapshot.Leader, knownUntil);
         var builder = new TimelineBuilder();
         if (transitions.Count == 0)
@@ -48,7 +50,8 @@ public sealed class LeadershipTimeline
         else
             builder.MarkUnknown("the election page has not read the lease yet");
         if (knownUntil < now)
-            builder.StartSegment(new TimelineSegment(SegmentKind.Unknown, knownUntil, now) { Reason = "the store is unavailable" });
+            builder.StartSegment(
+                new TimelineSegment(SegmentKind.Unknown, knownUntil, now) { Reason = "the store is unavailable" });
         return new LeadershipTimeline(builder.Build(now), transitions);
     }
 
@@ -62,25 +65,33 @@ public sealed class LeadershipTimeline
         if (placed.Gap is { } gap && gap > TimeSpan.Zero)
         {
             var from = placed.At.UtcTicks > gap.Ticks ? placed.At - gap : DateTimeOffset.MinValue;
-            builder.StartSegment(new TimelineSegment(SegmentKind.Leaderless, from, placed.At) { Reason = TransitionText.DescribeEnding(transition) });
+            builder.StartSegment(new TimelineSegment(SegmentKind.Leaderless, from, placed.At)
+            {
+                Reason = TransitionText.DescribeEnding(transition),
+            });
         }
 
         builder.StartSegment(Led(placed.At, transition.Node, transition.Term));
     }
 
-    private static void AddCurrentLeader(TimelineBuilder builder, MonitorSnapshot snapshot, Leader leader, DateTimeOffset knownUntil, TimeProvider clock)
+    private static void AddCurrentLeader(
+        TimelineBuilder builder, MonitorSnapshot snapshot, Leader leader, DateTimeOffset knownUntil, TimeProvider clock)
     {
         // A leader records its transition after it acquires the lease, so the entry may be late or missing.
         if (leader.Term > builder.Current.Term)
         {
             if (snapshot.PreviousVacancy is { } vacancy)
                 AddVacancy(builder, vacancy, knownUntil);
-            builder.StartSegment(Led(leader.Since < knownUntil ? leader.Since : knownUntil, leader.NodeId, leader.Term));
+            builder.StartSegment(
+                Led(leader.Since < knownUntil ? leader.Since : knownUntil, leader.NodeId, leader.Term));
         }
 
         var overdue = -snapshot.LeaseRemaining(clock);
         if (snapshot.Outage is null && overdue > StatusSummary.ExpiryGrace && builder.Current.Term == leader.Term)
-            builder.StartSegment(new TimelineSegment(SegmentKind.Leaderless, knownUntil - overdue, knownUntil) { Reason = $"the lease of {leader.NodeId} expired" });
+            builder.StartSegment(new TimelineSegment(
+                SegmentKind.Leaderless,
+                knownUntil - overdue,
+                knownUntil) { Reason = $"the lease of {leader.NodeId} expired" });
     }
 
     private static void AddVacancy(TimelineBuilder builder, Vacancy vacancy, DateTimeOffset knownUntil)
@@ -91,7 +102,8 @@ public sealed class LeadershipTimeline
             if (builder.Current.Term > last.Term)
                 return;
             if (last.Term > builder.Current.Term)
-                builder.StartSegment(Led(last.Since < vacancy.Since ? last.Since : vacancy.Since, last.NodeId, last.Term));
+                builder.StartSegment(
+                    Led(last.Since < vacancy.Since ? last.Since : vacancy.Since, last.NodeId, last.Term));
         }
 
         var since = vacancy.Since < knownUntil ? vacancy.Since : knownUntil;
@@ -99,9 +111,11 @@ public sealed class LeadershipTimeline
             builder.MarkUnknown("the election page did not observe the end of the term");
         builder.StartSegment(new TimelineSegment(SegmentKind.Leaderless, since, knownUntil)
         {
-            Reason = vacancy.PreviousLeader is not { } before ? "" : vacancy.Released ? $"{before.NodeId} released the lease" : $"{before.NodeId} lost the lease",
+            Reason = vacancy.PreviousLeader is not { } before ? ""
+                : vacancy.Released ? $"{before.NodeId} released the lease" : $"{before.NodeId} lost the lease",
         });
     }
 
-    private static TimelineSegment Led(DateTimeOffset from, string node, long term) => new(SegmentKind.Led, from, from) { Node = node, Term = term };
+    private static TimelineSegment Led(DateTimeOffset from, string node, long term) =>
+        new(SegmentKind.Led, from, from) { Node = node, Term = term };
 }

@@ -19,7 +19,10 @@ public sealed record LegendEntry(SegmentKind Kind, string? Node, TimeSpan Length
     [
         .. lane.Segments
             .GroupBy(s => (s.Kind, Node: s.Kind == SegmentKind.Led ? s.Node : null))
-            .Select(g => new LegendEntry(g.Key.Kind, g.Key.Node, g.Aggregate(TimeSpan.Zero, (sum, s) => sum + s.Length), g.Count()))
-            .OrderBy(s => s.Kind switch { SegmentKind.Led => 0, SegmentKind.Leaderless => 1, _ => 2 }).ThenBy(s => s.Node, StringComparer.Ordinal),
+            .Select(g =>
+                new LegendEntry(
+                    g.Key.Kind, g.Key.Node, g.Aggregate(TimeSpan.Zero, (sum, s) => sum + s.Length), g.Count()))
+            .OrderBy(s => s.Kind switch { SegmentKind.Led => 0, SegmentKind.Leaderless => 1, _ => 2 })
+            .ThenBy(s => s.Node, StringComparer.Ordinal),
     ];
 }

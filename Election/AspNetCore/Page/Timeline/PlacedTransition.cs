@@ -17,7 +17,8 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     public bool IsAtLeast => Transition.IsAtLeast;
 
     /// <summary>The upper bound of the gap, or null if unknown.</summary>
-    public TimeSpan? MaxGap => Transition.SilenceMs is > 0 and <= MaxMs and var silenceMs ? Gap + TimeSpan.FromMilliseconds(silenceMs) : Gap;
+    public TimeSpan? MaxGap =>
+        Transition.SilenceMs is > 0 and <= MaxMs and var silenceMs ? Gap + TimeSpan.FromMilliseconds(silenceMs) : Gap;
 
     /// <summary>How far the leader's clock was ahead of the others, or zero if the skew is under a second.</summary>
     public TimeSpan ClockAhead => (Transition.At - At).Duration() < Tolerance ? TimeSpan.Zero : Transition.At - At;
@@ -32,9 +33,11 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     /// The current leader. If its transition has a future timestamp, the store's start time of the term is used.
     /// </param>
     /// <param name="until">The latest time for which the state is known.</param>
-    public static IReadOnlyList<PlacedTransition> Place(IReadOnlyList<Transition> history, Leader? leader, DateTimeOffset until)
+    public static IReadOnlyList<PlacedTransition> Place(
+        IReadOnlyList<Transition> history, Leader? leader, DateTimeOffset until)
     {
-        var timestamps = history.Select(t => t.At > until && leader is { } now && now.Term == t.Term ? now.Since : t.At).ToArray();
+        var timestamps =
+            history.Select(t => t.At > until && leader is { } now && now.Term == t.Term ? now.Since : t.At).ToArray();
         var consistent = LongestNonDecreasing(timestamps, until);
         var placed = new PlacedTransition[history.Count];
         var next = consistent.Count;
@@ -96,5 +99,7 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     /// unknown reason, because the new leader then did not observe the end of the previous term.
     /// </summary>
     private static TimeSpan? GapOf(Transition transition) =>
-        transition is { LeaderlessMs: >= 0 and <= MaxMs and var ms, Reason: not "unknown" } ? TimeSpan.FromMilliseconds(ms) : null;
+        transition is { LeaderlessMs: >= 0 and <= MaxMs and var ms, Reason: not "unknown" }
+            ? TimeSpan.FromMilliseconds(ms)
+            : null;
 }

@@ -6,7 +6,8 @@ internal sealed class TimelineBuilder
     private readonly List<TimelineSegment> _closed = [];
 
     /// <summary>The segment that has not ended yet.</summary>
-    public TimelineSegment Current { get; private set; } = new(SegmentKind.Unknown, DateTimeOffset.MinValue, DateTimeOffset.MinValue)
+    public TimelineSegment Current { get; private set; } = new(
+        SegmentKind.Unknown, DateTimeOffset.MinValue, DateTimeOffset.MinValue)
     {
         Reason = "older leader changes are not retained",
     };

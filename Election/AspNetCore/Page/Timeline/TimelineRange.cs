@@ -12,11 +12,14 @@ namespace AspireElection.Dashboard.Timeline;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TimelineRange(string Name, string Label, TimeSpan Length, TimeSpan Tick, string Format)
 {
-    public static readonly TimelineRange Minute = new("1m", "1 min", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(15), "HH:mm:ss");
+    public static readonly TimelineRange Minute =
+        new("1m", "1 min", TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(15), "HH:mm:ss");
 
-    public static readonly TimelineRange QuarterHour = new("15m", "15 min", TimeSpan.FromMinutes(15), TimeSpan.FromMinutes(5), "HH:mm");
+    public static readonly TimelineRange QuarterHour =
+        new("15m", "15 min", TimeSpan.FromMinutes(15), TimeSpan.FromMinutes(5), "HH:mm");
 
-    public static readonly TimelineRange Day = new("24h", "24 h", TimeSpan.FromHours(24), TimeSpan.FromHours(6), "HH:mm");
+    public static readonly TimelineRange Day =
+        new("24h", "24 h", TimeSpan.FromHours(24), TimeSpan.FromHours(6), "HH:mm");
 
     /// <summary>Fits the recorded history of the last 15 minutes; see <see cref="TimelineWindow"/>.</summary>
     public static readonly TimelineRange Auto = QuarterHour with { Name = "auto", Label = "Auto" };
@@ -27,7 +30,8 @@ public sealed record TimelineRange(string Name, string Label, TimeSpan Length, T
     public static TimelineRange Default => Auto;
 
     /// <summary>Returns the range with this name, the default for an empty name, or null for an unknown name.</summary>
-    public static TimelineRange? Find(string? name) => string.IsNullOrEmpty(name) ? Default : All.FirstOrDefault(r => r.Name == name);
+    public static TimelineRange? Find(string? name) =>
+        string.IsNullOrEmpty(name) ? Default : All.FirstOrDefault(r => r.Name == name);
 
     /// <summary>The interval at which a live timeline advances.</summary>
     internal TimeSpan Step => TimeSpan.FromSeconds(Math.Clamp(Length.TotalSeconds / 90, 2, 300));

@@ -29,7 +29,8 @@ internal sealed record TimelineWindow(DateTimeOffset From, DateTimeOffset To, Ti
     /// Returns the window of a view. A fixed range always has its full length. <see cref="TimelineRange.Auto"/> omits
     /// the leading part for which there is no data, so a newly started election fills the timeline.
     /// </summary>
-    public static TimelineWindow Create(LeadershipTimeline timeline, IReadOnlyList<JobState> jobs, PageView view, DateTimeOffset now)
+    public static TimelineWindow Create(
+        LeadershipTimeline timeline, IReadOnlyList<JobState> jobs, PageView view, DateTimeOffset now)
     {
         var range = view.Range;
         var end = view.At is { } at && at + range.Length / 2 < now ? at + range.Length / 2 : now;
@@ -44,7 +45,9 @@ internal sealed record TimelineWindow(DateTimeOffset From, DateTimeOffset To, Ti
         return new TimelineWindow(to - from < MinLength ? to - MinLength : from, to, scale);
     }
 
-    /// <summary>Returns the time of the first known state or job run in an interval, or null if there is none.</summary>
+    /// <summary>
+    /// Returns the time of the first known state or job run in an interval, or null if there is none.
+    /// </summary>
     private static DateTimeOffset? FindDataStart(
         LeadershipTimeline timeline, IReadOnlyList<JobState> jobs, DateTimeOffset from, DateTimeOffset to)
     {

@@ -11,7 +11,8 @@ public static class TransitionText
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether the previous leader handed over deliberately instead of failing.</summary>
-    public static bool IsGraceful(Transition transition) => transition.Reason is "resigned" or "preempted" or "stopped" or "released";
+    public static bool IsGraceful(Transition transition) =>
+        transition.Reason is "resigned" or "preempted" or "stopped" or "released";
 
     /// <summary>Whether the transition replaced a leader, which the first one does not.</summary>
     public static bool IsFailover(Transition transition) => transition.Reason != "first";

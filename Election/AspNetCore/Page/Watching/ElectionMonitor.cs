@@ -7,7 +7,8 @@ namespace AspireElection.Dashboard.Watching;
 /// Maintains the latest snapshot of one election by reading the store without joining the election. The page renders
 /// the snapshot and therefore never waits for the store.
 /// </summary>
-internal sealed class ElectionMonitor(string election, string kind, TimeProvider clock, ChangeSignal changed, ViewerActivity viewers, ILogger logger)
+internal sealed class ElectionMonitor(
+    string election, string kind, TimeProvider clock, ChangeSignal changed, ViewerActivity viewers, ILogger logger)
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(1);
@@ -82,7 +83,10 @@ internal sealed class ElectionMonitor(string election, string kind, TimeProvider
                 {
                     hasObserved = true;
                     var leader = Snapshot.Leader?.Term;
-                    Apply(p => p.With(new StoreTime(store, clock).FromStore(observation), clock), ref _leaseError, ref _leaseRead);
+                    Apply(
+                        p => p.With(new StoreTime(store, clock).FromStore(observation), clock),
+                        ref _leaseError,
+                        ref _leaseRead);
                     if (Snapshot.Leader?.Term != leader)
                         _leaderChanged.Raise();
                     timeout.CancelAfter(TimeUntilOverdue());
@@ -108,12 +112,16 @@ internal sealed class ElectionMonitor(string election, string kind, TimeProvider
             try
             {
                 var (members, jobs) = await _reads.ReadAsync(
-                    async timeout => (await store.ListAsync(election, timeout), await JobState.ReadAllAsync(store, election, timeout)),
+                    async timeout =>
+                        (
+                            await store.ListAsync(election, timeout),
+                            await JobState.ReadAllAsync(store, election, timeout)),
                     stopping);
                 // A heartbeat far in the future is discarded, because it would make all other members look
                 // unresponsive.
                 var latest = clock.GetUtcNow() + MaxClockSkew;
-                members = WithoutOldIncarnations([.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
+                members = WithoutOldIncarnations(
+                    [.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
                 Apply(p => p with { Members = members, Jobs = jobs }, ref _listError, ref _listsRead);
             }
             catch (Exception exception)
@@ -143,8 +151,15 @@ internal sealed class ElectionMonitor(string election, string kind, TimeProvider
             var delay = ReadInterval;
             try
             {
-                var history = await _historyReads.ReadAsync(timeout => Transition.ReadAllAsync(store, election, timeout), stopping);
-                ApplyHistory(p => p with { History = _history.Merge(history), LostUpToTerm = _history.LostUpToTerm, HistoryError = null });
+                var history = await _historyReads.ReadAsync(
+                    timeout => Transition.ReadAllAsync(store, election, timeout), stopping);
+                ApplyHistory(p =>
+                    p with
+                    {
+                        History = _history.Merge(history),
+                        LostUpToTerm = _history.LostUpToTerm,
+                        HistoryError = null,
+                    });
                 delay = HistoryDelays[Math.Min(reads++, HistoryDelays.Length - 1)];
             }
             catch (Exception exception)
@@ -180,7 +195,8 @@ internal sealed class ElectionMonitor(string election, string kind, TimeProvider
             _historyRead = true;
             var before = _snapshot;
             var after = change(before) with { IsComplete = _leaseRead && _listsRead };
-            isUrgent = IsUrgent(before, after) || after.HistoryError != before.HistoryError || !AreSame(before.History, after.History);
+            isUrgent = IsUrgent(before, after) || after.HistoryError != before.HistoryError ||
+                !AreSame(before.History, after.History);
             Volatile.Write(ref _snapshot, after);
         }
 
@@ -200,7 +216,8 @@ internal sealed class ElectionMonitor(string election, string kind, TimeProvider
 
     private static bool AreSame(IReadOnlyList<Transition> one, IReadOnlyList<Transition> other) =>
         one.Count == other.Count
-        && one.Zip(other).All(p => p.First with { Steps = p.Second.Steps } == p.Second && p.First.Steps.SequenceEqual(p.Second.Steps));
+        && one.Zip(other).All(p =>
+            p.First with { Steps = p.Second.Steps } == p.Second && p.First.Steps.SequenceEqual(p.Second.Steps));
 
     /// <summary>
     /// Removes the previous incarnations of restarted nodes, which are those with no heartbeat since the newest
@@ -208,8 +225,11 @@ internal sealed class ElectionMonitor(string election, string kind, TimeProvider
     /// </summary>
     private static IReadOnlyList<Member> WithoutOldIncarnations(IReadOnlyList<Member> members)
     {
-        var joined = members.GroupBy(m => m.Id.NodeId, StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Max(m => m.Joined), StringComparer.Ordinal);
-        return joined.Count == members.Count ? members : [.. members.Where(m => m.Joined == joined[m.Id.NodeId] || m.LastHeartbeat > joined[m.Id.NodeId])];
+        var joined = members.GroupBy(m => m.Id.NodeId, StringComparer.Ordinal)
+            .ToDictionary(g => g.Key, g => g.Max(m => m.Joined), StringComparer.Ordinal);
+        return joined.Count == members.Count
+            ? members
+            : [.. members.Where(m => m.Joined == joined[m.Id.NodeId] || m.LastHeartbeat > joined[m.Id.NodeId])];
     }
 
     private TimeSpan TimeUntilOverdue()
@@ -255,7 +275,10 @@ internal sealed class ElectionMonitor(string election, string kind, TimeProvider
             var before = _snapshot;
             if (before.Outage is null)
                 PageLog.StoreUnavailable(logger, kind, election, error);
-            var after = before with { Outage = new StoreOutage(before.Outage?.Since ?? before.LastResponseAt ?? _startedAt, error) };
+            var after = before with
+            {
+                Outage = new StoreOutage(before.Outage?.Since ?? before.LastResponseAt ?? _startedAt, error),
+            };
             isUrgent = IsUrgent(before, after);
             Volatile.Write(ref _snapshot, after);
         }

@@ -14,11 +14,18 @@ internal sealed class ElectionMonitors : BackgroundService
     /// <param name="clock">The clock for lease times and ages.</param>
     /// <param name="logger">Logs when a store becomes unavailable and when it recovers.</param>
     public ElectionMonitors(
-        PageSettings settings, Func<string, IElectionStore> storeOf, TimeProvider clock, ILogger<ElectionMonitors> logger)
+        PageSettings settings,
+        Func<string, IElectionStore> storeOf,
+        TimeProvider clock,
+        ILogger<ElectionMonitors> logger)
     {
         _storeOf = storeOf;
         Viewers = new ViewerActivity(clock, TimeSpan.FromSeconds(30));
-        _monitors = [.. settings.Elections.Select(e => new ElectionMonitor(e, settings.StoreKindOf(e), clock, Changed, Viewers, logger))];
+        _monitors =
+        [
+            .. settings.Elections.Select(e =>
+                new ElectionMonitor(e, settings.StoreKindOf(e), clock, Changed, Viewers, logger)),
+        ];
     }
 
     /// <summary>
@@ -33,7 +40,8 @@ internal sealed class ElectionMonitors : BackgroundService
     public IReadOnlyList<MonitorSnapshot> Snapshots => [.. _monitors.Select(w => w.Snapshot)];
 
     /// <summary>Returns the latest snapshot of an election.</summary>
-    public MonitorSnapshot SnapshotOf(string election) => _monitors.Select(w => w.Snapshot).First(p => p.Election == election);
+    public MonitorSnapshot SnapshotOf(string election) =>
+        _monitors.Select(w => w.Snapshot).First(p => p.Election == election);
 
     /// <summary>Records the result of probing the leader of an election.</summary>
     public void RecordProbe(string election, long term, DateTimeOffset sentAt, ProbeResult result) =>

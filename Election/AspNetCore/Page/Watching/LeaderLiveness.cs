@@ -10,12 +10,14 @@ namespace AspireElection.Dashboard.Watching;
 /// </param>
 /// <param name="UnresponsiveSince">When the first failed probe was sent, or null while the leader responds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaderLiveness(long Term, DateTimeOffset RespondedAt, bool HasConfirmedLeadership, DateTimeOffset? UnresponsiveSince)
+public sealed record LeaderLiveness(
+    long Term, DateTimeOffset RespondedAt, bool HasConfirmedLeadership, DateTimeOffset? UnresponsiveSince)
 {
     /// <summary>
     /// The estimated time at which the leader stopped, accurate to half a probe interval, or null while it responds.
     /// </summary>
-    public DateTimeOffset? EndedAt => UnresponsiveSince is { } failedAt ? RespondedAt + (failedAt - RespondedAt) / 2 : null;
+    public DateTimeOffset? EndedAt =>
+        UnresponsiveSince is { } failedAt ? RespondedAt + (failedAt - RespondedAt) / 2 : null;
 
     /// <summary>
     /// Returns the state after another probe. Failures of a leader that has never responded are ignored, because it may

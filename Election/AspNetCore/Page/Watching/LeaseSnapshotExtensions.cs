@@ -8,7 +8,11 @@ internal static class LeaseSnapshotExtensions
     public static MonitorSnapshot With(this MonitorSnapshot before, Sighting observation, TimeProvider clock)
     {
         if (observation.Leader is not { } leader)
-            return before with { Leader = null, Vacancy = before.Vacancy ?? VacancyAfter(before, observation.Released, clock) };
+            return before with
+            {
+                Leader = null,
+                Vacancy = before.Vacancy ?? VacancyAfter(before, observation.Released, clock),
+            };
         var left = TimeUntil(observation.EndsAt, clock);
         var sameTerm = before.Leader?.Term == leader.Term;
         return before with
@@ -19,23 +23,29 @@ internal static class LeaseSnapshotExtensions
             LeaseEndsAt = observation.EndsAt,
             LeaseDuration = sameTerm && before.LeaseDuration > left ? before.LeaseDuration : left,
             RenewedAt = sameTerm && before.LeaseEndsAt == observation.EndsAt ? before.RenewedAt : clock.GetTimestamp(),
-            RenewalInterval = !sameTerm ? default : before.LeaseEndsAt == observation.EndsAt ? before.RenewalInterval : Max(before.RenewalInterval, TimeSinceRenewal(before, clock)),
+            RenewalInterval = !sameTerm ? default
+                : before.LeaseEndsAt == observation.EndsAt ? before.RenewalInterval
+                : Max(before.RenewalInterval, TimeSinceRenewal(before, clock)),
         };
     }
 
     /// <summary>Whether a renewal is overdue by more than a busy machine would explain.</summary>
     public static bool IsRenewalOverdue(this MonitorSnapshot snapshot, TimeProvider clock) =>
-        snapshot.RenewalInterval > TimeSpan.Zero && clock.GetElapsedTime(snapshot.RenewedAt) > snapshot.RenewalInterval * 1.2 + RenewalTolerance;
+        snapshot.RenewalInterval > TimeSpan.Zero &&
+        clock.GetElapsedTime(snapshot.RenewedAt) > snapshot.RenewalInterval * 1.2 + RenewalTolerance;
 
     /// <summary>The remaining lease time, which is negative after the lease has expired.</summary>
-    public static TimeSpan LeaseRemaining(this MonitorSnapshot snapshot, TimeProvider clock) => TimeUntil(snapshot.LeaseEndsAt, clock);
+    public static TimeSpan LeaseRemaining(this MonitorSnapshot snapshot, TimeProvider clock) =>
+        TimeUntil(snapshot.LeaseEndsAt, clock);
 
     /// <summary>
     /// The time since the last renewal, capped at half the lease duration. A healthy leader renews within that time, so
     /// a longer interval indicates a fault and must not become the baseline.
     /// </summary>
     private static TimeSpan TimeSinceRenewal(MonitorSnapshot before, TimeProvider clock) =>
-        clock.GetElapsedTime(before.RenewedAt) is var elapsed && elapsed < before.LeaseDuration / 2 ? elapsed : before.LeaseDuration / 2;
+        clock.GetElapsedTime(before.RenewedAt) is var elapsed && elapsed < before.LeaseDuration / 2
+            ? elapsed
+            : before.LeaseDuration / 2;
 
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 

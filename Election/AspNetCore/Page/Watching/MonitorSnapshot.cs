@@ -73,18 +73,23 @@ public sealed record MonitorSnapshot(string Election, string Store)
     public bool IsComplete { get; init; }
 
     /// <summary>Whether the store has no record of any node ever joining the election.</summary>
-    public bool IsUnused => Leader is null && Vacancy is not { PreviousLeader: not null } && Members.Count == 0 && Jobs.Count == 0 && History.Count == 0;
+    public bool IsUnused =>
+        Leader is null && Vacancy is not { PreviousLeader: not null } && Members.Count == 0 && Jobs.Count == 0 &&
+        History.Count == 0;
 
     public bool IsLedBy(Member member) =>
         Leader?.Matches(member.Id) == true;
 
     /// <summary>Returns at most <paramref name="max"/> jobs, sorted by name. Failed jobs are selected first.</summary>
     public IReadOnlyList<JobState> FirstJobs(int max) =>
-        Jobs.Count <= max ? Jobs : [.. Jobs.OrderBy(j => j.State != "failed").Take(max).OrderBy(j => j.Job, StringComparer.Ordinal)];
+        Jobs.Count <= max
+            ? Jobs
+            : [.. Jobs.OrderBy(j => j.State != "failed").Take(max).OrderBy(j => j.Job, StringComparer.Ordinal)];
 
     /// <summary>
     /// Returns the first <paramref name="max"/> members, plus the leader if it is further down. Members are sorted by
     /// priority, but any of them can be the leader.
     /// </summary>
-    public IEnumerable<Member> FirstMembers(int max) => Members.Where((member, index) => index < max || IsLedBy(member));
+    public IEnumerable<Member> FirstMembers(int max) =>
+        Members.Where((member, index) => index < max || IsLedBy(member));
 }

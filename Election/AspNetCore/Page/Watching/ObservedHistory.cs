@@ -33,7 +33,9 @@ internal sealed class ObservedHistory
         var kept = stored.Select(t => t.Term).ToHashSet();
         var oldest = stored.Count == 0 ? long.MaxValue : stored[0].Term;
         // A full log evicts its oldest entries, which does not count as data loss.
-        var lost = _observed.Where(t => !kept.Contains(t.Term) && (LostUpToTerm >= t.Term || stored.Count < Transition.Kept / 2 || t.Term > oldest)).ToList();
+        var lost = _observed.Where(t =>
+            !kept.Contains(t.Term) && (LostUpToTerm >= t.Term || stored.Count < Transition.Kept / 2 || t.Term > oldest))
+            .ToList();
         LostUpToTerm = lost.Count == 0 ? 0 : lost[^1].Term;
         return _observed = [.. lost.Concat(stored.Select(RefineGap)).OrderBy(t => t.Term).TakeLast(Transition.Kept)];
     }
@@ -44,7 +46,8 @@ internal sealed class ObservedHistory
     /// </summary>
     private Transition RefineGap(Transition transition)
     {
-        if (transition is not { IsAtLeast: true, LeaderlessMs: { } min } || !_ends.TryGetValue(transition.PreviousTerm, out var end))
+        if (transition is not { IsAtLeast: true, LeaderlessMs: { } min } ||
+            !_ends.TryGetValue(transition.PreviousTerm, out var end))
             return transition;
         var max = min + transition.SilenceMs;
         var gap = (transition.At - end).TotalMilliseconds;

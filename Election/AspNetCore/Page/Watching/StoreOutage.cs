@@ -21,5 +21,6 @@ public sealed record StoreOutage(DateTimeOffset Since, string Message)
         _ => $"The {store} store failed with {exception.GetType().Name}.",
     };
 
-    private static string Truncate(string text) => text.Length <= MaxMessageLength ? text : text[..MaxMessageLength] + "…";
+    private static string Truncate(string text) =>
+        text.Length <= MaxMessageLength ? text : text[..MaxMessageLength] + "…";
 }

@@ -36,7 +36,8 @@ internal sealed class ScopedJob<TJob> : ILeaderJob, IReloadableJob
 
     public async ValueTask ReloadAsync() => await UseAsync(static _ => Task.FromResult(JobOutcome.Done));
 
-    public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) => UseAsync(job => job.RunAsync(context, stopping));
+    public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) =>
+        UseAsync(job => job.RunAsync(context, stopping));
 
     private async Task<JobOutcome> UseAsync(Func<TJob, Task<JobOutcome>> use)
     {

@@ -27,25 +27,35 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
     /// host itself runs are excluded.
     /// </summary>
     public IEnumerable<object> SingletonsOf(Type type, bool includeKeyed) => registrations
-        .Where(r => r.Lifetime == ServiceLifetime.Singleton && r.ServiceType.IsAssignableFrom(type) && r.ServiceType != typeof(Microsoft.Extensions.Hosting.IHostedService))
+        .Where(r =>
+            r.Lifetime == ServiceLifetime.Singleton && r.ServiceType.IsAssignableFrom(type) &&
+            r.ServiceType != typeof(Microsoft.Extensions.Hosting.IHostedService))
         .Where(r => !r.IsKeyedService || (includeKeyed && r.ServiceKey != KeyedService.AnyKey))
         .Where(r => ImplementationOf(r) is not { } implementation || type.IsAssignableFrom(implementation))
         .OrderByDescending(r => r.ServiceType == type)
-        .SelectMany(r => (r.IsKeyedService ? services.GetKeyedServices(r.ServiceType, r.ServiceKey) : services.GetServices(r.ServiceType)).Reverse())
+        .SelectMany(r =>
+            (r.IsKeyedService
+                ? services.GetKeyedServices(r.ServiceType, r.ServiceKey)
+                : services.GetServices(r.ServiceType))
+                .Reverse())
         .OfType<object>()
         .Where(type.IsInstanceOfType);
 
     private static Type? ImplementationOf(ServiceDescriptor registration) =>
         registration.IsKeyedService ? registration.KeyedImplementationType : registration.ImplementationType;
 
-    private static IEnumerable<ParameterInfo> ParametersOf(Type type) => type.GetConstructors().SelectMany(c => c.GetParameters());
+    private static IEnumerable<ParameterInfo> ParametersOf(Type type) =>
+        type.GetConstructors().SelectMany(c => c.GetParameters());
 
     private bool NeedsScope(Type type, HashSet<Type> seen) =>
-        seen.Add(type) && ParametersOf(type).SelectMany(RegistrationsOf).Any(registration => registration.Lifetime switch
+        seen.Add(type) &&
+        ParametersOf(type).SelectMany(RegistrationsOf).Any(registration => registration.Lifetime switch
         {
             ServiceLifetime.Scoped => true,
-            ServiceLifetime.Transient when (ImplementationOf(registration) ?? ProbeFactory(registration)) is { } implementation =>
-                ParametersOf(implementation).Any(p => p.ParameterType == typeof(IServiceProvider)) || NeedsScope(implementation, seen),
+            ServiceLifetime.Transient
+                when (ImplementationOf(registration) ?? ProbeFactory(registration)) is { } implementation =>
+                ParametersOf(implementation).Any(p => p.ParameterType == typeof(IServiceProvider)) ||
+                    NeedsScope(implementation, seen),
             _ => false,
         });
 
@@ -74,8 +84,11 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
     {
         if (type.ContainsGenericParameters || !seen.Add(type))
             return null;
-        var problems = type.GetConstructors().Select(c => c.GetParameters().Select(ProblemOf).FirstOrDefault(problem => problem is not null)).ToList();
-        return problems.Count == 0 ? $"'{type}' has no public constructor" : problems.Contains(null) ? null : problems[0];
+        var problems = type.GetConstructors()
+            .Select(c => c.GetParameters().Select(ProblemOf).FirstOrDefault(problem => problem is not null))
+            .ToList();
+        return problems.Count == 0 ? $"'{type}' has no public constructor"
+            : problems.Contains(null) ? null : problems[0];
 
         string? ProblemOf(ParameterInfo parameter)
         {
@@ -84,10 +97,16 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
                 return null;
             var isRegistered = keyed is null
                 ? services.GetService<IServiceProviderIsService>()?.IsService(parameter.ParameterType)
-                : services.GetService<IServiceProviderIsKeyedService>()?.IsKeyedService(parameter.ParameterType, keyed.Key);
+                : services.GetService<IServiceProviderIsKeyedService>()
+                    ?.IsKeyedService(parameter.ParameterType, keyed.Key);
             return isRegistered == false
-                ? $"Unable to resolve service for type '{parameter.ParameterType}' while attempting to activate '{type}'"
-                : RegistrationsOf(parameter).Select(ImplementationOf).OfType<Type>().Select(t => FindMissingDependency(t, seen)).FirstOrDefault(problem => problem is not null);
+                ? $"Unable to resolve service for type '{parameter.ParameterType}' while " +
+                  $"attempting to activate '{type}'"
+                : RegistrationsOf(parameter)
+                    .Select(ImplementationOf)
+                    .OfType<Type>()
+                    .Select(t => FindMissingDependency(t, seen))
+                    .FirstOrDefault(problem => problem is not null);
         }
     }
 
@@ -101,7 +120,9 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
         var wantsAll = DefinitionOf(parameter.ParameterType) == typeof(IEnumerable<>);
         var type = wantsAll ? parameter.ParameterType.GetGenericArguments()[0] : parameter.ParameterType;
         var matches = registrations
-            .Where(r => (r.ServiceType == type || r.ServiceType == DefinitionOf(type)) && (Equals(r.ServiceKey, key) || (key is not null && r.ServiceKey == KeyedService.AnyKey)))
+            .Where(r =>
+                (r.ServiceType == type || r.ServiceType == DefinitionOf(type)) &&
+                (Equals(r.ServiceKey, key) || (key is not null && r.ServiceKey == KeyedService.AnyKey)))
             .OrderBy(r => r.ServiceType == type);
         return wantsAll ? matches : matches.TakeLast(1);
 

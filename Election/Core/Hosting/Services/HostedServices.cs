@@ -14,9 +14,16 @@ namespace AspireElection.Hosting;
 /// <param name="Clock">The clock for timeouts.</param>
 /// <param name="Logger">The election's logger.</param>
 internal sealed record HostedServices(
-    IReadOnlyList<ServiceRegistration> Registrations, ServiceGraph Graph, IServiceScopeFactory Scopes, HostOptions Host, TimeSpan DrainLimit, TimeProvider Clock, ILogger Logger)
+    IReadOnlyList<ServiceRegistration> Registrations,
+    ServiceGraph Graph,
+    IServiceScopeFactory Scopes,
+    HostOptions Host,
+    TimeSpan DrainLimit,
+    TimeProvider Clock,
+    ILogger Logger)
 {
     private readonly ConditionalWeakTable<Leadership, ServiceOrder> _orders = [];
 
-    public ServiceOrder OrderOf(Leadership leadership) => _orders.GetValue(leadership, _ => new ServiceOrder(Registrations, Host, leadership, Clock));
+    public ServiceOrder OrderOf(Leadership leadership) =>
+        _orders.GetValue(leadership, _ => new ServiceOrder(Registrations, Host, leadership, Clock));
 }

@@ -12,10 +12,14 @@ internal sealed class PhaseSequence(int services, int phases, bool isConcurrent,
 {
     // One entry per lifecycle call, in call order.
     private readonly TaskCompletionSource[] _calls =
-        [.. Enumerable.Range(0, services * phases).Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))];
+        [
+            .. Enumerable.Range(0, services * phases)
+                .Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)),
+        ];
 
     /// <summary>Completes when the service may begin the phase.</summary>
-    public Task WhenReady(int service, int phase) => Task.WhenAll(_calls.Take(isConcurrent ? phase * services : IndexOf(service, phase)).Select(call => call.Task));
+    public Task WhenReady(int service, int phase) =>
+        Task.WhenAll(_calls.Take(isConcurrent ? phase * services : IndexOf(service, phase)).Select(call => call.Task));
 
     public void Complete(int service, int phase) => _calls[IndexOf(service, phase)].TrySetResult();
 

@@ -35,14 +35,18 @@ internal sealed class ServiceJob(HostedServices services, int position) : ILeade
         var wasStopped = stopping.IsCancellationRequested;
         await run.StopAsync(new Disposal(isSingleton ? null : service), call => CollectAsync(errors, call));
         if (run.ExecuteTask is { } work)
-            await CollectAsync(errors, () => work, isExpected: error => error is OperationCanceledException && (wasStopped || errors.Count > 0));
+            await CollectAsync(
+                errors,
+                () => work,
+                isExpected: error => error is OperationCanceledException && (wasStopped || errors.Count > 0));
         Throw(errors, wasStopped);
         stopping.ThrowIfCancellationRequested();
         JobLog.ServiceReturned(services.Logger, Name, context.Term.Election);
         return JobOutcome.Done;
     }
 
-    private static async Task CollectAsync(List<Exception> errors, Func<Task> call, Func<Exception, bool>? isExpected = null)
+    private static async Task CollectAsync(
+        List<Exception> errors, Func<Task> call, Func<Exception, bool>? isExpected = null)
     {
         try
         {
@@ -70,7 +74,9 @@ internal sealed class ServiceJob(HostedServices services, int position) : ILeade
     {
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = stopping.UnsafeRegister(_ => stopped.TrySetResult(), null);
-        if (work is null || (await Task.WhenAny(work, stopped.Task) == work && work.IsCompletedSuccessfully && !Registration.RestartsAfterReturn))
+        if (work is null ||
+            (await Task.WhenAny(work, stopped.Task) == work && work.IsCompletedSuccessfully &&
+                !Registration.RestartsAfterReturn))
             await stopped.Task;
     }
 }

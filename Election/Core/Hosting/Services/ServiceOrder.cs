@@ -7,7 +7,8 @@ namespace AspireElection.Hosting;
 /// The order in which the hosted services of one term start and stop. Each service is a separate job, so that one can
 /// restart alone.
 /// </summary>
-internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, HostOptions host, Leadership leadership, TimeProvider clock)
+internal sealed class ServiceOrder(
+    IReadOnlyList<ServiceRegistration> services, HostOptions host, Leadership leadership, TimeProvider clock)
 {
     /// <summary>
     /// How long a start waits for a service that is backing off, or for one from
@@ -15,8 +16,10 @@ internal sealed class ServiceOrder(IReadOnlyList<ServiceRegistration> services, 
     /// </summary>
     private static readonly TimeSpan StartWaitTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly PhaseSequence _start = new(services.Count, phases: 3, host.ServicesStartConcurrently, isReversed: false);
-    private readonly PhaseSequence _stop = new(services.Count, phases: 4, host.ServicesStopConcurrently, isReversed: true);
+    private readonly PhaseSequence _start =
+        new(services.Count, phases: 3, host.ServicesStartConcurrently, isReversed: false);
+    private readonly PhaseSequence _stop =
+        new(services.Count, phases: 4, host.ServicesStopConcurrently, isReversed: true);
     private readonly int[] _isActive = new int[services.Count];
 
     /// <summary>Includes a service in the ordering until the result is disposed.</summary>

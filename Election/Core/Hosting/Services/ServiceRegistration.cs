@@ -10,22 +10,31 @@ namespace AspireElection.Hosting;
 /// The factory, or null if the service is created by its constructor or is a registered singleton.
 /// </param>
 /// <param name="RestartsAfterReturn">True for <see cref="ElectionBuilder.AddLeaderService{TService}"/>.</param>
-internal sealed record ServiceRegistration(string Name, Type Type, Func<IServiceProvider, IHostedService>? Factory, bool RestartsAfterReturn)
+internal sealed record ServiceRegistration(
+    string Name, Type Type, Func<IServiceProvider, IHostedService>? Factory, bool RestartsAfterReturn)
 {
     /// <summary>Returns why the service cannot be created, or null if it can.</summary>
-    public string? Validate(ServiceGraph graph) => Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
+    public string? Validate(ServiceGraph graph) =>
+        Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
 
     /// <summary>Gets the instance for one start. A singleton outlives the term, and the host disposes it.</summary>
     public (IHostedService Service, bool IsSingleton) Resolve(ServiceGraph graph, IServiceProvider scope)
     {
         if (Factory is not null)
         {
-            var created = Factory(scope) ?? throw new InvalidOperationException($"The factory of the hosted service '{Name}' returned null.");
-            return (created, graph.SingletonsOf(created.GetType(), includeKeyed: true).Any(singleton => ReferenceEquals(singleton, created)));
+            var created = Factory(scope)
+                ?? throw new InvalidOperationException($"The factory of the hosted service '{Name}' returned null.");
+            return (
+                created,
+                graph.SingletonsOf(created.GetType(), includeKeyed: true)
+                    .Any(singleton => ReferenceEquals(singleton, created)));
         }
 
-        return FindSingleton(graph) is { } registered ? (registered, true) : ((IHostedService)ActivatorUtilities.CreateInstance(scope, Type), false);
+        return FindSingleton(graph) is { } registered
+            ? (registered, true)
+            : ((IHostedService)ActivatorUtilities.CreateInstance(scope, Type), false);
     }
 
-    private IHostedService? FindSingleton(ServiceGraph graph) => (IHostedService?)graph.SingletonsOf(Type, includeKeyed: false).FirstOrDefault();
+    private IHostedService? FindSingleton(ServiceGraph graph) =>
+        (IHostedService?)graph.SingletonsOf(Type, includeKeyed: false).FirstOrDefault();
 }

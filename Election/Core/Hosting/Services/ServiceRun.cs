@@ -4,7 +4,9 @@ using Microsoft.Extensions.Hosting;
 namespace AspireElection.Hosting;
 
 /// <summary>The lifecycle calls of one start of a hosted service.</summary>
-internal sealed class ServiceRun(IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership leadership) : IDisposable
+internal sealed class ServiceRun(
+    IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership leadership)
+    : IDisposable
 {
     // BackgroundService links its stopping token to this one. The host never cancels it after the start, so that
     // StopAsync is what ends ExecuteAsync.

@@ -13,7 +13,10 @@ internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?
     public const string Key = JobState.KeyPrefix + "/catalog";
 
     public static JobCatalog? From(IReadOnlyDictionary<string, string> entries) =>
-        entries.TryGetValue(Key, out var json) && UntrustedJson.Parse(json, JobCatalogJson.Default.JobCatalog) is { Jobs: not null } catalog ? catalog : null;
+        entries.TryGetValue(Key, out var json) &&
+            UntrustedJson.Parse(json, JobCatalogJson.Default.JobCatalog) is { Jobs: not null } catalog
+            ? catalog
+            : null;
 
     public bool Contains(string job, string? version) => Jobs.TryGetValue(job, out var known) && known == version;
 

@@ -7,7 +7,8 @@ namespace AspireElection.Jobs;
 /// <param name="ledger">The election's ledger.</param>
 /// <param name="throttle">Limits concurrent requests when a process wins many elections together.</param>
 /// <param name="retryPeriod">The delay after a failure.</param>
-internal sealed class JobCatalogWriter(IReadOnlyList<JobRun> jobs, ILedger ledger, SemaphoreSlim throttle, TimeSpan retryPeriod)
+internal sealed class JobCatalogWriter(
+    IReadOnlyList<JobRun> jobs, ILedger ledger, SemaphoreSlim throttle, TimeSpan retryPeriod)
 {
     /// <summary>Lets the jobs of a new term start first.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
@@ -34,9 +35,11 @@ internal sealed class JobCatalogWriter(IReadOnlyList<JobRun> jobs, ILedger ledge
         try
         {
             // An election that never had a job needs no catalog.
-            if (jobs.Count > 0 || (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, leadership.Resigning)).Count > 0)
+            if (jobs.Count > 0 ||
+                (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, leadership.Resigning)).Count > 0)
             {
-                var catalog = new JobCatalog(leadership.Token, jobs.ToDictionary(job => job.Name, job => job.Settings.Schedule.Version));
+                var catalog = new JobCatalog(
+                    leadership.Token, jobs.ToDictionary(job => job.Name, job => job.Settings.Schedule.Version));
                 await ledger.WriteAsync(leadership.Term, JobCatalog.Key, catalog.ToJson(), leadership.Resigning);
             }
 

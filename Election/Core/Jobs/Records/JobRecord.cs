@@ -37,11 +37,14 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     }
 
     /// <summary>The newest <see cref="MaxVersions"/> distinct versions, oldest first.</summary>
-    public static IReadOnlyList<string> Recent(IEnumerable<string> versions) => [.. versions.Reverse().Distinct().Take(MaxVersions).Reverse()];
+    public static IReadOnlyList<string> Recent(IEnumerable<string> versions) =>
+        [.. versions.Reverse().Distinct().Take(MaxVersions).Reverse()];
 
-    public static IReadOnlyList<string> ParseVersions(string? json) => (json is null ? null : UntrustedJson.Parse(json, VersionsJson.Default.IReadOnlyListString)) ?? [];
+    public static IReadOnlyList<string> ParseVersions(string? json) =>
+        (json is null ? null : UntrustedJson.Parse(json, VersionsJson.Default.IReadOnlyListString)) ?? [];
 
-    public static string ToJson(IReadOnlyList<string> versions) => JsonSerializer.Serialize(versions, VersionsJson.Default.IReadOnlyListString);
+    public static string ToJson(IReadOnlyList<string> versions) =>
+        JsonSerializer.Serialize(versions, VersionsJson.Default.IReadOnlyListString);
 }
 
 [JsonSerializable(typeof(IReadOnlyList<string>))]

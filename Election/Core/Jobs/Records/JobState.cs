@@ -96,7 +96,8 @@ public sealed record JobState
 
     /// <summary>Reads the states of all jobs of an election from the store, ordered by name.</summary>
     /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
-    public static async Task<IReadOnlyList<JobState>> ReadAllAsync(ILedger ledger, string election, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<JobState>> ReadAllAsync(
+        ILedger ledger, string election, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(ledger);
@@ -108,16 +109,26 @@ public sealed record JobState
             .ToList();
         // A run under a later term shows that the catalog is not the current leader's.
         if (JobCatalog.From(entries) is { } catalog && states.TrueForAll(state => state.LastTerm <= catalog.Term))
-            states = states.ConvertAll(state => catalog.Jobs.ContainsKey(state.Job) ? state : state with { State = Removed, NextRun = null });
-        var migrations = ForDisplay(MigrationJob.JobName, await MigrationRecord.ReadForDisplayAsync(ledger, election, entries, cancellationToken));
-        return [.. states.Append(migrations).OfType<JobState>().OrderBy(state => state.Job, StringComparer.Ordinal).DistinctBy(state => state.Job)];
+            states = states.ConvertAll(state =>
+                catalog.Jobs.ContainsKey(state.Job) ? state : state with { State = Removed, NextRun = null });
+        var migrations = ForDisplay(
+            MigrationJob.JobName,
+            await MigrationRecord.ReadForDisplayAsync(ledger, election, entries, cancellationToken));
+        return
+        [
+            .. states.Append(migrations)
+                .OfType<JobState>()
+                .OrderBy(state => state.Job, StringComparer.Ordinal)
+                .DistinctBy(state => state.Job),
+        ];
     }
 
     /// <summary>The name comes from the key, because the value could claim the name of another job.</summary>
     private static JobState? ForDisplay(string job, JobRecord record) =>
         record.State is { } state ? state with { Job = UntrustedText.Line(job), LastRuns = record.Runs } : null;
 
-    private static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) => time is { Year: >= 2000 and < 2200 } ? time : null;
+    private static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) =>
+        time is { Year: >= 2000 and < 2200 } ? time : null;
 
     /// <summary>Returns the state after a run that finished, successfully or not, without being interrupted.</summary>
     internal JobState WithFinishedRun(TimeSpan duration) => this with
@@ -132,13 +143,15 @@ public sealed record JobState
     /// shows.
     /// </summary>
     internal bool HidesSuccess(string version, IReadOnlyList<PastRun> runs) => DoneVersion != version
-        && runs is [.., { Outcome: JobRun.Done } last] && last.Version == version && last.Term == LastTerm && last.Started >= LastRun;
+        && runs is [.., { Outcome: JobRun.Done } last] && last.Version == version && last.Term == LastTerm
+        && last.Started >= LastRun;
 
     /// <summary>
     /// Whether this is the delayed record of a run's start, which has overwritten the result of the same run.
     /// </summary>
     internal bool HidesCompletion(IReadOnlyList<PastRun> runs) =>
-        State == "running" && runs is [.., { Outcome: JobRun.Done } last] && last.Term == LastTerm && last.Started == LastRun;
+        State == "running" && runs is [.., { Outcome: JobRun.Done } last] && last.Term == LastTerm &&
+        last.Started == LastRun;
 
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 

@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Jobs;
 
 /// <summary>Writes the state of one job to the ledger during one term.</summary>
-internal sealed class JobStateWriter(string job, Leadership leadership, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
+internal sealed class JobStateWriter(
+    string job, Leadership leadership, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
@@ -37,7 +38,12 @@ internal sealed class JobStateWriter(string job, Leadership leadership, ILedger 
     /// <param name="versions">The versions that succeeded, if they have to be recorded; otherwise, null.</param>
     /// <param name="nextAt">The timestamp at which the next run is due.</param>
     /// <param name="stopping">Canceled if there will be no next run.</param>
-    public async Task WriteResultAsync(JobState state, IReadOnlyList<PastRun> runs, IReadOnlyList<string>? versions, long nextAt, CancellationToken stopping)
+    public async Task WriteResultAsync(
+        JobState state,
+        IReadOnlyList<PastRun> runs,
+        IReadOnlyList<string>? versions,
+        long nextAt,
+        CancellationToken stopping)
     {
         (string Key, string Value)[] pending =
         [
@@ -57,7 +63,8 @@ internal sealed class JobStateWriter(string job, Leadership leadership, ILedger 
             if (!isLogged)
                 ElectionLog.JobStateNotWritten(logger, job, leadership.Term.Election, error);
             isLogged = true;
-            if (error is StaleTermException or ArgumentException || !leadership.IsTrusted || (!stopping.IsCancellationRequested && clock.GetTimestamp() >= nextAt))
+            if (error is StaleTermException or ArgumentException || !leadership.IsTrusted ||
+                (!stopping.IsCancellationRequested && clock.GetTimestamp() >= nextAt))
                 return;
             await PauseAsync(nextAt);
         }
@@ -84,7 +91,10 @@ internal sealed class JobStateWriter(string job, Leadership leadership, ILedger 
         var remaining = clock.Until(nextAt);
         try
         {
-            await Task.Delay((remaining > TimeSpan.Zero && remaining < retryPeriod ? remaining : retryPeriod).ForTimer(), clock, leadership.Lost);
+            await Task.Delay(
+                (remaining > TimeSpan.Zero && remaining < retryPeriod ? remaining : retryPeriod).ForTimer(),
+                clock,
+                leadership.Lost);
         }
         catch (OperationCanceledException)
         {

@@ -53,7 +53,8 @@ public sealed record PastRun
     /// </summary>
     public string? Error { get; init; }
 
-    internal static string ToJson(IReadOnlyList<PastRun> runs) => JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);
+    internal static string ToJson(IReadOnlyList<PastRun> runs) =>
+        JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);
 
     /// <summary>
     /// Parses the runs, or returns an empty list if they are corrupt. At worst, a job then runs again.

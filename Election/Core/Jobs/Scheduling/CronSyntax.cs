@@ -10,17 +10,23 @@ internal static partial class CronSyntax
     private static readonly string[] Days = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 
     /// <summary>Separates the fields by single spaces.</summary>
-    public static string Normalize(string expression) => string.Join(' ', expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
+    public static string Normalize(string expression) =>
+        string.Join(' ', expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 
     /// <exception cref="CronFormatException">The normalized expression is invalid.</exception>
     public static CronExpression Parse(string expression)
     {
         var fields = expression.Split(' ');
         if (fields.Length == 7)
-            throw new CronFormatException("It has seven fields. Quartz's seventh field, the year, is not supported; remove it.");
+            throw new CronFormatException(
+                "It has seven fields. Quartz's seventh field, the year, is not supported; remove it.");
         if (Hash().IsMatch(expression))
-            throw new CronFormatException("H (a hashed value, as in Jenkins) is not supported; replace it with a number, or with * before a step.");
-        return CronExpression.Parse(FullName().Replace(expression, name => name.Value[..3]), fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
+            throw new CronFormatException(
+                "H (a hashed value, as in Jenkins) is not supported; replace it with a number, " +
+                "or with * before a step.");
+        return CronExpression.Parse(
+            FullName().Replace(expression, name => name.Value[..3]),
+            fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
     }
 
     /// <summary>
@@ -30,9 +36,11 @@ internal static partial class CronSyntax
     public static string? CheckWeekdays(string expression)
     {
         var weekdays = expression[(expression.LastIndexOf(' ') + 1)..];
-        if (!expression.Contains('?', StringComparison.Ordinal) || !WeekdayNumber().IsMatch(weekdays) || WeekdayNumber().Matches(weekdays).Any(m => Number(m) == 0))
+        if (!expression.Contains('?', StringComparison.Ordinal) || !WeekdayNumber().IsMatch(weekdays) ||
+            WeekdayNumber().Matches(weekdays).Any(m => Number(m) == 0))
             return null;
-        return $"the day of the week '{weekdays}' means {Named(0)} here, but {Named(-1)} in Quartz. Write day names such as MON instead of numbers";
+        return $"the day of the week '{weekdays}' means {Named(0)} here, but {Named(-1)} in Quartz. " +
+            "Write day names such as MON instead of numbers";
 
         string Named(int shift) => WeekdayNumber().Replace(weekdays, day => Days[(Number(day) + shift) % Days.Length]);
 

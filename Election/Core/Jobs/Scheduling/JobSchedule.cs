@@ -14,7 +14,8 @@ public sealed record JobSchedule
         Period = period;
     }
 
-    private JobSchedule(string expression, CronExpression cron, TimeZoneInfo zone) => (Expression, _cron, Zone) = (expression, cron, zone);
+    private JobSchedule(string expression, CronExpression cron, TimeZoneInfo zone) =>
+        (Expression, _cron, Zone) = (expression, cron, zone);
 
     /// <summary>The schedule of a hosted service, which starts with each term and runs until the term ends.</summary>
     internal static JobSchedule WhileLeading { get; } = new(null, null);
@@ -78,11 +79,15 @@ public sealed record JobSchedule
         var normalized = CronSyntax.Normalize(expression);
         try
         {
-            return new JobSchedule(normalized, CronSyntax.Parse(normalized), TimeZoneInfo.FindSystemTimeZoneById(timeZone));
+            return new JobSchedule(
+                normalized, CronSyntax.Parse(normalized), TimeZoneInfo.FindSystemTimeZoneById(timeZone));
         }
         catch (CronFormatException formatError)
         {
-            throw new ArgumentException($"'{expression}' is not a valid cron expression: {formatError.Message}", nameof(expression), formatError);
+            throw new ArgumentException(
+                $"'{expression}' is not a valid cron expression: {formatError.Message}",
+                nameof(expression),
+                formatError);
         }
         catch (TimeZoneNotFoundException missing)
         {
@@ -91,7 +96,10 @@ public sealed record JobSchedule
         catch (InvalidTimeZoneException invalid)
         {
             throw new ArgumentException(
-                $"The system's data for the time zone '{timeZone}' is invalid: {invalid.Message} Check the ID, or reinstall the time zone data.", nameof(timeZone), invalid);
+                $"The system's data for the time zone '{timeZone}' is invalid: {invalid.Message} Check the ID, " +
+                "or reinstall the time zone data.",
+                nameof(timeZone),
+                invalid);
         }
     }
 

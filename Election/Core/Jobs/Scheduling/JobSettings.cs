@@ -61,7 +61,8 @@ internal sealed class JobSettings(ILeaderJob job, TimeProvider clock, ILogger lo
         if (CronSyntax.CheckWeekdays(expression) is { } weekdays)
             JobLog.SuspiciousSchedule(logger, job.Name, election, expression, weekdays);
         if (Schedule.NextAfter(clock.GetUtcNow()) is null)
-            JobLog.SuspiciousSchedule(logger, job.Name, election, expression, "this date never occurs, so the job runs only on request");
+            JobLog.SuspiciousSchedule(
+                logger, job.Name, election, expression, "this date never occurs, so the job runs only on request");
     }
 
     private async ValueTask<JobSchedule> ReloadAsync()

@@ -19,16 +19,22 @@ internal sealed record TimeZoneSupport(bool IsWindows, bool IsInvariant, bool Re
     public string ExplainMissing(string id) => $"The time zone '{id}' was not found" + this switch
     {
         { ResolvesIanaIds: true } => ". Use an IANA ID such as 'Europe/Berlin', and check its spelling and case."
-            + (IsWindows ? "" : " If the ID is new or a legacy alias, update the tzdata package or install tzdata-legacy."),
+            + (IsWindows
+                ? ""
+                : " If the ID is new or a legacy alias, update the tzdata package or install tzdata-legacy."),
         { IsWindows: true, IsInvariant: true } =>
-            ": Windows needs ICU to resolve IANA IDs, and the application runs in globalization-invariant mode, which disables ICU. "
-            + "Remove InvariantGlobalization from the project and DOTNET_SYSTEM_GLOBALIZATION_INVARIANT from the environment, "
+            ": Windows needs ICU to resolve IANA IDs, and the application runs in globalization-invariant mode, "
+            + "which disables ICU. "
+            + "Remove InvariantGlobalization from the project and "
+            + "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT from the environment, "
             + "or use a Windows ID such as 'W. Europe Standard Time'.",
         { IsWindows: true } =>
-            ": Windows needs ICU to resolve IANA IDs, and ICU is not loaded. Either this system has no icu.dll (Windows Server 2019 and earlier, Nano Server, Wine), "
+            ": Windows needs ICU to resolve IANA IDs, and ICU is not loaded. "
+            + "Either this system has no icu.dll (Windows Server 2019 and earlier, Nano Server, Wine), "
             + "or System.Globalization.UseNls is set. Deploy app-local ICU (the Microsoft.ICU.ICU4C.Runtime package), "
             + "or use a Windows ID such as 'W. Europe Standard Time'.",
-        _ => ": this system has no time zone database (/usr/share/zoneinfo, or the directory in TZDIR). Install the tzdata package. "
+        _ => ": this system has no time zone database (/usr/share/zoneinfo, or the directory in TZDIR). "
+        + "Install the tzdata package. "
             + "For an Alpine or chiseled .NET container image, use the '-extra' variant.",
     };
 }

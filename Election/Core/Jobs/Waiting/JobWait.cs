@@ -17,7 +17,11 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     private readonly WaitLog _log = new(job.Name, context.Election, context.Clock, context.Logger);
 
     // Earlier run-once jobs run before the awaited job, so their failure also blocks it.
-    private readonly string[] _required = [.. jobs.All.TakeWhile(j => j != job).Where(j => j.Settings.Schedule.Version is not null).Select(j => j.Name), job.Name];
+    private readonly string[] _required =
+    [
+        .. jobs.All.TakeWhile(j => j != job).Where(j => j.Settings.Schedule.Version is not null).Select(j => j.Name),
+        job.Name,
+    ];
     private IDisposable? _handoverRequest;
     private Task _yielding = Task.CompletedTask;
     private (long Term, long Since) _leader;
@@ -27,7 +31,10 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     private JobSchedule Schedule => job.Settings.Schedule;
 
     private string? SkipAdvice =>
-        job.Job is MigrationJob ? ". SQL migrations need an NpgsqlDataSource among the host's services, or an election that uses UsePostgres(name)." : null;
+        job.Job is MigrationJob
+            ? ". SQL migrations need an NpgsqlDataSource among the host's services, " +
+              "or an election that uses UsePostgres(name)."
+            : null;
 
     private TimeProvider Clock => context.Clock;
 
@@ -41,7 +48,10 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         try
         {
             while (!await HasSucceededAsync(ended.Token))
-                await Task.Delay(context.Times.RetryPeriod < MaxPollInterval ? context.Times.RetryPeriod : MaxPollInterval, Clock, cancellationToken);
+                await Task.Delay(
+                    context.Times.RetryPeriod < MaxPollInterval ? context.Times.RetryPeriod : MaxPollInterval,
+                    Clock,
+                    cancellationToken);
         }
         finally
         {
@@ -67,30 +77,48 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         if (Schedule.Version is { } version && record.Versions.Contains(version))
             return true;
         if (record.IsSkipped)
-            throw new InvalidOperationException($"The job '{job.Name}' of election '{context.Election}' was {record.State!.State}{SkipAdvice}");
+            throw new InvalidOperationException(
+                $"The job '{job.Name}' of election '{context.Election}' was {record.State!.State}{SkipAdvice}");
         if (Schedule.Version is null && record.Runs is [.., { Outcome: JobRun.Done }])
             return true;
         _log.Report(
-            node.Context.Node.IsObserver ? $"this node is an observer, so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
+            node.Context.Node.IsObserver
+                ? "this node is an observer, so a leader with the same job must run it; " +
+                  $"{WaitLog.StatusOf(record.State)}"
             : node.Leadership is { } leadership ? ActAsLeader(leadership, entries, record, cancellationToken)
             : ActAsFollower(entries, record));
         return false;
     }
 
     /// <summary>Returns the reason for waiting.</summary>
-    private string ActAsLeader(Leadership leadership, IReadOnlyDictionary<string, string> entries, JobRecord record, CancellationToken cancellationToken)
+    private string ActAsLeader(
+        Leadership leadership,
+        IReadOnlyDictionary<string, string> entries,
+        JobRecord record,
+        CancellationToken cancellationToken)
     {
-        var failed = Array.Find(_required, name => JobRecord.From(entries, name).Runs.Any(run => run.Term == leadership.Token && run.Outcome == JobRun.Failed));
+        var failed = Array.Find(
+            _required,
+            name =>
+                JobRecord.From(entries, name).Runs.Any(run =>
+                    run.Term == leadership.Token && run.Outcome == JobRun.Failed));
         var blocksOtherWork = _handoverRequest is not null || jobs.Admission is { AdmitsAll: false };
-        if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted && node.Loop.HasOtherCandidate)
+        if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted &&
+            node.Loop.HasOtherCandidate)
         {
             WithdrawRequest();
-            var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }.GetDelay(++_failedHandovers)!.Value;
+            var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }
+                .GetDelay(++_failedHandovers)!.Value;
             _nextRequestAt = Clock.After(backoff);
-            _yielding = node.JobClient.YieldLeadershipAsync(failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed", backoff, cancellationToken);
+            _yielding = node.JobClient.YieldLeadershipAsync(
+                failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed",
+                backoff,
+                cancellationToken);
         }
 
-        return failed is not null && failed != job.Name ? $"job '{failed}', which runs before it, failed" : Describe(record);
+        return failed is not null && failed != job.Name
+            ? $"job '{failed}', which runs before it, failed"
+            : Describe(record);
     }
 
     /// <summary>Returns the reason for waiting.</summary>
@@ -109,7 +137,8 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         if (Clock.GetTimestamp() < _nextRequestAt)
             return $"{Describe(record)}; this node backs off before it requests the leadership again";
         _handoverRequest ??= node.Loop.RequestHandover();
-        return $"the build of the leader, {leader.NodeId}, does not have this job or version, so this node has requested a handover";
+        return $"the build of the leader, {leader.NodeId}, does not have this job or version, " +
+            "so this node has requested a handover";
     }
 
     /// <summary>Returns whether the leader's build has the job, or null if it is too early to know.</summary>
@@ -121,7 +150,9 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
             return catalog.Contains(job.Name, Schedule.Version);
         if (record.State?.State == "running" && record.State.LastTerm == leader.Term)
             return true;
-        return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout ? null : record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
+        return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout
+            ? null
+            : record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
     }
 
     /// <summary>
@@ -136,7 +167,9 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         : Schedule.NextAfter(jobs.Clock.GetUtcNow());
 
     private string Describe(JobRecord record) =>
-        IsDueMuchLater(record) ? $"{WaitLog.StatusOf(record.State)}; it is next due at {NextRun(record):u}" : WaitLog.StatusOf(record.State);
+        IsDueMuchLater(record)
+            ? $"{WaitLog.StatusOf(record.State)}; it is next due at {NextRun(record):u}"
+            : WaitLog.StatusOf(record.State);
 
     private void WithdrawRequest()
     {

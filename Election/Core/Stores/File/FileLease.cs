@@ -7,7 +7,8 @@ internal sealed class FileLease(ILeaseFolder folder, TimeProvider clock)
     private readonly WaitQueue _queue = new(folder);
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
-        LeaseWaiter.AcquireAsync(new FileQueueEntry(folder, _terms, _queue, clock, candidacy), clock, cancellationToken);
+        LeaseWaiter.AcquireAsync(
+            new FileQueueEntry(folder, _terms, _queue, clock, candidacy), clock, cancellationToken);
 
     public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration) =>
         await _terms.RewriteAsync(term, r => r with { Lease = leaseDuration }) ? RenewAnswer.Renewed : RenewAnswer.Lost;

@@ -6,7 +6,8 @@ namespace AspireElection.Stores.Files;
 /// Watches a lease in the file store. It reads the latest term when the folder changes, and also five times per lease
 /// duration because notifications can be lost.
 /// </summary>
-internal sealed class FileLeaseWatch(ILeaseFolder folder, TermFiles terms, TimeProvider clock, ObservedLease observed) : LeaseWatch(observed, clock)
+internal sealed class FileLeaseWatch(ILeaseFolder folder, TermFiles terms, TimeProvider clock, ObservedLease observed)
+    : LeaseWatch(observed, clock)
 {
     /// <summary>Matches the maximum default retry period of a follower.</summary>
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(2);

@@ -6,7 +6,8 @@ namespace AspireElection.Stores.Files;
 /// A candidate's entry in the file store's queue. It keeps a waiter file open, and reads the latest term when the
 /// folder changes and once per retry period.
 /// </summary>
-internal sealed class FileQueueEntry(ILeaseFolder folder, TermFiles terms, WaitQueue queue, TimeProvider clock, Candidacy candidacy) : IQueueEntry
+internal sealed class FileQueueEntry(
+    ILeaseFolder folder, TermFiles terms, WaitQueue queue, TimeProvider clock, Candidacy candidacy) : IQueueEntry
 {
     private IDisposable? _subscription;
     private ILeaseFile? _waiterFile;
@@ -82,6 +83,7 @@ internal sealed class FileQueueEntry(ILeaseFolder folder, TermFiles terms, WaitQ
         // The queue does not need to be ranked until the lease is free.
         return clock.GetTimestamp() < freeAt
             ? AcquireWindow.NotYet(Math.Min(freeAt, _pollAt))
-            : new AcquireWindow(freeAt, lostUntil, await queue.CountAheadAsync(waiterName, successor), reservation / 5, _pollAt);
+            : new AcquireWindow(
+                freeAt, lostUntil, await queue.CountAheadAsync(waiterName, successor), reservation / 5, _pollAt);
     }
 }

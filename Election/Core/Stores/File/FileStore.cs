@@ -68,7 +68,12 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
             {
                 Directory.CreateDirectory(folder.Leases);
                 using var probe = new FileStream(
-                    Path.Combine(folder.Root, StoreFolder.UniqueName()), FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose);
+                    Path.Combine(folder.Root, StoreFolder.UniqueName()),
+                    FileMode.CreateNew,
+                    FileAccess.Write,
+                    FileShare.None,
+                    1,
+                    FileOptions.DeleteOnClose);
                 return (string?)null;
             });
         }
@@ -153,7 +158,8 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     }
 
     /// <inheritdoc/>
-    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
+    public ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
         Use(election, files => files.Members.RemoveStale(nodeTimeout), cancellationToken);
 
     /// <inheritdoc/>
@@ -171,7 +177,8 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     }
 
     /// <inheritdoc/>
-    public async ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
+    public async ValueTask AppendAsync(
+        Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);

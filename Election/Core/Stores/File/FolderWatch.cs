@@ -106,7 +106,9 @@ internal sealed class FolderWatch
     {
         if (name is null)
             return;
-        var child = name.IndexOf(Path.DirectorySeparatorChar, StringComparison.Ordinal) is var separator and >= 0 ? name[..separator] : name;
+        var child = name.IndexOf(Path.DirectorySeparatorChar, StringComparison.Ordinal) is var separator and >= 0
+            ? name[..separator]
+            : name;
         Action<string>[] listeners;
         lock (_listeners)
             listeners = _listeners.TryGetValue(child, out var found) ? [.. found] : [];
@@ -129,7 +131,8 @@ internal sealed class FolderWatch
         {
             lock (watch._listeners)
             {
-                if (watch._listeners.TryGetValue(child, out var listeners) && listeners.Remove(changed) && listeners.Count == 0)
+                if (watch._listeners.TryGetValue(child, out var listeners) && listeners.Remove(changed) &&
+                    listeners.Count == 0)
                     watch._listeners.Remove(child);
             }
         }

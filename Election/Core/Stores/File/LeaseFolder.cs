@@ -7,7 +7,8 @@ internal sealed class LeaseFolder(string election, StoreFolder folder, Func<Fold
 {
     private readonly string _path = folder.LeaseOf(election);
 
-    public ValueTask<IReadOnlyList<string>> ListAsync(string extension) => Run(() => StoreFolder.Names(_path, extension));
+    public ValueTask<IReadOnlyList<string>> ListAsync(string extension) =>
+        Run(() => StoreFolder.Names(_path, extension));
 
     public ValueTask<bool> ExistsAsync(string name) => Run(() => File.Exists(PathOf(name)));
 
@@ -19,7 +20,8 @@ internal sealed class LeaseFolder(string election, StoreFolder folder, Func<Fold
         try
         {
             return new OpenFile(folder, SharedFile.Retry(() => locked
-                ? new FileStream(PathOf(name), FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose)
+                ? new FileStream(
+                    PathOf(name), FileMode.CreateNew, FileAccess.Write, FileShare.None, 1, FileOptions.DeleteOnClose)
                 : new FileStream(PathOf(name), FileMode.CreateNew, FileAccess.Write, SharedFile.Unrestricted, 0)));
         }
         catch (IOException) when (File.Exists(PathOf(name)))
@@ -59,7 +61,8 @@ internal sealed class LeaseFolder(string election, StoreFolder folder, Func<Fold
         return watch().Listen(Path.GetFileName(_path), name =>
         {
             // A new waiter does not affect existing ones, but a waiter that leaves may have been ahead of them.
-            if (!name.EndsWith(WaitQueue.Extension, StringComparison.Ordinal) || !File.Exists(Path.Combine(folder.Leases, name)))
+            if (!name.EndsWith(WaitQueue.Extension, StringComparison.Ordinal) ||
+                !File.Exists(Path.Combine(folder.Leases, name)))
                 changed();
         });
     }

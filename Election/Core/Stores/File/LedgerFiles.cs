@@ -108,7 +108,9 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
             var document = Read();
             change(document);
             folder.Replace(
-                FileOf(own, DocumentExtension), JsonSerializer.Serialize(document, FileJson.Default.LedgerDocument), durable: true);
+                FileOf(own, DocumentExtension),
+                JsonSerializer.Serialize(document, FileJson.Default.LedgerDocument),
+                durable: true);
             ThrowIfFenced(term, own);
             if (isFirstWrite)
                 RemoveBelow(own.Token);
@@ -119,7 +121,8 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     {
         Directory.CreateDirectory(path);
         var fence = FileOf(own, FenceExtension);
-        SharedFile.Retry(() => File.OpenHandle(fence, FileMode.OpenOrCreate, FileAccess.Write, SharedFile.Unrestricted).Dispose());
+        SharedFile.Retry(() =>
+            File.OpenHandle(fence, FileMode.OpenOrCreate, FileAccess.Write, SharedFile.Unrestricted).Dispose());
         try
         {
             ThrowIfFenced(term, own);
@@ -159,7 +162,8 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         catch (JsonException exception)
         {
             // A corrupt ledger must not be treated as empty, because jobs would run a second time.
-            throw new IOException($"The ledger '{FileOf(name, DocumentExtension)}' is damaged: {exception.Message}", exception);
+            throw new IOException(
+                $"The ledger '{FileOf(name, DocumentExtension)}' is damaged: {exception.Message}", exception);
         }
     }
 
@@ -168,7 +172,8 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         foreach (var name in StoreFolder.Names(path, extension))
         {
             var parts = Path.GetFileNameWithoutExtension(name).Split('~');
-            if (parts.Length == 2 && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var token))
+            if (parts.Length == 2 &&
+                long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var token))
                 yield return (token, parts[1]);
         }
     }

@@ -78,7 +78,8 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
         {
             var info = new FileInfo(Path.Combine(path, name));
             var (written, length) = info.Exists ? (info.LastWriteTimeUtc, info.Length) : default;
-            if (!_files.TryGetValue(name, out var file) || file.Written != written || file.Length != length || !file.WasOld)
+            if (!_files.TryGetValue(name, out var file) || file.Written != written || file.Length != length ||
+                !file.WasOld)
             {
                 var wasOld = FilesClock.GetUtcNow().UtcDateTime - written > TimestampResolution;
                 if (SharedFile.TryRead(info.FullName) is not { } text)
@@ -99,7 +100,11 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     /// Returns null for a file that a machine crash corrupted. Its owner rewrites it, or it is removed as stale.
     /// </summary>
     private static Member? Parse(string? text) =>
-        text is not null && UntrustedJson.Parse(text, FileJson.Default.Member) is { Id: { NodeId: not null, Incarnation: not null } } member ? member : null;
+        text is not null &&
+            UntrustedJson.Parse(text, FileJson.Default.Member)
+                is { Id: { NodeId: not null, Incarnation: not null } } member
+            ? member
+            : null;
 
     private string FileOf(CandidateId id) => Path.Combine(
         path, $"{StoreFolder.NameOf(id.NodeId)}~{StoreFolder.Digest(id.Incarnation, 16)}{Extension}");

@@ -10,7 +10,8 @@ internal static class NetworkFolder
     private static readonly string[] Types = ["nfs", "smb", "cifs", "afs", "afp", "webdav", "ncp", "coda"];
 
     /// <summary>Returns whether a file system type is a network file system.</summary>
-    public static bool IsNetworkType(string type) => Types.Any(t => type.StartsWith(t, StringComparison.OrdinalIgnoreCase));
+    public static bool IsNetworkType(string type) =>
+        Types.Any(t => type.StartsWith(t, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether a full Windows path is a UNC path or is on a mapped network drive.</summary>
     public static bool IsWindowsShare(string path, Func<string, DriveType> driveTypeOf) => path switch

@@ -42,7 +42,9 @@ internal static partial class PrivateFolder
         var buffer = new byte[StatxSize];
         try
         {
-            return Statx(-100, folder, NoFollow, StatxUid, buffer) == 0 ? BitConverter.ToUInt32(buffer, UidOffset) : null;
+            return Statx(-100, folder, NoFollow, StatxUid, buffer) == 0
+                ? BitConverter.ToUInt32(buffer, UidOffset)
+                : null;
         }
         catch (EntryPointNotFoundException)
         {
@@ -50,10 +52,11 @@ internal static partial class PrivateFolder
         }
     }
 
-    private static StoreUnavailableException CreateException(string folder, string problem, Exception? cause = null) => new(
-        $"the default folder '{folder}' {problem}{(cause is null ? "" : $" ({cause.Message})")}, " +
-        "so another user could control the election. Remove it, or choose another folder.",
-        cause);
+    private static StoreUnavailableException CreateException(string folder, string problem, Exception? cause = null) =>
+        new(
+            $"the default folder '{folder}' {problem}{(cause is null ? "" : $" ({cause.Message})")}, " +
+            "so another user could control the election. Remove it, or choose another folder.",
+            cause);
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Statx(int folder, string path, int flags, uint mask, [Out] byte[] buffer);

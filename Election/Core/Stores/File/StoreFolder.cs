@@ -61,13 +61,15 @@ internal sealed class StoreFolder
     /// <summary>Validates a name. Every name must pass this check before it becomes part of a path.</summary>
     public static string ValidateName(string name) => ElectionOptionsValidator.IsName(name)
         ? name
-        : throw new ArgumentException($"'{name}' is not a valid name. Use 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(name));
+        : throw new ArgumentException(
+            $"'{name}' is not a valid name. Use 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(name));
 
     public static string Digest(string text, int characters) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..characters];
 
     /// <summary>Returns a file name that is unique across all processes.</summary>
-    public static string UniqueName() => string.Create(CultureInfo.InvariantCulture, $"{ProcessNonce}.{Interlocked.Increment(ref _nameCounter)}");
+    public static string UniqueName() =>
+        string.Create(CultureInfo.InvariantCulture, $"{ProcessNonce}.{Interlocked.Increment(ref _nameCounter)}");
 
     /// <summary>Replaces a file atomically, so that readers see either the old or the new content.</summary>
     /// <param name="path">The path of the file.</param>
@@ -99,7 +101,8 @@ internal sealed class StoreFolder
 
     /// <summary>Whether the cause of a failure is the path or its permissions, so that waiting does not help.</summary>
     public static bool IsPermanent(Exception? cause) =>
-        cause is null or UnauthorizedAccessException or DirectoryNotFoundException or FileNotFoundException or PathTooLongException
+        cause is null or UnauthorizedAccessException or DirectoryNotFoundException or FileNotFoundException
+            or PathTooLongException
             or IOException { HResult: WindowsAlreadyExists or WindowsInvalidName or WindowsInvalidDirectory };
 
     /// <summary>Lists the names of the files with the given extension, or none if the folder does not exist.</summary>
@@ -107,7 +110,8 @@ internal sealed class StoreFolder
     {
         try
         {
-            return SharedFile.Retry(() => Directory.EnumerateFiles(folder, "*" + extension).Select(path => Path.GetFileName(path)).ToList());
+            return SharedFile.Retry(() =>
+                Directory.EnumerateFiles(folder, "*" + extension).Select(path => Path.GetFileName(path)).ToList());
         }
         catch (DirectoryNotFoundException)
         {
@@ -128,7 +132,8 @@ internal sealed class StoreFolder
         if (!_isLocal && TypeOf(Root) is var type && NetworkFolder.IsNetworkType(type))
         {
             throw new StoreUnavailableException(
-                $"the election folder '{Root}' is on a network file system ({type}), which could cause two leaders. Choose a folder on a local disk, or another store.");
+                $"the election folder '{Root}' is on a network file system ({type}), which could cause two leaders. " +
+                "Choose a folder on a local disk, or another store.");
         }
 
         try

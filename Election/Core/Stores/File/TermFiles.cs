@@ -81,7 +81,8 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
             {
                 // Take the timestamp after the read, so that the lease is measured from a time when this version was
                 // already written.
-                var last = new LastTerm(number, text ?? string.Empty, TermRecord.Parse(text ?? string.Empty), clock.GetTimestamp());
+                var last = new LastTerm(
+                    number, text ?? string.Empty, TermRecord.Parse(text ?? string.Empty), clock.GetTimestamp());
                 return last.IsSameAs(_last) ? _last : _last = last;
             }
         }
@@ -118,7 +119,10 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
         }
 
         await RemoveBelowAsync(number - RetainedTerms);
-        return new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchor) { PreviousTermReleased = last.Record is { Released: true } ? true : null };
+        return new Grant(new Term(candidacy.Election, candidacy.Id, record.Token), anchor)
+        {
+            PreviousTermReleased = last.Record is { Released: true } ? true : null,
+        };
     }
 
     /// <summary>Rewrites the file of a term if it is still the latest.</summary>
@@ -151,9 +155,11 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
 
     private async Task<bool> RewriteAsync(Task before, Term term, Func<TermRecord, TermRecord> change)
     {
-        await before.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        await before.ConfigureAwait(
+            ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         var number = await HighestAsync();
-        if (TermRecord.Parse(await folder.ReadAsync(NameOf(number)) ?? string.Empty) is not { } record || !record.IsHeldUnder(term))
+        if (TermRecord.Parse(await folder.ReadAsync(NameOf(number)) ?? string.Empty) is not { } record ||
+            !record.IsHeldUnder(term))
             return false;
         await folder.ReplaceAsync(NameOf(number), (change(record) with { Version = record.Version + 1 }).ToText());
         return await IsHighestAsync(number);
@@ -173,7 +179,9 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
             var stored = (await TokensAsync()).DefaultIfEmpty().Max();
             var now = clock.GetUtcNow();
             var token = FencingToken.NextAt(stored, candidacy.HighestToken, now);
-            var record = new TermRecord(1, token, candidacy.Id.NodeId, candidacy.Id.Incarnation, candidacy.Address, candidacy.LeaseDuration, now);
+            var record = new TermRecord(
+                1, token, candidacy.Id.NodeId, candidacy.Id.Incarnation, candidacy.Address, candidacy.LeaseDuration,
+                now);
             text = record.ToText();
             await file.WriteAsync(text);
             return record;
@@ -205,14 +213,19 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
     /// <summary>
     /// Also probes the next number directly, because a listing can miss files while the folder changes.
     /// </summary>
-    private async ValueTask<bool> IsHighestAsync(long number) => await HighestAsync() == number && !await folder.ExistsAsync(NameOf(number + 1));
+    private async ValueTask<bool> IsHighestAsync(long number) =>
+        await HighestAsync() == number && !await folder.ExistsAsync(NameOf(number + 1));
 
     private async ValueTask<bool> IsOnlyAsync(long number) => (await NumbersAsync()).All(n => n == number);
 
     private async ValueTask<long> HighestAsync() => (await NumbersAsync()).DefaultIfEmpty().Max();
 
     private async ValueTask<IEnumerable<long>> NumbersAsync() => (await folder.ListAsync(Extension))
-        .Select(n => long.TryParse(Path.GetFileNameWithoutExtension(n), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0)
+        .Select(n =>
+            long.TryParse(
+                Path.GetFileNameWithoutExtension(n), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                ? number
+                : 0)
         .Where(n => n > 0);
 
     private static string NameOf(long number) => number.ToString("D16", CultureInfo.InvariantCulture) + Extension;

@@ -36,7 +36,8 @@ internal sealed record TermRecord(
     /// Returns null if the file's creator died or was suspended before writing it. Such a file grants no lease, and
     /// each observer waits its own lease duration before replacing it.
     /// </summary>
-    public static TermRecord? Parse(string text) => UntrustedJson.Parse(text, FileJson.Default.TermRecord) is { Lease.Ticks: > 0 } record ? record : null;
+    public static TermRecord? Parse(string text) =>
+        UntrustedJson.Parse(text, FileJson.Default.TermRecord) is { Lease.Ticks: > 0 } record ? record : null;
 
     public string ToText() => JsonSerializer.Serialize(this, FileJson.Default.TermRecord);
 }

@@ -26,7 +26,8 @@ internal sealed class WaitQueue(ILeaseFolder folder)
         }
 
         throw new StoreUnavailableException(
-            $"this node's queue file in the election folder was deleted {MaxAttempts} times while it was being created. " +
+            $"this node's queue file in the election folder was deleted {MaxAttempts} times while " +
+            "it was being created. " +
             "Check whether another application deletes files there.");
     }
 

@@ -18,7 +18,8 @@ public static class InProcessElectionExtensions
     {
         ArgumentNullException.ThrowIfNull(election);
         return store is null
-            ? election.UseStore(_ => new InProcessStore(BootClock.Instance, name => ElectionTelemetry.SightingDropped(name, "memory")))
+            ? election.UseStore(_ =>
+                new InProcessStore(BootClock.Instance, name => ElectionTelemetry.SightingDropped(name, "memory")))
             : election.UseStore(store);
     }
 }

@@ -28,7 +28,10 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
     {
         _clock = clock;
         _timer = clock.CreateTimer(
-            static lease => ((InProcessLease)lease!).CatchUp(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static lease => ((InProcessLease)lease!).CatchUp(),
+            this,
+            Timeout.InfiniteTimeSpan,
+            Timeout.InfiniteTimeSpan);
     }
 
     public int WaiterCount
@@ -41,10 +44,16 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
     }
 
     /// <summary>The current state. An expired lease is reported as free even if the expiry timer is late.</summary>
-    public Sighting Newest => _state is var state && state.Leader is not null && _clock.GetTimestamp() >= state.EndsAt ? new Sighting(null, state.EndsAt) : state;
+    public Sighting Newest =>
+        _state is var state && state.Leader is not null && _clock.GetTimestamp() >= state.EndsAt
+            ? new Sighting(null, state.EndsAt)
+            : state;
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
-        LeaseWaiter.AcquireAsync(new InProcessQueueEntry(this, _clock, candidacy, Interlocked.Increment(ref _arrivals)), _clock, cancellationToken);
+        LeaseWaiter.AcquireAsync(
+            new InProcessQueueEntry(this, _clock, candidacy, Interlocked.Increment(ref _arrivals)),
+            _clock,
+            cancellationToken);
 
     /// <summary>
     /// Adds a waiter to the queue, or adds it again after it missed its reservation. Returns whether it may acquire the
@@ -177,7 +186,8 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
             Vacate(released: false);
         if (_reservedFor is not null && now >= _reservationEndsAt)
             _reservedFor = null;
-        if (_term is null && _reservedFor is null && _queue.FirstOrDefault(w => GetEarliestAcquireTime(w) <= now) is { } next)
+        if (_term is null && _reservedFor is null &&
+            _queue.FirstOrDefault(w => GetEarliestAcquireTime(w) <= now) is { } next)
         {
             _queue.Remove(next);
             _reservedFor = next;
@@ -185,14 +195,16 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
             next.Wake.Set();
         }
 
-        var due = _term is not null ? _state.EndsAt : _reservedFor is not null ? _reservationEndsAt : _queue.Min(w => (long?)GetEarliestAcquireTime(w));
+        var due = _term is not null ? _state.EndsAt
+            : _reservedFor is not null ? _reservationEndsAt : _queue.Min(w => (long?)GetEarliestAcquireTime(w));
         _timer.Change(due is { } at ? _clock.Until(at).ForTimer() : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>
     /// A waiter may acquire the lease if it has the reservation, or if it already holds the lease without knowing it.
     /// </summary>
-    private bool CanAcquire(InProcessQueueEntry waiter) => _term is null ? _reservedFor == waiter : _term.Candidate == waiter.Candidacy.Id;
+    private bool CanAcquire(InProcessQueueEntry waiter) =>
+        _term is null ? _reservedFor == waiter : _term.Candidate == waiter.Candidacy.Id;
 
     private void Vacate(bool released)
     {
@@ -207,5 +219,6 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
     }
 
     /// <summary>Returns the timestamp from which the waiter may acquire a free lease.</summary>
-    private long GetEarliestAcquireTime(InProcessQueueEntry waiter) => waiter.Candidacy.LostUntil(_clock, token => token >= _firstToken && token <= _lastToken);
+    private long GetEarliestAcquireTime(InProcessQueueEntry waiter) =>
+        waiter.Candidacy.LostUntil(_clock, token => token >= _firstToken && token <= _lastToken);
 }

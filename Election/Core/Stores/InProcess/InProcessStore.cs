@@ -17,7 +17,8 @@ namespace AspireElection.Stores.InProcess;
 /// Called with the name of the election for each <see cref="Sighting"/> that is dropped because an observer is too
 /// slow. Must not block.
 /// </param>
-public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null) : IElectionStore, IStoreCapabilities
+public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null)
+    : IElectionStore, IStoreCapabilities
 {
     /// <summary>Initializes a new instance that uses the system's boot clock.</summary>
     public InProcessStore()
@@ -154,7 +155,10 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     private Election GetElection(string name)
     {
         ObjectDisposedException.ThrowIf(_disposed, this);
-        return _elections.GetOrAdd(name, static (_, state) => new Election(state.clock, new InProcessLease(state.clock), state.dropped), (clock, dropped));
+        return _elections.GetOrAdd(
+            name,
+            static (_, state) => new Election(state.clock, new InProcessLease(state.clock), state.dropped),
+            (clock, dropped));
     }
 
     private sealed class Election(TimeProvider clock, InProcessLease lease, Action<string>? dropped)

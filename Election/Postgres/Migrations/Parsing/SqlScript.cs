@@ -6,7 +6,8 @@ namespace AspireElection.Jobs;
 /// <param name="Migration">The file.</param>
 /// <param name="Statements">The statements to send.</param>
 /// <param name="IsTransactional">False if the file has the <see cref="Marker"/>.</param>
-internal sealed partial record SqlScript(SqlMigration Migration, IReadOnlyList<SqlStatement> Statements, bool IsTransactional)
+internal sealed partial record SqlScript(
+    SqlMigration Migration, IReadOnlyList<SqlStatement> Statements, bool IsTransactional)
 {
     public const string Marker = "-- aspire-election:no-transaction";
 
@@ -42,23 +43,30 @@ internal sealed partial record SqlScript(SqlMigration Migration, IReadOnlyList<S
     /// </summary>
     private static bool IsIgnored(SqlStatement statement) =>
         statement.Is("SET CLIENT_ENCODING") || statement.Is("SET NAMES")
-        || statement.Text.StartsWith(@"\restrict ", StringComparison.Ordinal) || statement.Text.StartsWith(@"\unrestrict ", StringComparison.Ordinal);
+        || statement.Text.StartsWith(@"\restrict ", StringComparison.Ordinal)
+        || statement.Text.StartsWith(@"\unrestrict ", StringComparison.Ordinal);
 
     private static string? ProblemOf(SqlStatement statement, bool isTransactional) =>
         statement.Text.StartsWith('\\') ? "psql commands are not supported. Remove the line"
-        : (statement.Is("ROLLBACK") && !statement.Has("TO")) || statement.Is("ABORT") || statement.Is("PREPARE TRANSACTION") || statement.Is("COMMIT PREPARED")
+        : (statement.Is("ROLLBACK") && !statement.Has("TO")) || statement.Is("ABORT") ||
+            statement.Is("PREPARE TRANSACTION") || statement.Is("COMMIT PREPARED")
             ? "a file is committed as a whole, so it cannot roll back or prepare a transaction. Remove the statement"
         : !isTransactional ? null
-        : statement.BeginsTransaction && (statement.Has("SERIALIZABLE") || statement.Has("REPEATABLE") || statement.Has("ONLY"))
+        : statement.BeginsTransaction &&
+            (statement.Has("SERIALIZABLE") || statement.Has("REPEATABLE") || statement.Has("ONLY"))
             ? $"a file runs in one transaction of the default mode. {MarkerAdvice}"
         : IsNonTransactional(statement) ? $"this statement cannot run inside a transaction. {MarkerAdvice}"
         : null;
 
     private static bool IsNonTransactional(SqlStatement statement) =>
-        (statement.Has("CONCURRENTLY") && (statement.Has("INDEX CONCURRENTLY") || statement.Is("REINDEX") || statement.Has("DETACH PARTITION")))
-        || statement.Is("VACUUM") || statement.Is("ALTER SYSTEM") || statement.Is("CREATE DATABASE") || statement.Is("DROP DATABASE");
+        (statement.Has("CONCURRENTLY")
+            && (statement.Has("INDEX CONCURRENTLY") || statement.Is("REINDEX") || statement.Has("DETACH PARTITION")))
+        || statement.Is("VACUUM") || statement.Is("ALTER SYSTEM") || statement.Is("CREATE DATABASE")
+        || statement.Is("DROP DATABASE");
 
     /// <summary>Matches the marker anywhere among the comment lines at the top of the file.</summary>
-    [GeneratedRegex(@"\A\uFEFF?\s*(--[^\n]*\n\s*)*--[ \t]*aspire-election:[ \t]*no-transaction\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"\A\uFEFF?\s*(--[^\n]*\n\s*)*--[ \t]*aspire-election:[ \t]*no-transaction\b",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex LeadingMarker();
 }

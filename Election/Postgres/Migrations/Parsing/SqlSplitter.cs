@@ -87,7 +87,8 @@ internal sealed partial class SqlSplitter
     private void ReadWord()
     {
         var start = _position;
-        while (_position < _sql.Length && (IsWordStart(_sql[_position]) || char.IsAsciiDigit(_sql[_position]) || _sql[_position] == '$'))
+        while (_position < _sql.Length &&
+            (IsWordStart(_sql[_position]) || char.IsAsciiDigit(_sql[_position]) || _sql[_position] == '$'))
             _position++;
         var word = _sql[start.._position].ToUpperInvariant();
         if (word == "E" && Rest.StartsWith("'"))
@@ -108,7 +109,8 @@ internal sealed partial class SqlSplitter
         _previousWord = word;
     }
 
-    private void SkipLine() => _position = Rest.IndexOfAny('\r', '\n') is >= 0 and var end ? _position + end : _sql.Length;
+    private void SkipLine() =>
+        _position = Rest.IndexOfAny('\r', '\n') is >= 0 and var end ? _position + end : _sql.Length;
 
     private void SkipComment()
     {
@@ -144,7 +146,10 @@ internal sealed partial class SqlSplitter
         if (_start >= 0)
         {
             var statement = new SqlStatement(_sql[_start..end], _keywords.ToString(), LineOf(_start));
-            _statements.Add(statement.Is("COPY") && statement.Has("FROM STDIN") ? statement with { CopyData = ReadCopyData() } : statement);
+            _statements.Add(
+                statement.Is("COPY") && statement.Has("FROM STDIN")
+                    ? statement with { CopyData = ReadCopyData() }
+                    : statement);
         }
 
         (_start, _previousWord) = (-1, "");

@@ -23,5 +23,6 @@ internal sealed record SqlStatement(string Text, string Keywords, int Line, stri
     /// Creates the command. The unused positional parameter makes Npgsql send the text unchanged. Without a parameter,
     /// Npgsql splits the text at semicolons, which breaks <c>BEGIN ATOMIC</c> bodies.
     /// </summary>
-    public NpgsqlBatchCommand ToCommand() => new(Text) { Parameters = { new NpgsqlParameter<bool> { TypedValue = true } } };
+    public NpgsqlBatchCommand ToCommand() =>
+        new(Text) { Parameters = { new NpgsqlParameter<bool> { TypedValue = true } } };
 }

@@ -27,7 +27,8 @@ public sealed class ProcessExitWatchTests : IDisposable
         // Bind under a temporary name and rename the file: disposing a socket deletes the bound path, whereas a killed
         // process leaves its socket file behind.
         _socket.Bind(LivenessSocket.EndPointOf(_socketName + "-"));
-        File.Move(LivenessSocket.EndPointOf(_socketName + "-").ToString(), LivenessSocket.EndPointOf(_socketName).ToString());
+        File.Move(
+            LivenessSocket.EndPointOf(_socketName + "-").ToString(), LivenessSocket.EndPointOf(_socketName).ToString());
     }
 
     public void Dispose()
@@ -66,7 +67,8 @@ public sealed class ProcessExitWatchTests : IDisposable
     [Theory]
     [InlineData("died")]
     [InlineData(null)]
-    public async Task A_node_granted_the_lease_before_its_watch_fires_distinguishes_a_crash_from_a_release(string? endReason)
+    public async Task A_node_granted_the_lease_before_its_watch_fires_distinguishes_a_crash_from_a_release(
+        string? endReason)
     {
         var process = StartSleepProcess();
         WriteProcessFile(ProcessIdentity.Of(process.Id));
@@ -74,7 +76,9 @@ public sealed class ProcessExitWatchTests : IDisposable
         _socket.Listen();
         using var folder = new LockFolder();
         await using var store = new FileStore(folder.Path, BootClock.Instance);
-        var held = await store.AcquireAsync(new Candidacy("jobs", new CandidateId("node-1", _socketName + _socketName), TimeSpan.FromMinutes(1)), default);
+        var held = await store.AcquireAsync(
+            new Candidacy("jobs", new CandidateId("node-1", _socketName + _socketName), TimeSpan.FromMinutes(1)),
+            default);
         await using var next = new Candidate("jobs", store, new ElectionOptions { NodeId = "node-2" });
         next.AddWork(_ => Task.CompletedTask);
         await next.StartAsync();
@@ -118,10 +122,14 @@ public sealed class ProcessExitWatchTests : IDisposable
         var child = int.Parse((await parent.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
         WriteProcessFile(ProcessIdentity.Of(child));
         // Until its exec, the shell would reap the child.
-        await Wait.UntilAsync(() => File.ReadAllText($"/proc/{parent.Id}/cmdline").StartsWith("sleep", StringComparison.Ordinal), "the shell has become sleep");
+        await Wait.UntilAsync(
+            () => File.ReadAllText($"/proc/{parent.Id}/cmdline").StartsWith("sleep", StringComparison.Ordinal),
+            "the shell has become sleep");
         using (var process = Process.GetProcessById(child))
             process.Kill();
-        await Wait.UntilAsync(() => File.ReadAllText($"/proc/{child}/stat").Contains(") Z ", StringComparison.Ordinal), "the child is a zombie");
+        await Wait.UntilAsync(
+            () => File.ReadAllText($"/proc/{child}/stat").Contains(") Z ", StringComparison.Ordinal),
+            "the child is a zombie");
         _socket.Dispose();
         Assert.True(await ProcessExitWatch.WaitForExitAsync(_socketName));
         Assert.True(Directory.Exists($"/proc/{child}"));
@@ -174,9 +182,11 @@ public sealed class ProcessExitWatchTests : IDisposable
     [InlineData("pod.7.0123456789abba9876543210", "0123456789ab")]
     [InlineData("../../../../../../etc/pass", null)]
     [InlineData("0123456789ABBA9876543210", null)]
-    public void An_incarnation_yields_a_socket_name_unless_it_is_malformed_or_from_an_older_version(string incarnation, string? socketName) => Assert.Equal(socketName, LivenessSocket.NameIn(incarnation));
+    public void An_incarnation_yields_a_socket_name_unless_it_is_malformed_or_from_an_older_version(
+        string incarnation, string? socketName) => Assert.Equal(socketName, LivenessSocket.NameIn(incarnation));
 
-    private void WriteProcessFile(ProcessIdentity process) => File.WriteAllText(LivenessSocket.OwnerFilePath(_socketName), process.ToString());
+    private void WriteProcessFile(ProcessIdentity process) =>
+        File.WriteAllText(LivenessSocket.OwnerFilePath(_socketName), process.ToString());
 
     private Process StartSleepProcess() => Start("sleep", "600");
 

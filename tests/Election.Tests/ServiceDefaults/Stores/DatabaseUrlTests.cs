@@ -8,9 +8,12 @@ public sealed class DatabaseUrlTests
     [Theory]
     [InlineData("postgres://u:p%40s%2Fs@db.example:6543/my%20db?sslmode=verify-full&application_name=x")]
     [InlineData("postgresql://u:p%40s%2Fs@db.example:6543/my%20db?sslmode=verify-full&application_name=x")]
-    [InlineData("host=db.example port=6543 user=u password='p@s/s' dbname='my db' sslmode=verify-full application_name=x")]
-    [InlineData(@"host = db.example port=6543 user=u password=p@s/s dbname=my\ db sslmode=verify-full application_name=x")]
-    [InlineData("Host=db.example;Port=6543;Username=u;Password=p@s/s;Database=my db;SSL Mode=VerifyFull;Application Name=x")]
+    [InlineData(
+        "host=db.example port=6543 user=u password='p@s/s' dbname='my db' sslmode=verify-full application_name=x")]
+    [InlineData(
+        @"host = db.example port=6543 user=u password=p@s/s dbname=my\ db sslmode=verify-full application_name=x")]
+    [InlineData(
+        "Host=db.example;Port=6543;Username=u;Password=p@s/s;Database=my db;SSL Mode=VerifyFull;Application Name=x")]
     public void All_formats_produce_the_same_settings(string text)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
@@ -40,8 +43,11 @@ public sealed class DatabaseUrlTests
 
     // Hosting providers and libpq tools add these parameters to connection strings.
     [Theory]
-    [InlineData("postgres://u@h/db?sslmode=require&channel_binding=require&gssencmode=disable&sslnegotiation=direct&keepalives=1&keepalives_idle=30")]
-    [InlineData("keepalives=1 keepalives_interval=10 keepalives_count=3 tcp_user_timeout=5000 host=h user=u dbname=db sslmode=require channel_binding=require gssencmode=disable sslnegotiation=direct")]
+    [InlineData(
+        "postgres://u@h/db?sslmode=require&channel_binding=require&gssencmode=disable&sslnegotiation=direct&keepalives=1&keepalives_idle=30")]
+    [InlineData(
+        "keepalives=1 keepalives_interval=10 keepalives_count=3 tcp_user_timeout=5000 host=h user=u dbname=db " +
+        "sslmode=require channel_binding=require gssencmode=disable sslnegotiation=direct")]
     public void Libpq_parameters_are_translated_and_keep_alive_parameters_are_ignored(string text)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
@@ -68,7 +74,8 @@ public sealed class DatabaseUrlTests
     [InlineData("pgbouncer=true", "")]
     [InlineData("connection_limit=5", "Maximum Pool Size=5")]
     [InlineData("sslmode=no-verify", "SSL Mode=Require")]
-    public void Parameters_of_other_clients_are_mapped_to_their_Npgsql_equivalents(string parameter, string equivalent) => Assert.Equal(
+    public void Parameters_of_other_clients_are_mapped_to_their_Npgsql_equivalents(
+        string parameter, string equivalent) => Assert.Equal(
         new NpgsqlConnectionStringBuilder($"Username=u;Password=p;Host=h;Database=db;{equivalent}").ConnectionString,
         DatabaseUrl.Parse($"postgres://u:p@h/db?{parameter}", out _));
 

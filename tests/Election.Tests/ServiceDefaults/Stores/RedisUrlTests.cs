@@ -5,7 +5,8 @@ namespace AspireElection.ServiceDefaults.Stores;
 public sealed class RedisUrlTests
 {
     [Fact]
-    public void A_configuration_string_whose_password_looks_like_a_URL_is_not_a_URL() => Assert.False(RedisUrl.IsUrl("h:6379,password=a://b"));
+    public void A_configuration_string_whose_password_looks_like_a_URL_is_not_a_URL() =>
+        Assert.False(RedisUrl.IsUrl("h:6379,password=a://b"));
 
     [Theory]
     [InlineData("redis://h", "h:6379")]

@@ -12,7 +12,11 @@ internal static class Exploration
     /// The rotation of stores. File histories are the slowest, because each file operation is a request, so they occur
     /// less often.
     /// </summary>
-    private static readonly StoreKind[] s_kinds = [StoreKind.LeaseDuration, StoreKind.Session, StoreKind.LeaseDuration, StoreKind.Session, StoreKind.Folder, StoreKind.Queue];
+    private static readonly StoreKind[] s_kinds =
+    [
+        StoreKind.LeaseDuration, StoreKind.Session, StoreKind.LeaseDuration, StoreKind.Session, StoreKind.Folder,
+        StoreKind.Queue,
+    ];
 
     /// <summary>Returns the store that a seed uses by default.</summary>
     public static StoreKind KindOf(ulong seed) => s_kinds[seed % (ulong)s_kinds.Length];
@@ -25,7 +29,13 @@ internal static class Exploration
     /// Runs consecutive seeds until the count, the time limit or the maximum number of failures is reached.
     /// </summary>
     public static ExplorationResult Explore(
-        ulong firstSeed, int count, TimeSpan limit, int threads, StoreKind? storeKind = null, WorldMutant mutant = WorldMutant.None, int maxFailures = MaxFailures)
+        ulong firstSeed,
+        int count,
+        TimeSpan limit,
+        int threads,
+        StoreKind? storeKind = null,
+        WorldMutant mutant = WorldMutant.None,
+        int maxFailures = MaxFailures)
     {
         var result = new ExplorationResult();
         var watch = Stopwatch.StartNew();
@@ -43,7 +53,8 @@ internal static class Exploration
 
         void Work()
         {
-            while (watch.Elapsed < limit && result.Failures.Count < maxFailures && Interlocked.Increment(ref next) is var index && index < count)
+            while (watch.Elapsed < limit && result.Failures.Count < maxFailures &&
+                Interlocked.Increment(ref next) is var index && index < count)
             {
                 var seed = firstSeed + (ulong)index;
                 var history = new History(PlanGenerator.Generate(seed, storeKind ?? KindOf(seed), mutant));

@@ -17,7 +17,8 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     /// other tests.
     /// </remarks>
     [Fact]
-    public void Random_histories_satisfy_every_invariant() => Explore(output, TimingBounds.Enforced ? DefaultCount : FromEnvironment("HISTORIES", DefaultCount));
+    public void Random_histories_satisfy_every_invariant() =>
+        Explore(output, TimingBounds.Enforced ? DefaultCount : FromEnvironment("HISTORIES", DefaultCount));
 
     [Theory]
     [InlineData(39090, StoreKind.LeaseDuration)]
@@ -84,8 +85,11 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     {
         // The default run leaves one core to the concurrent tests, which hold real leases.
         var threads = count > DefaultCount ? 2 : 1;
-        var storeKind = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store ? Enum.Parse<StoreKind>(store) : (StoreKind?)null;
-        var result = Exploration.Explore(FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, storeKind);
+        var storeKind = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store
+            ? Enum.Parse<StoreKind>(store)
+            : (StoreKind?)null;
+        var result = Exploration.Explore(
+            FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, storeKind);
         output.WriteLine(result.ToString());
         if (result.Failures is not [var failure, ..])
         {
@@ -104,5 +108,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     }
 
     internal static ulong FromEnvironment(string name, ulong defaultValue) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : defaultValue;
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
+            ? ulong.Parse(text, CultureInfo.InvariantCulture)
+            : defaultValue;
 }

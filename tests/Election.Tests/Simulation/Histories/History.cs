@@ -13,7 +13,8 @@ internal sealed class History
     private const int MaxStepsPerInstant = 20_000;
     private const int MaxSteps = 3_000_000;
 
-    private static readonly string[] s_elections = [Election, .. Enumerable.Range(1, MaxSideElections).Select(i => $"side-{i}")];
+    private static readonly string[] s_elections =
+        [Election, .. Enumerable.Range(1, MaxSideElections).Select(i => $"side-{i}")];
 
     private readonly Plan _plan;
     private readonly SeededRandom _order;
@@ -40,7 +41,8 @@ internal sealed class History
             _ => throw new ArgumentOutOfRangeException(nameof(plan), plan.Kind, null),
         };
         Register = new FencedRegister(this);
-        Nodes = [.. plan.Nodes.Select((node, index) => new Node(this, plan, node, index, random.Fork((ulong)index + 10)))];
+        Nodes =
+            [.. plan.Nodes.Select((node, index) => new Node(this, plan, node, index, random.Fork((ulong)index + 10)))];
         _checkers = Checker.All(this);
         if (plan.SideElectionCount == 0)
             return;
@@ -147,7 +149,8 @@ internal sealed class History
     /// <summary>Ends the history after the current step.</summary>
     public void End() => _hasEnded = true;
 
-    public void FailOnThreadEscape(string stackTrace) => Fail("OneThread", $"code ran outside the simulation thread: {stackTrace}");
+    public void FailOnThreadEscape(string stackTrace) =>
+        Fail("OneThread", $"code ran outside the simulation thread: {stackTrace}");
 
     /// <summary>Records that the store lost acknowledged state, which permits two leaders for a limited time.</summary>
     /// <param name="cause">A description of the cause.</param>
@@ -164,8 +167,10 @@ internal sealed class History
         DataLosses.Add((Time.Now, notified));
         foreach (var node in Nodes)
         {
-            if (node is { Candidate: { } candidate, Host: { } host } && candidate.Snapshot() is { IsLeader: false, Leader: { } leader } seen)
-                TermsSeenAtDataLoss.Add((host, Time.Now, leader.Term, Time.Now + host.Clock.InTrueTime(seen.LeaseRemaining.Ticks)));
+            if (node is { Candidate: { } candidate, Host: { } host } &&
+                candidate.Snapshot() is { IsLeader: false, Leader: { } leader } seen)
+                TermsSeenAtDataLoss.Add(
+                    (host, Time.Now, leader.Term, Time.Now + host.Clock.InTrueTime(seen.LeaseRemaining.Ticks)));
         }
     }
 
@@ -240,7 +245,8 @@ internal sealed class History
     }
 
     /// <summary>Whether the store lost acknowledged state after it granted the older of two terms.</summary>
-    public bool IsOverlapAllowed(Leadership one, Leadership other) => Math.Min(GrantTimeOf(one), GrantTimeOf(other)) is var first && StateLosses.Exists(b => b.At >= first);
+    public bool IsOverlapAllowed(Leadership one, Leadership other) =>
+        Math.Min(GrantTimeOf(one), GrantTimeOf(other)) is var first && StateLosses.Exists(b => b.At >= first);
 
     private long GrantTimeOf(Leadership held) => Periods.Find(r => r.Leadership == held)?.GrantedAt ?? Time.Now;
 
@@ -311,7 +317,9 @@ internal sealed class History
         {
             if (++Steps > MaxSteps || ++stepsInInstant > MaxStepsPerInstant)
             {
-                Fail("TimeAdvances", $"{Steps} steps, {stepsInInstant} of them at {Time.Now}: some code is in a busy loop");
+                Fail(
+                    "TimeAdvances",
+                    $"{Steps} steps, {stepsInInstant} of them at {Time.Now}: some code is in a busy loop");
                 return;
             }
 

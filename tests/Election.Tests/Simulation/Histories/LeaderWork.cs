@@ -116,7 +116,8 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRa
         {
             await SendAndWaitAsync(held, name);
         }
-        catch (Exception exception) when (exception is StaleTermException or StoreUnavailableException or TimeoutException)
+        catch (Exception exception)
+            when (exception is StaleTermException or StoreUnavailableException or TimeoutException)
         {
             // The write was rejected or lost. The checkers only consider writes that the register accepted.
         }
@@ -128,7 +129,8 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRa
             .WaitAsync(plan.LeaseDuration, _host.Clock);
     }
 
-    private sealed record Job(string Name, JobSchedule Schedule, Func<JobContext, CancellationToken, Task<JobOutcome>> Run) : ILeaderJob
+    private sealed record Job(
+        string Name, JobSchedule Schedule, Func<JobContext, CancellationToken, Task<JobOutcome>> Run) : ILeaderJob
     {
         public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) => Run(context, stopping);
     }

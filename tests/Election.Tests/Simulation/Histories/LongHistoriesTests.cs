@@ -6,5 +6,6 @@ namespace AspireElection.Tests.Simulation.Histories;
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Many_histories_satisfy_every_invariant() => HistoriesTests.Explore(output, HistoriesTests.FromEnvironment("HISTORIES", 20_000));
+    public void Many_histories_satisfy_every_invariant() =>
+        HistoriesTests.Explore(output, HistoriesTests.FromEnvironment("HISTORIES", 20_000));
 }

@@ -20,7 +20,10 @@ internal static class MutationEntryPoint
         for (var i = 0; i < count && stopwatch.Elapsed.TotalSeconds < secondsLimit; i++)
         {
             var seed = firstSeed + (ulong)i;
-            if (Exploration.Run(seed, storeKind.Length == 0 ? Exploration.KindOf(seed) : Enum.Parse<StoreKind>(storeKind), worldMutant) is { } failure)
+            if (Exploration.Run(
+                seed,
+                storeKind.Length == 0 ? Exploration.KindOf(seed) : Enum.Parse<StoreKind>(storeKind),
+                worldMutant) is { } failure)
                 return $"{failure.Checker}|{seed}|{failure.Message.ReplaceLineEndings(" ")}";
         }
 

@@ -83,8 +83,17 @@ internal sealed class Node
         host.Clock.WallOffset = TimeSpan.FromTicks(WallOffset);
         Host = host;
         StartedAt = _history.Time.Now;
-        Connection = new Connection(_history, host, _history.Server, new NetworkConditions(random.Fork(2), _plan.BaseLatency, retransmits: _plan.Kind != StoreKind.LeaseDuration));
-        RegisterConnection = new Connection(_history, host, _history.Register, new NetworkConditions(random.Fork(3), _plan.BaseLatency, retransmits: false));
+        Connection = new Connection(
+            _history,
+            host,
+            _history.Server,
+            new NetworkConditions(
+                random.Fork(2), _plan.BaseLatency, retransmits: _plan.Kind != StoreKind.LeaseDuration));
+        RegisterConnection = new Connection(
+            _history,
+            host,
+            _history.Register,
+            new NetworkConditions(random.Fork(3), _plan.BaseLatency, retransmits: false));
         FaultActions.ApplyActiveFaults(_history, this);
         host.Post(_ => StartCandidates(host, random.Fork(4)), null);
     }
@@ -154,7 +163,10 @@ internal sealed class Node
         if (CurrentPeriod?.Leadership == held)
             return;
         EndPeriod();
-        CurrentPeriod = new LeadershipPeriod(this, held, _history.Time.Now) { GrantedAt = _history.GrantedAt.GetValueOrDefault(held.Token, _history.Time.Now) };
+        CurrentPeriod = new LeadershipPeriod(this, held, _history.Time.Now)
+        {
+            GrantedAt = _history.GrantedAt.GetValueOrDefault(held.Token, _history.Time.Now),
+        };
         _history.OnLeadershipStarted(CurrentPeriod);
     }
 
@@ -172,15 +184,23 @@ internal sealed class Node
         Work = new LeaderWork(_history, this, _plan, random);
         options.WhileLeading.Add(Work.WriteAsync);
         var candidate = new Candidate(Election, store, options, null, host.Clock, host.Threads, random);
-        var jobs = Work.Jobs().Select(job => new JobRun(job, store, candidate.Telemetry, host.Clock, host.Threads, NullLogger.Instance)).ToList();
-        candidate.AddWork(new LeaderJobs(jobs, store, host.Clock, _plan.LeaseDuration / 5, NullLogger.Instance).RunAsync);
+        var jobs = Work.Jobs()
+            .Select(job => new JobRun(job, store, candidate.Telemetry, host.Clock, host.Threads, NullLogger.Instance))
+            .ToList();
+        candidate.AddWork(
+            new LeaderJobs(jobs, store, host.Clock, _plan.LeaseDuration / 5, NullLogger.Instance).RunAsync);
         _candidates.Add(candidate);
         Candidate = candidate;
         _ = candidate.StartAsync();
-        Sides = [.. _history.Elections.Skip(1).Select((election, i) => StartSideCandidate(host, store, election, i + 1, random))];
+        Sides =
+        [
+            .. _history.Elections.Skip(1)
+                .Select((election, i) => StartSideCandidate(host, store, election, i + 1, random)),
+        ];
     }
 
-    private SideNode StartSideCandidate(Host host, IElectionStore store, string election, int offset, SeededRandom random)
+    private SideNode StartSideCandidate(
+        Host host, IElectionStore store, string election, int offset, SeededRandom random)
     {
         // Rotate the priorities so that one node does not lead all elections.
         var priority = _plan.Nodes[(Index + offset) % _plan.Nodes.Count].Priority;

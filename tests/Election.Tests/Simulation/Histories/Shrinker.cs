@@ -17,7 +17,8 @@ internal static class Shrinker
             for (var at = 0; at < failure.Plan.Faults.Count && runs < MaxRuns;)
             {
                 var fewer = failure.Plan.Faults.Where((_, i) => i < at || i >= at + chunk).ToList();
-                if (Try(failure.Plan with { Faults = fewer, FaultsEndAt = FaultsEndAt(failure.Plan, fewer) }) is { } smaller)
+                if (Try(failure.Plan with { Faults = fewer, FaultsEndAt = FaultsEndAt(failure.Plan, fewer) })
+                    is { } smaller)
                     failure = smaller;
                 else
                     at += chunk;

@@ -1,7 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>A node's candidate in a side election, which shares sessions with the main election.</summary>
-internal sealed class SideNode(History history, Node node, Host host, string election, int priority, Candidate candidate)
+internal sealed class SideNode(
+    History history, Node node, Host host, string election, int priority, Candidate candidate)
 {
     public Node Node => node;
 

@@ -11,10 +11,14 @@ public sealed class WorldMutantTests(ITestOutputHelper output)
     public void Each_mutant_of_the_simulated_environment_is_detected_by_a_checker()
     {
         var survivors = new List<string>();
-        foreach (var (mutant, store) in Enum.GetValues<WorldMutant>().Where(m => m != WorldMutant.None).Select(m => (m, StoreOf(m))))
+        foreach (var (mutant, store) in Enum.GetValues<WorldMutant>().Where(m => m != WorldMutant.None)
+            .Select(m => (m, StoreOf(m))))
         {
-            var result = Exploration.Explore(FirstSeedOf(mutant), MaxHistories, TimeSpan.FromMinutes(10), threads: 2, store, mutant, maxFailures: 1);
-            var outcome = result.Failures is [var failure, ..] ? $"{failure.Checker}, seed {failure.Plan.Seed}" : "survived";
+            var result = Exploration.Explore(
+                FirstSeedOf(mutant), MaxHistories, TimeSpan.FromMinutes(10), threads: 2, store, mutant, maxFailures: 1);
+            var outcome = result.Failures is [var failure, ..]
+                ? $"{failure.Checker}, seed {failure.Plan.Seed}"
+                : "survived";
             output.WriteLine($"{mutant,-28} {store,-8} {outcome,-40} {result.Histories} histories");
             if (result.Failures.Count == 0)
                 survivors.Add($"{mutant} {store}");
@@ -34,5 +38,6 @@ public sealed class WorldMutantTests(ITestOutputHelper output)
     };
 
     /// <summary>Returns the store to which the mutant applies, or null if it is independent of the store.</summary>
-    private static StoreKind? StoreOf(WorldMutant mutant) => mutant == WorldMutant.ReplyOfAnEarlierRequest ? StoreKind.LeaseDuration : null;
+    private static StoreKind? StoreOf(WorldMutant mutant) =>
+        mutant == WorldMutant.ReplyOfAnEarlierRequest ? StoreKind.LeaseDuration : null;
 }

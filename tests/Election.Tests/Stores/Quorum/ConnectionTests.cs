@@ -16,7 +16,13 @@ public sealed class ConnectionTests
         var (verified, refusal) = Handshake.VerifyClaim(message, nonce, Key, B);
         Assert.Equal((null, ConnectionRefusal.Key), (verified, refusal));
         // An acceptor with a different key cannot produce a valid acceptance either.
-        Assert.Equal(ConnectionRefusal.Key, Handshake.ReadVerdict(Handshake.Verdict(ConnectionRefusal.None, claim, nonce, Key), claim, nonce, new ClusterKey("the key of another one")));
+        Assert.Equal(
+            ConnectionRefusal.Key,
+            Handshake.ReadVerdict(
+                Handshake.Verdict(ConnectionRefusal.None, claim, nonce, Key),
+                claim,
+                nonce,
+                new ClusterKey("the key of another one")));
     }
 
     [Fact]
@@ -91,7 +97,8 @@ public sealed class ConnectionTests
         await Wait.UntilAsync(() => peers.Stores.Skip(1).All(s => s.RefusedConnections >= 2), "both are refused");
 
         var candidacy = new Candidacy("e", new CandidateId("p1", "x"), TimeSpan.FromSeconds(10));
-        await Assert.ThrowsAsync<TimeoutException>(() => outsider.AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(1)));
+        await Assert.ThrowsAsync<TimeoutException>(() =>
+            outsider.AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(1)));
         await peers.Stores[0].AcquireAsync(candidacy, default).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
     }
 
@@ -111,7 +118,10 @@ public sealed class ConnectionTests
     private static List<int> OpenAll(byte[] key, params byte[][] frames)
     {
         var receiving = new FrameSeal(key);
-        return [.. frames.Select(f => receiving.Open(f)).TakeWhile(f => f is not null).Select(f => (int)f!.Value.Span[0])];
+        return
+        [
+            .. frames.Select(f => receiving.Open(f)).TakeWhile(f => f is not null).Select(f => (int)f!.Value.Span[0]),
+        ];
     }
 
     private static PeerList List(string self, string ids = "a,b,c", params string[] initial) =>

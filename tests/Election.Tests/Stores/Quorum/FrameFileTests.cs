@@ -68,8 +68,18 @@ public sealed class FrameFileTests : IDisposable
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
-            log.Store(new Ready { HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)), TruncateFrom = 1, Entries = [Entry(1), Entry(2), Entry(3)] });
-            log.Store(new Ready { HardState = new HardState(8, null, TimeSpan.Zero), TruncateFrom = 3, Entries = [Entry(3, term: 8)] });
+            log.Store(new Ready
+            {
+                HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)),
+                TruncateFrom = 1,
+                Entries = [Entry(1), Entry(2), Entry(3)],
+            });
+            log.Store(new Ready
+            {
+                HardState = new HardState(8, null, TimeSpan.Zero),
+                TruncateFrom = 3,
+                Entries = [Entry(3, term: 8)],
+            });
         }
 
         using (var log = GroupLog.Open(FilePath, "a", "e"))
@@ -91,7 +101,12 @@ public sealed class FrameFileTests : IDisposable
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
-            log.Store(new Ready { HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)), TruncateFrom = 1, Entries = [Entry(1), Entry(2)] });
+            log.Store(new Ready
+            {
+                HardState = new HardState(7, "b", TimeSpan.FromSeconds(2)),
+                TruncateFrom = 1,
+                Entries = [Entry(1), Entry(2)],
+            });
             for (var term = 8; term < 20; term++)
                 log.Store(new Ready { HardState = new HardState(term, null, TimeSpan.Zero) });
         }

@@ -36,7 +36,9 @@ public sealed class LedgerTests : StoreTestBase
         _peers.Stores[1].IsIsolated = _peers.Stores[2].IsIsolated = static () => false;
         var accepted = (await Task.WhenAll(writes)).Count(t => t);
         Assert.InRange(accepted, 1, 5);
-        Assert.Equal(accepted, (await _peers.Stores[0].ReadAsync(Election, "key", default).AsTask().WaitAsync(WaitTimeout)).Count);
+        Assert.Equal(
+            accepted,
+            (await _peers.Stores[0].ReadAsync(Election, "key", default).AsTask().WaitAsync(WaitTimeout)).Count);
 
         async Task<bool> WriteAsync(int n)
         {

@@ -11,7 +11,10 @@ public sealed class LostStateTests
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(1);
 
     private readonly RaftState _peer = new(
-        new RaftSettings { Self = "b", Peers = ["a", "b", "c"] }, RestoredState.Empty with { HasLostState = true }, new Random(1), Start);
+        new RaftSettings { Self = "b", Peers = ["a", "b", "c"] },
+        RestoredState.Empty with { HasLostState = true },
+        new Random(1),
+        Start);
 
     [Fact]
     public void A_peer_that_lost_its_state_neither_votes_nor_campaigns()
@@ -34,7 +37,8 @@ public sealed class LostStateTests
         Deliver(new AppendEntries("a", "b", 7, 2, 7, [], 2, 0, TimeSpan.Zero, []));
         Deliver(new AppendEntries("a", "b", 7, 2, 7, [], 3, 3, LeaseDuration, []));
         Assert.True(_peer.HasLostState);
-        Assert.False(GetResponse<VoteResponse>(Start + (LeaseDuration * 2), new VoteRequest("c", "b", 8, 9, 7, -1)).Granted);
+        Assert.False(
+            GetResponse<VoteResponse>(Start + (LeaseDuration * 2), new VoteRequest("c", "b", 8, 9, 7, -1)).Granted);
     }
 
     [Fact]
@@ -42,9 +46,12 @@ public sealed class LostStateTests
     {
         Deliver(new AppendEntries("a", "b", 7, 0, 0, [Entry(1, 6), Entry(2, 7)], 2, 1, LeaseDuration, []));
         Assert.False(_peer.HasLostState);
-        Assert.False(GetResponse<VoteResponse>(Start + (LeaseDuration / 2), new VoteRequest("c", "b", 8, 9, 7, -1)).Granted);
-        Assert.False(GetResponse<VoteResponse>(Start + (LeaseDuration * 2), new VoteRequest("c", "b", 8, 1, 6, -1)).Granted);
-        Assert.True(GetResponse<VoteResponse>(Start + (LeaseDuration * 2), new VoteRequest("c", "b", 8, 2, 7, -1)).Granted);
+        Assert.False(
+            GetResponse<VoteResponse>(Start + (LeaseDuration / 2), new VoteRequest("c", "b", 8, 9, 7, -1)).Granted);
+        Assert.False(
+            GetResponse<VoteResponse>(Start + (LeaseDuration * 2), new VoteRequest("c", "b", 8, 1, 6, -1)).Granted);
+        Assert.True(
+            GetResponse<VoteResponse>(Start + (LeaseDuration * 2), new VoteRequest("c", "b", 8, 2, 7, -1)).Granted);
     }
 
     private static LogEntry Entry(long index, long term) => new(index, term, EntryKind.Command, [1]);

@@ -14,7 +14,8 @@ public sealed class MemberTableTests
         tables[0].RecordHeartbeat(new Member("e", gone, Role.Follower, 0, null, 0));
         tables[0].Leave(gone);
         tables[1].Merge(tables[0].Rows());
-        Assert.True(Assert.Single(tables[1].Rows()).IsTombstone, "a peer accepts a recent tombstone for an unknown member");
+        Assert.True(
+            Assert.Single(tables[1].Rows()).IsTombstone, "a peer accepts a recent tombstone for an unknown member");
         for (var minute = 1; minute <= 40; minute++)
         {
             // The peers restart in turn and receive the tombstone from each other, which restarts its retention period.

@@ -15,7 +15,8 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     private readonly Dictionary<string, Uri> _addresses;
 
-    private PeersInProcess(string folder, Dictionary<string, Uri> addresses) => (Folder, _addresses) = (folder, addresses);
+    private PeersInProcess(string folder, Dictionary<string, Uri> addresses) =>
+        (Folder, _addresses) = (folder, addresses);
 
     public string Folder { get; }
 
@@ -23,7 +24,8 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     public static async Task<PeersInProcess> StartAsync(int count, params string[] initial)
     {
-        var addresses = Enumerable.Range(1, count).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+        var addresses =
+            Enumerable.Range(1, count).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
         var peers = new PeersInProcess(Directory.CreateTempSubdirectory("quorum-").FullName, addresses);
         await peers.OpenAsync(initial);
         return peers;
@@ -73,7 +75,14 @@ internal sealed class PeersInProcess : IAsyncDisposable
         foreach (var id in _addresses.Keys)
         {
             var store = new QuorumStore(
-                new QuorumOptions { NodeId = id, Peers = _addresses, DataDirectory = Folder, ClusterKey = Key, InitialLeaders = initial },
+                new QuorumOptions
+                {
+                    NodeId = id,
+                    Peers = _addresses,
+                    DataDirectory = Folder,
+                    ClusterKey = Key,
+                    InitialLeaders = initial,
+                },
                 BootClock.Instance);
             Stores.Add(store);
             await ServeAsync(_addresses[id], store);

@@ -24,9 +24,12 @@ public sealed class PeersTests
         await peers.RestartAsync();
         var after = await Acquire(peers.Stores[1], "p2");
         Assert.True(after.Term.Token > before.Term.Token);
-        Assert.True(after.AnchoredAt >= stopped + LeaseDuration.ToTicksOf(BootClock.Instance), "a leader was elected during the lease that a restarted peer had promised");
+        Assert.True(
+            after.AnchoredAt >= stopped + LeaseDuration.ToTicksOf(BootClock.Instance),
+            "a leader was elected during the lease that a restarted peer had promised");
         Assert.Equal("value", (await peers.Stores[2].ReadAsync(Election, "key", default))["key"]);
-        await Assert.ThrowsAsync<StaleTermException>(() => peers.Stores[0].WriteAsync(before.Term, "key", "stale", default).AsTask());
+        await Assert.ThrowsAsync<StaleTermException>(() =>
+            peers.Stores[0].WriteAsync(before.Term, "key", "stale", default).AsTask());
     }
 
     [Fact]
@@ -60,15 +63,22 @@ public sealed class PeersTests
         var grant = await Acquire(peers.Stores[0], "p1");
         peers.Stores[0].IsIsolated = static () => true;
         using (var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(100)))
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => peers.Stores[0].RenewAsync(grant.Term, LeaseDuration, timeout.Token).AsTask());
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                peers.Stores[0].RenewAsync(grant.Term, LeaseDuration, timeout.Token).AsTask());
         var self = new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, 1);
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => peers.Stores[0].HeartbeatAsync(self, default).AsTask());
-        Assert.StartsWith("quorum: no majority: 1 of 3 peers reachable (p2, p3", error.Message, StringComparison.Ordinal);
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
+            peers.Stores[0].HeartbeatAsync(self, default).AsTask());
+        Assert.StartsWith(
+            "quorum: no majority: 1 of 3 peers reachable (p2, p3", error.Message, StringComparison.Ordinal);
         var next = await Acquire(peers.Stores[1], "p2", TimeSpan.FromSeconds(60));
         peers.Stores[0].IsIsolated = static () => false;
         await peers.Stores[0].HeartbeatAsync(self, default).AsTask().WaitAsync(Timeout);
-        Assert.Equal(RenewAnswer.Lost, await peers.Stores[0].RenewAsync(grant.Term, LeaseDuration, default).AsTask().WaitAsync(Timeout));
-        Assert.Equal(RenewAnswer.Renewed, await peers.Stores[1].RenewAsync(next.Term, TimeSpan.FromSeconds(60), default).AsTask().WaitAsync(Timeout));
+        Assert.Equal(
+            RenewAnswer.Lost,
+            await peers.Stores[0].RenewAsync(grant.Term, LeaseDuration, default).AsTask().WaitAsync(Timeout));
+        Assert.Equal(
+            RenewAnswer.Renewed,
+            await peers.Stores[1].RenewAsync(next.Term, TimeSpan.FromSeconds(60), default).AsTask().WaitAsync(Timeout));
     }
 
     [Fact]
@@ -78,7 +88,8 @@ public sealed class PeersTests
         var waiting = peers.Stores[1].AcquireAsync(CreateCandidacy("p2", LeaseDuration), default).AsTask();
         var grant = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
         await peers.Stores[2].MakeEligibleAsync(Election, "p2", default).WaitAsync(Timeout);
-        await Assert.ThrowsAsync<ArgumentException>(() => peers.Stores[2].MakeEligibleAsync(Election, "nobody", default));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            peers.Stores[2].MakeEligibleAsync(Election, "nobody", default));
         Assert.False(waiting.IsCompleted);
         await peers.Stores[0].ReleaseAsync(grant.Term, default);
         Assert.Equal("p2", (await waiting.WaitAsync(Timeout)).Term.Candidate.NodeId);
@@ -91,7 +102,8 @@ public sealed class PeersTests
         await using var client = peers.Client();
         var grant = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
         await peers.Stores[0].WriteAsync(grant.Term, "key", "value", default);
-        await peers.Stores[0].HeartbeatAsync(new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, 1), default);
+        await peers.Stores[0]
+            .HeartbeatAsync(new Member(Election, grant.Term.Candidate, Role.Leader, 0, null, 1), default);
         await using var sightings = client.ObserveAsync(Election, default).GetAsyncEnumerator();
         Assert.True(await sightings.MoveNextAsync().AsTask().WaitAsync(Timeout));
         Assert.Equal(grant.Term.Token, sightings.Current.Leader?.Term);
@@ -129,7 +141,8 @@ public sealed class PeersTests
         Assert.StartsWith("quorum: no majority: 1 of 3 peers reachable", error.Message, StringComparison.Ordinal);
     }
 
-    private static Candidacy CreateCandidacy(string node, TimeSpan leaseDuration) => new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), leaseDuration);
+    private static Candidacy CreateCandidacy(string node, TimeSpan leaseDuration) =>
+        new(Election, new CandidateId(node, Guid.NewGuid().ToString("N")), leaseDuration);
 
     private static Task<Grant> Acquire(QuorumStore store, string node, TimeSpan? leaseDuration = null) =>
         store.AcquireAsync(CreateCandidacy(node, leaseDuration ?? LeaseDuration), default).AsTask().WaitAsync(Timeout);

@@ -28,7 +28,8 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
         _granting.Dispose();
     }
 
-    protected override Task<QuorumStore> CreateStoreAsync() => Task.FromResult(_peers.Stores[_created++ % _peers.Stores.Count]);
+    protected override Task<QuorumStore> CreateStoreAsync() =>
+        Task.FromResult(_peers.Stores[_created++ % _peers.Stores.Count]);
 
     protected override async Task<int> CountWaitingAsync(string election) =>
         (await Task.WhenAll(_peers.Stores.Select(s => s.CountWaitingAsync(election)))).Sum();

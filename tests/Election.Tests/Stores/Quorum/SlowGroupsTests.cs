@@ -31,13 +31,15 @@ public sealed class SlowGroupsTests : IAsyncDisposable
         foreach (var id in list.Keys)
         {
             _groups[id] = new Group(
-                "e", new PeerList(id, list, []), Path.Combine(_folder, id, "log"), BootClock.Instance, new Random(id[0]), message => _ = DeliverAsync(message), reporter);
+                "e", new PeerList(id, list, []), Path.Combine(_folder, id, "log"), BootClock.Instance,
+                new Random(id[0]), message => _ = DeliverAsync(message), reporter);
         }
 
         var candidacy = new Candidacy("e", new CandidateId("a", "1"), TimeSpan.FromSeconds(60));
         await _groups["a"].AcquireAsync(candidacy, default).WaitAsync(Timeout);
         _latency = Latency;
-        var response = await _groups["a"].ReadAsync(new LedgerQuery(IsLog: false, string.Empty), default).WaitAsync(Timeout);
+        var response =
+            await _groups["a"].ReadAsync(new LedgerQuery(IsLog: false, string.Empty), default).WaitAsync(Timeout);
         Assert.Equal(LedgerOutcome.Done, response.Outcome);
     }
 

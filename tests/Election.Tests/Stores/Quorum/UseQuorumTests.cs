@@ -16,12 +16,15 @@ public sealed class UseQuorumTests
     public async Task Three_web_hosts_elect_a_leader_and_elect_another_when_it_stops()
     {
         using var folder = new LockFolder();
-        var peers = Enumerable.Range(1, 3).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+        var peers =
+            Enumerable.Range(1, 3).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
         var hosts = peers.Keys.Select(id => Build(id, peers, folder.Path)).ToList();
         try
         {
             await Task.WhenAll(hosts.Select(host => host.StartAsync()));
-            var campaigns = hosts.Select(host => host.Services.GetRequiredKeyedService<Candidate>("jobs").UntilLeadingAsync()).ToList();
+            var campaigns = hosts.Select(host =>
+                host.Services.GetRequiredKeyedService<Candidate>("jobs").UntilLeadingAsync())
+                .ToList();
             var first = await Task.WhenAny(campaigns).WaitAsync(Timeout);
             await hosts[campaigns.IndexOf(first)].StopAsync().WaitAsync(Timeout);
             var second = await Task.WhenAny(campaigns.Where(c => c != first)).WaitAsync(Timeout);
@@ -38,15 +41,20 @@ public sealed class UseQuorumTests
     public async Task A_wait_for_migrations_fails_before_the_host_listens_and_succeeds_afterwards()
     {
         using var folder = new LockFolder();
-        var peers = Enumerable.Range(1, 2).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+        var peers =
+            Enumerable.Range(1, 2).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
         await using var first = Build("p1", peers, folder.Path, hasMigrations: true);
         await using var second = Build("p2", peers, folder.Path, hasMigrations: true);
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => first.GetElection("jobs").WaitForJobAsync("migrations").WaitAsync(Timeout));
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            first.GetElection("jobs").WaitForJobAsync("migrations").WaitAsync(Timeout));
         Assert.Contains("cannot elect until the host listens", refusal.Message, StringComparison.Ordinal);
 
         await Task.WhenAll(first.StartAsync(), second.StartAsync());
-        await Task.WhenAll(first.GetElection("jobs").WaitForJobAsync("migrations"), second.GetElection("jobs").WaitForJobAsync("migrations")).WaitAsync(TimeSpan.FromMinutes(1));
+        await Task.WhenAll(
+            first.GetElection("jobs").WaitForJobAsync("migrations"),
+            second.GetElection("jobs").WaitForJobAsync("migrations"))
+            .WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     /// <summary>Restarted peers cannot read the ledger of the migration election until it has a leader.</summary>
@@ -54,7 +62,8 @@ public sealed class UseQuorumTests
     public async Task Migrations_run_and_are_shown_after_all_peers_have_restarted()
     {
         using var folder = new LockFolder();
-        var peers = Enumerable.Range(1, 2).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
+        var peers =
+            Enumerable.Range(1, 2).ToDictionary(n => $"p{n}", _ => new Uri($"http://127.0.0.1:{FreePorts.Next()}"));
         for (var start = 1; start <= 2; start++)
         {
             await using var first = Build("p1", peers, folder.Path, hasMigrations: true);
@@ -63,7 +72,10 @@ public sealed class UseQuorumTests
 
             await first.GetElection("jobs").WaitForJobAsync("migrations").WaitAsync(TimeSpan.FromMinutes(1));
 
-            await Wait.UntilAsync(() => IsShownAsync(second.GetElection("jobs")), "the success is shown", within: TimeSpan.FromMinutes(1));
+            await Wait.UntilAsync(
+                () => IsShownAsync(second.GetElection("jobs")),
+                "the success is shown",
+                within: TimeSpan.FromMinutes(1));
             await Task.WhenAll(first.StopAsync(), second.StopAsync());
         }
 
@@ -71,7 +83,8 @@ public sealed class UseQuorumTests
         {
             try
             {
-                return await AspireElection.Jobs.JobState.ReadAllAsync(node.Store, node.Election, default) is [{ Job: "migrations", State: "done" }];
+                return await AspireElection.Jobs.JobState.ReadAllAsync(node.Store, node.Election, default)
+                    is [{ Job: "migrations", State: "done" }];
             }
             catch (StoreUnavailableException)
             {
@@ -85,15 +98,24 @@ public sealed class UseQuorumTests
     public async Task Two_peers_with_the_same_address_fail_host_startup()
     {
         using var folder = new LockFolder();
-        var peers = new Dictionary<string, Uri> { ["a"] = new("http://h:1"), ["b"] = new("http://H:1/"), ["c"] = new("http://h:2") };
+        var peers = new Dictionary<string, Uri>
+        {
+            ["a"] = new("http://h:1"),
+            ["b"] = new("http://H:1/"),
+            ["c"] = new("http://h:2"),
+        };
         var builder = WebApplication.CreateSlimBuilder();
         builder.AddElection("jobs").UseQuorum(Options("a", peers, folder.Path));
         await using var app = builder.Build();
         var error = await Assert.ThrowsAsync<ArgumentException>(() => app.StartAsync());
-        Assert.StartsWith("Peers has the address 'h:1' for 'a' and 'b'; allowed: a unique address for each peer", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Peers has the address 'h:1' for 'a' and 'b'; allowed: a unique address for each peer",
+            error.Message,
+            StringComparison.Ordinal);
     }
 
-    private static WebApplication Build(string id, Dictionary<string, Uri> peers, string folder, bool hasMigrations = false)
+    private static WebApplication Build(
+        string id, Dictionary<string, Uri> peers, string folder, bool hasMigrations = false)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls(peers[id].GetLeftPart(UriPartial.Authority));

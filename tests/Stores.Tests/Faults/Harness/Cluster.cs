@@ -79,7 +79,8 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task<Node> WaitForLeaderAsync(TimeSpan? within = null)
     {
         Node? leader = null;
-        await RunClock.UntilAsync(() => (leader = FindAgreedLeader()) is not null, within ?? ConvergenceTimeout, () => "all nodes to agree on one leader: " + Describe());
+        await RunClock.UntilAsync(() => (leader = FindAgreedLeader()) is not null, within ?? ConvergenceTimeout, () =>
+            "all nodes to agree on one leader: " + Describe());
         return leader!;
     }
 
@@ -96,12 +97,15 @@ internal sealed class Cluster : IAsyncDisposable
         LeadershipPeriod? next = null;
         // Wait longer than the bound, so that a slow recovery is measured instead of timing out.
         await RunClock.UntilAsync(
-            () => (next = FirstAfter(since, exceptTerm, oldTerm)) is not null, within + ConvergenceTimeout, () => "a node to lead again: " + Describe());
+            () => (next = FirstAfter(since, exceptTerm, oldTerm)) is not null,
+            within + ConvergenceTimeout,
+            () => "a node to lead again: " + Describe());
         var after = next!.Start > since ? next.Start - since : TimeSpan.Zero;
         var late = SchedulingDelay.Allowance(since, next.Start);
         return (next, after, after - late <= within ? null : string.Create(
             CultureInfo.InvariantCulture,
-            $"{fault}: recovered after {after.TotalMilliseconds:0} ms; the bound is {within.TotalMilliseconds:0} ms, plus {late.TotalMilliseconds:0} ms for measured scheduling delay"));
+            $"{fault}: recovered after {after.TotalMilliseconds:0} ms; the bound is {within.TotalMilliseconds:0} ms, " +
+            $"plus {late.TotalMilliseconds:0} ms for measured scheduling delay"));
     }
 
     /// <summary>
@@ -130,8 +134,11 @@ internal sealed class Cluster : IAsyncDisposable
     public async Task CheckJobsAsync(bool wiped = false)
     {
         string? problem = "the jobs were not checked";
-        for (var end = RunClock.Now + ConvergenceTimeout; problem is not null && RunClock.Now < end; await Task.Delay(20))
-            problem = await CheckJobStatesAsync(await WaitForLeaderAsync()) ?? (wiped ? null : await CheckRunOnceJobAsync()) ?? FindJobOnFollower();
+        for (var end = RunClock.Now + ConvergenceTimeout;
+            problem is not null && RunClock.Now < end;
+            await Task.Delay(20))
+            problem = await CheckJobStatesAsync(await WaitForLeaderAsync())
+                ?? (wiped ? null : await CheckRunOnceJobAsync()) ?? FindJobOnFollower();
         if (problem is not null)
             Recording.AddViolation(RunClock.Now, problem);
     }
@@ -159,7 +166,8 @@ internal sealed class Cluster : IAsyncDisposable
     {
         foreach (var (process, before, now) in Growth())
         {
-            if (now.Megabytes - before.Megabytes > MaxGrowth.Megabytes || now.Threads - before.Threads > MaxGrowth.Threads ||
+            if (now.Megabytes - before.Megabytes > MaxGrowth.Megabytes ||
+                now.Threads - before.Threads > MaxGrowth.Threads ||
                 now.Handles - before.Handles > MaxGrowth.Handles)
             {
                 Recording.AddViolation(RunClock.Now, $"{process} grew from {before} to {now}");
@@ -178,7 +186,8 @@ internal sealed class Cluster : IAsyncDisposable
 
     /// <summary>Describes the state of each node, for failure messages.</summary>
     public string Describe() => string.Join("; ", _nodes.Select(n =>
-        $"{n.Label}: {(n.IsRunning ? n.Process.IsFrozen ? "frozen" : n.Process.LastStatus?.ToString() ?? "no response" : "not running")}"));
+        $"{n.Label}: " +
+        $"{(n.IsRunning ? n.Process.IsFrozen ? "frozen" : n.Process.LastStatus?.ToString() ?? "no response" : "not running")}"));
 
     private void Add(string nodeId, string label)
     {
@@ -189,16 +198,24 @@ internal sealed class Cluster : IAsyncDisposable
     private (ProcessStartInfo Info, string[] Variables) CreateStartInfo(Node node)
     {
         var assembly = Path.Combine(AppContext.BaseDirectory, "FaultNode.dll");
-        var flags = $"--store {Testbed.Store} --lock-name {Testbed.Election} --node-id {node.NodeId} --status-line false " +
+        var flags = $"--store {Testbed.Store} --lock-name {Testbed.Election} " +
+            $"--node-id {node.NodeId} --status-line false " +
             $"--lease-duration {LeaseDuration.TotalMilliseconds}ms {Testbed.Flags}";
         return (
             Privileges.Start($"\"{assembly}\" {flags}"),
-            [.. Testbed.Variables(node.ProxyOrNull?.Port ?? 0), $"ELECTION_ADMIN_TOKEN={Node.AdminToken}", $"{Variables.Owner}={Environment.ProcessId}", .. _variables]);
+            [
+                .. Testbed.Variables(node.ProxyOrNull?.Port ?? 0),
+                $"ELECTION_ADMIN_TOKEN={Node.AdminToken}",
+                $"{Variables.Owner}={Environment.ProcessId}",
+                .. _variables,
+            ]);
     }
 
     private Node? FindAgreedLeader()
     {
-        var statuses = _nodes.Where(n => n.IsRunning && !n.Process.IsFrozen).Select(n => (Node: n, Status: n.Process.LastStatus)).ToList();
+        var statuses = _nodes.Where(n => n.IsRunning && !n.Process.IsFrozen)
+            .Select(n => (Node: n, Status: n.Process.LastStatus))
+            .ToList();
         if (statuses.Count == 0 || statuses.Any(a => a.Status is null) || statuses.Count(a => a.Status!.IsLeader) != 1)
             return null;
         var leader = statuses.Single(a => a.Status!.IsLeader);
@@ -226,17 +243,22 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>
     /// Describes a job that is running on a node other than the leader, or returns null if there is none.
     /// </summary>
-    private string? FindJobOnFollower() => Leader is { } leader && Recording.RunningJobs.FirstOrDefault(r => r.Process != leader.Process.Name) is { Process: { } other } run
-        ? $"the job still runs on {other} in term {run.Term}, but {leader.Process.Name} leads"
-        : null;
+    private string? FindJobOnFollower() =>
+        Leader is { } leader &&
+            Recording.RunningJobs.FirstOrDefault(r => r.Process != leader.Process.Name) is { Process: { } other } run
+            ? $"the job still runs on {other} in term {run.Term}, but {leader.Process.Name} leads"
+            : null;
 
     /// <summary>Returns the event lines that each node has printed since the given time.</summary>
-    public string EventsSince(TimeSpan from) => string.Join('\n', _nodes.Where(n => n.IsRunning).Select(n => n.Process.EventsSince(from)));
+    public string EventsSince(TimeSpan from) =>
+        string.Join('\n', _nodes.Where(n => n.IsRunning).Select(n => n.Process.EventsSince(from)));
 
     /// <summary>Waits until the run-once job has taken effect and is recorded as done.</summary>
     private async Task WaitForRunOnceJobAsync()
     {
-        for (var end = RunClock.Now + ConvergenceTimeout; await CheckRunOnceJobAsync(mustBeRecorded: true) is { } missing; await Task.Delay(20))
+        for (var end = RunClock.Now + ConvergenceTimeout;
+            await CheckRunOnceJobAsync(mustBeRecorded: true) is { } missing;
+            await Task.Delay(20))
         {
             if (RunClock.Now > end)
                 throw new TimeoutException(missing);
@@ -250,7 +272,10 @@ internal sealed class Cluster : IAsyncDisposable
         {
             await using var store = await Testbed.OpenStoreAsync();
             var key = JobState.KeyPrefix + new OnceJob().Name;
-            if (mustBeRecorded && !((await store.ReadAsync(Testbed.Election, key, CancellationToken.None)).TryGetValue(key, out var record) && JobState.FromJson(record)?.DoneVersion is not null))
+            if (mustBeRecorded &&
+                !((await store.ReadAsync(Testbed.Election, key, CancellationToken.None))
+                    .TryGetValue(key, out var record) &&
+                    JobState.FromJson(record)?.DoneVersion is not null))
                 return "the run-once job is not recorded as done";
             var effects = await store.ReadLogAsync(Testbed.Election, OnceJob.Log, CancellationToken.None);
             return effects.Count == 1 ? null : $"the run-once job took effect {effects.Count} times";
@@ -276,7 +301,8 @@ internal sealed class Cluster : IAsyncDisposable
                     job.GetProperty("job").GetString(), job.GetProperty("state").GetString()!,
                     job.GetProperty("lastTerm").GetInt64(), job.GetProperty("runs").GetInt64());
                 if (name == "writing" && (state != "running" || term != leader.Process.LastStatus?.Term))
-                    return $"the job 'writing' is '{state}' in term {term} while term {leader.Process.LastStatus?.Term} leads";
+                    return $"the job 'writing' is '{state}' in term {term} while term " +
+                        $"{leader.Process.LastStatus?.Term} leads";
                 if (name == "once" && state != "done")
                     return $"the job 'once' is '{state}' after {runs} runs";
                 if (name == "migrations" && Testbed.HasMigrations && state != "done")

@@ -24,7 +24,11 @@ internal sealed class EtcdTestbed : LedgerTestbed
         await base.StartAsync();
     }
 
-    public override IEnumerable<string> Variables(int port) => [$"ConnectionStrings__etcd=http://127.0.0.1:{port}", $"{FaultNodes.Variables.Register}={ValueRegister.CommandName}:"];
+    public override IEnumerable<string> Variables(int port) =>
+    [
+        $"ConnectionStrings__etcd=http://127.0.0.1:{port}",
+        $"{FaultNodes.Variables.Register}={ValueRegister.CommandName}:",
+    ];
 
     public override Task<IElectionStore> OpenStoreAsync() =>
         Task.FromResult<IElectionStore>(new EtcdStore(EtcdOptions.Parse(_server.ConnectionString), BootClock.Instance));

@@ -16,9 +16,12 @@ internal sealed partial record EventLine(TimeSpan At, string Kind, long Term)
     {
         if (Pattern().Match(line) is not { Success: true } match)
             return null;
-        var at = DateTime.Parse(match.Groups["time"].Value, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal);
+        var at =
+            DateTime.Parse(match.Groups["time"].Value, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal);
         return new EventLine(
-            RunClock.FromUtc(at), match.Groups["what"].Value, long.Parse(match.Groups["term"].Value, CultureInfo.InvariantCulture));
+            RunClock.FromUtc(at),
+            match.Groups["what"].Value,
+            long.Parse(match.Groups["term"].Value, CultureInfo.InvariantCulture));
     }
 
     [GeneratedRegex(@"^(?<time>[0-9T:.-]+Z) \S+ \[[^\]]+\] (?<what>[A-Z ]+[A-Z]) term=(?<term>[0-9]+)")]

@@ -38,7 +38,8 @@ internal sealed class JobRuns
     }
 
     /// <summary>Returns the runs that have started and not ended.</summary>
-    public IEnumerable<(string Process, long Term)> Open() => _runs.Where(r => r.To is null).Select(r => (r.Process, r.Term));
+    public IEnumerable<(string Process, long Term)> Open() =>
+        _runs.Where(r => r.To is null).Select(r => (r.Process, r.Term));
 
     /// <summary>
     /// Returns the overlaps between runs on different processes. The older run must have ended, because its last line
@@ -56,7 +57,11 @@ internal sealed class JobRuns
                 var from = older.From > newer.From ? older.From : newer.From;
                 var to = newer.To is { } ends && ends < oldEnds ? ends : oldEnds;
                 if (to > from)
-                    yield return (from, to, $"the job ran on {older.Process} in term {older.Term} and on {newer.Process} in term {newer.Term}");
+                    yield return (
+                        from,
+                        to,
+                        $"the job ran on {older.Process} in term {older.Term} and on " +
+                        $"{newer.Process} in term {newer.Term}");
             }
         }
     }

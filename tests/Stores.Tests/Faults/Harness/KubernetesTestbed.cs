@@ -25,7 +25,10 @@ internal sealed class KubernetesTestbed : LedgerTestbed
     }
 
     public override IEnumerable<string> Variables(int port) =>
-        [$"KUBECONFIG={KubernetesServer.Kubeconfig(_folder, port)}", $"{FaultNodes.Variables.Register}={ValueRegister.CommandName}:"];
+        [
+            $"KUBECONFIG={KubernetesServer.Kubeconfig(_folder, port)}",
+            $"{FaultNodes.Variables.Register}={ValueRegister.CommandName}:",
+        ];
 
     public override Task<IElectionStore> OpenStoreAsync() => Task.FromResult<IElectionStore>(_server.Store());
 

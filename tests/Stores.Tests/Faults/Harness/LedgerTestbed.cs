@@ -14,13 +14,18 @@ internal abstract class LedgerTestbed : Testbed
     public override async Task<IReadOnlyList<long>> ReadRegisterAsync()
     {
         if (Server is null)
-            return [.. (await _reader!.ReadLogAsync(Election, LedgerRegister.Log, CancellationToken.None)).Select(long.Parse)];
+            return
+            [
+                .. (await _reader!.ReadLogAsync(Election, LedgerRegister.Log, CancellationToken.None))
+                    .Select(long.Parse),
+            ];
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         return [.. (await _reader!.ReadAsync(Election, ValueRegister.Key, limit.Token)).Values.Select(long.Parse)];
     }
 
     public override bool IsUnavailable(Exception exception) =>
-        exception is StoreUnavailableException or OperationCanceledException or ObjectDisposedException or IOException or UnauthorizedAccessException;
+        exception is StoreUnavailableException or OperationCanceledException or ObjectDisposedException or IOException
+            or UnauthorizedAccessException;
 
     public override ValueTask DisposeAsync() => _reader?.DisposeAsync() ?? default;
 }

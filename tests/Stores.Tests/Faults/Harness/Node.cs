@@ -3,7 +3,12 @@ using System.Diagnostics;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>A node across restarts, with its start command and the proxy in front of its server.</summary>
-internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<Node, (ProcessStartInfo Info, string[] Variables)> start, Recording recording)
+internal sealed class Node(
+    string nodeId,
+    string label,
+    TcpProxy? proxy,
+    Func<Node, (ProcessStartInfo Info, string[] Variables)> start,
+    Recording recording)
     : IAsyncDisposable
 {
     public const string AdminToken = "admin-token-of-the-faults";
@@ -17,7 +22,8 @@ internal sealed class Node(string nodeId, string label, TcpProxy? proxy, Func<No
     public string Label => label;
 
     /// <summary>The proxy to the store's server. Throws if the store has no server.</summary>
-    public TcpProxy Proxy => proxy ?? throw new InvalidOperationException("This store has no server, so the node has no proxy.");
+    public TcpProxy Proxy =>
+        proxy ?? throw new InvalidOperationException("This store has no server, so the node has no proxy.");
 
     public TcpProxy? ProxyOrNull => proxy;
 

@@ -18,7 +18,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     private readonly WorkerProcess _process;
     private readonly Recording _recording;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = 1 }) { Timeout = Timeout.InfiniteTimeSpan };
+    private readonly HttpClient _http =
+        new(new SocketsHttpHandler { MaxConnectionsPerServer = 1 }) { Timeout = Timeout.InfiniteTimeSpan };
     private volatile ReportedStatus? _lastStatus;
     private Task _polling = Task.CompletedTask;
 
@@ -52,12 +53,15 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     /// <summary>Returns the event lines printed since the given time, for failure messages.</summary>
     public string EventsSince(TimeSpan from) => string.Join(
-        '\n', Output.Where(l => EventLine.Parse(l) is { } parsed && parsed.At >= from).TakeLast(40).Prepend($"{Name}:"));
+        '\n',
+        Output.Where(l => EventLine.Parse(l) is { } parsed && parsed.At >= from).TakeLast(40).Prepend($"{Name}:"));
 
     public int Id => _process.Id;
 
     public Task WaitUntilListeningAsync() => RunClock.UntilAsync(
-        () => Address is not null || HasExited, StartTimeout, () => $"{Name} to listen; its error output: {string.Join('\n', Errors)}");
+        () => Address is not null || HasExited,
+        StartTimeout,
+        () => $"{Name} to listen; its error output: {string.Join('\n', Errors)}");
 
     /// <summary>Sends SIGKILL and returns the time at which it was sent.</summary>
     public TimeSpan Kill()
@@ -186,6 +190,10 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
 
         if (HasExited && !IsExitExpected)
-            _recording.AddViolation(RunClock.Now, string.Create(CultureInfo.InvariantCulture, $"{Name} exited unexpectedly: {string.Join(' ', Errors.TakeLast(5))}"));
+            _recording.AddViolation(
+                RunClock.Now,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{Name} exited unexpectedly: {string.Join(' ', Errors.TakeLast(5))}"));
     }
 }

@@ -65,7 +65,8 @@ internal sealed class PostgresTestbed(bool failoverOnDisconnect = true) : Testbe
 
     public override async Task<IReadOnlyList<long>> ReadRegisterAsync()
     {
-        await using var command = Admin.CreateCommand("SELECT number, token FROM register WHERE number > $1 ORDER BY number LIMIT 10000");
+        await using var command =
+            Admin.CreateCommand("SELECT number, token FROM register WHERE number > $1 ORDER BY number LIMIT 10000");
         command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = _lastReadNumber });
         await using var reader = await command.ExecuteReaderAsync();
         var tokens = new List<long>();
@@ -78,7 +79,8 @@ internal sealed class PostgresTestbed(bool failoverOnDisconnect = true) : Testbe
         return tokens;
     }
 
-    public override bool IsUnavailable(Exception exception) => exception is NpgsqlException or TimeoutException or OperationCanceledException or ObjectDisposedException;
+    public override bool IsUnavailable(Exception exception) =>
+        exception is NpgsqlException or TimeoutException or OperationCanceledException or ObjectDisposedException;
 
     public async Task<T> QueryAsync<T>(string sql)
     {
@@ -98,5 +100,6 @@ internal sealed class PostgresTestbed(bool failoverOnDisconnect = true) : Testbe
         await _server.DisposeAsync();
     }
 
-    private static string ConnectionStringFor(int port) => $"Host=127.0.0.1;Port={port};Username={Role};Password=node;Database=election";
+    private static string ConnectionStringFor(int port) =>
+        $"Host=127.0.0.1;Port={port};Username={Role};Password=node;Database=election";
 }

@@ -12,7 +12,9 @@ internal static class Privileges
     /// </summary>
     public static ProcessStartInfo Start(string arguments)
     {
-        var bounded = Environment.IsPrivilegedProcess ? "setpriv --bounding-set -dac_override,-dac_read_search " : string.Empty;
+        var bounded = Environment.IsPrivilegedProcess
+            ? "setpriv --bounding-set -dac_override,-dac_read_search "
+            : string.Empty;
         var info = new ProcessStartInfo("/bin/sh");
         info.ArgumentList.Add("-c");
         info.ArgumentList.Add($"trap '' XFSZ; exec {bounded}dotnet {arguments}");

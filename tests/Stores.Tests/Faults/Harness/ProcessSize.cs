@@ -29,5 +29,6 @@ internal sealed record ProcessSize(double Megabytes, int Threads, int Handles)
         }
     }
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Megabytes:0} MB, {Threads} threads, {Handles} handles");
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Megabytes:0} MB, {Threads} threads, {Handles} handles");
 }

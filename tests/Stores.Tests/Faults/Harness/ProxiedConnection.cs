@@ -13,7 +13,8 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     /// <summary>The number of chunks in flight per direction at which the sender blocks.</summary>
     private const int MaxChunks = 32;
 
-    private readonly Socket _server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly Socket _server =
+        new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly CancellationTokenSource _closed = new();
     private volatile bool _nodeIsHalfOpen;
     private volatile bool _serverIsHalfOpen;
@@ -36,7 +37,8 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
             await await Task.WhenAny(up, down);
             await Task.WhenAll(up, down);
         }
-        catch (Exception exception) when (exception is SocketException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception exception)
+            when (exception is SocketException or OperationCanceledException or ObjectDisposedException)
         {
             // One side closed or the server refused the connection. Reset the other side as soon as traffic can pass.
             await WaitUntilUnblockedAsync(stopping);
@@ -108,7 +110,12 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     /// <param name="toIsHalfOpen">Whether the sender is gone and the receiver must not notice.</param>
     /// <param name="stop">Cancels forwarding.</param>
     private async Task PumpAsync(
-        Socket from, Socket to, Direction direction, Func<bool> fromIsHalfOpen, Func<bool> toIsHalfOpen, CancellationToken stop)
+        Socket from,
+        Socket to,
+        Direction direction,
+        Func<bool> fromIsHalfOpen,
+        Func<bool> toIsHalfOpen,
+        CancellationToken stop)
     {
         var chunks = Channel.CreateBounded<(byte[] Bytes, long ReadAt)>(MaxChunks);
         var delivering = DeliverAsync(chunks.Reader, to, direction, fromIsHalfOpen, stop);
@@ -140,7 +147,11 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     }
 
     private static async Task DeliverAsync(
-        ChannelReader<(byte[] Bytes, long ReadAt)> chunks, Socket to, Direction direction, Func<bool> isGone, CancellationToken stop)
+        ChannelReader<(byte[] Bytes, long ReadAt)> chunks,
+        Socket to,
+        Direction direction,
+        Func<bool> isGone,
+        CancellationToken stop)
     {
         await foreach (var (bytes, readAt) in chunks.ReadAllAsync(stop))
         {

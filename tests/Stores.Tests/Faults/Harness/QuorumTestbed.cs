@@ -16,7 +16,9 @@ internal sealed class QuorumTestbed(int peers) : LedgerTestbed
 
     public override string Store => "quorum";
 
-    public override string Flags => $"--data-dir \"{Folder}\" --peers {string.Join(',', _peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"))}";
+    public override string Flags =>
+        $"--data-dir \"{Folder}\" --peers " +
+        $"{string.Join(',', _peers.Select(p => $"{p.Key}={p.Value.GetLeftPart(UriPartial.Authority)}"))}";
 
     public override IEnumerable<string> Variables(int port) => [$"ELECTION_CLUSTER_KEY={Key}"];
 

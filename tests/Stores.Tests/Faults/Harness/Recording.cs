@@ -63,7 +63,8 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
 
             var period = GetOrAddPeriod(process, term);
             if (period.HasSteppedDown)
-                AddViolationLocked(sent, $"{process} leads in term {term} again after reporting that it had stepped down");
+                AddViolationLocked(
+                    sent, $"{process} leads in term {term} again after reporting that it had stepped down");
             if (received < period.Start)
                 period.Start = received;
             if (sent < period.FirstConfirmedAt)
@@ -134,7 +135,10 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
         {
             Writes++;
             if (token < _highestWrittenToken)
-                AddViolationLocked(at, $"the register went back from token {_highestWrittenToken} to {token}: a write of an older term was accepted");
+                AddViolationLocked(
+                    at,
+                    $"the register went back from token {_highestWrittenToken} to {token}: " +
+                    "a write of an older term was accepted");
             _highestWrittenToken = Math.Max(_highestWrittenToken, token);
         }
     }
@@ -205,14 +209,18 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
 
         var (older, newer) = one.Term < other.Term ? (one, other) : (other, one);
         if (older.FirstConfirmedAt > newer.LastConfirmedAt)
-            violations.Add($"{older.Process} led with token {older.Term} after {newer.Process} had led with token {newer.Term}");
+            violations.Add(
+                $"{older.Process} led with token {older.Term} after {newer.Process} had led with token {newer.Term}");
         var overlap = one.OverlapWith(other);
         if (overlap <= TimeSpan.Zero)
             return;
         var from = one.Start > other.Start ? one.Start : other.Start;
         if (IsAllowed(from, overlap))
             return;
-        violations.Add(Format(from, $"two leaders for {overlap.TotalMilliseconds:0.0} ms: {one.Process} in term {one.Term} and {other.Process} in term {other.Term}"));
+        violations.Add(Format(
+            from,
+            $"two leaders for {overlap.TotalMilliseconds:0.0} ms: " +
+            $"{one.Process} in term {one.Term} and {other.Process} in term {other.Term}"));
     }
 
     /// <summary>
@@ -226,7 +234,8 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
             violations.Add(Format(from, $"{description} for {overlap.TotalMilliseconds:0.0} ms"));
     }
 
-    private bool IsAllowed(TimeSpan from, TimeSpan overlap) => _allowed.Any(a => a.From <= from && from <= a.To && overlap <= a.MaxOverlap);
+    private bool IsAllowed(TimeSpan from, TimeSpan overlap) =>
+        _allowed.Any(a => a.From <= from && from <= a.To && overlap <= a.MaxOverlap);
 
     private LeadershipPeriod GetOrAddPeriod(string process, long term)
     {
@@ -240,5 +249,6 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
 
     private void AddViolationLocked(TimeSpan at, string description) => _violations.Add(Format(at, description));
 
-    private static string Format(TimeSpan at, string description) => string.Create(CultureInfo.InvariantCulture, $"{at.TotalSeconds:0.000} s: {description}");
+    private static string Format(TimeSpan at, string description) =>
+        string.Create(CultureInfo.InvariantCulture, $"{at.TotalSeconds:0.000} s: {description}");
 }

@@ -21,14 +21,16 @@ internal sealed class RedisTestbed(bool failoverOnDisconnect = false) : Testbed
 
     public IDatabase Admin => _client!.GetDatabase();
 
-    public override string Flags => failoverOnDisconnect ? "--replace-dead false --replace-disconnected true" : string.Empty;
+    public override string Flags =>
+        failoverOnDisconnect ? "--replace-dead false --replace-disconnected true" : string.Empty;
 
     public override bool FailsOverOnDisconnect => failoverOnDisconnect;
 
     public override async Task StartAsync()
     {
         await _server.StartAsync();
-        _client = await ConnectionMultiplexer.ConnectAsync(_server.ConnectionString + ",abortConnect=false,allowAdmin=true,syncTimeout=15000");
+        _client = await ConnectionMultiplexer.ConnectAsync(
+            _server.ConnectionString + ",abortConnect=false,allowAdmin=true,syncTimeout=15000");
     }
 
     public override IEnumerable<string> Variables(int port) =>
@@ -52,7 +54,9 @@ internal sealed class RedisTestbed(bool failoverOnDisconnect = false) : Testbed
     /// <summary>Waits until a lease that is no longer renewed is about to expire.</summary>
     public async Task WaitUntilLeaseNearlyExpiresAsync(TimeSpan limit)
     {
-        for (var end = RunClock.Now + limit; await Admin.KeyTimeToLiveAsync(LeaseKey) is { TotalMilliseconds: > 40 }; await Task.Delay(2))
+        for (var end = RunClock.Now + limit;
+            await Admin.KeyTimeToLiveAsync(LeaseKey) is { TotalMilliseconds: > 40 };
+            await Task.Delay(2))
         {
             if (RunClock.Now > end)
                 throw new TimeoutException("The lease did not approach its expiry; a node is still renewing it.");
@@ -65,7 +69,8 @@ internal sealed class RedisTestbed(bool failoverOnDisconnect = false) : Testbed
         for (var end = RunClock.Now + limit; RunClock.Now < end; await Task.Delay(2))
         {
             string? holder = await Admin.StringGetAsync(LeaseKey);
-            if (holder is not null && !holder.StartsWith("reserved", StringComparison.Ordinal) && holder.Contains($":{nodeId}#", StringComparison.Ordinal))
+            if (holder is not null && !holder.StartsWith("reserved", StringComparison.Ordinal) &&
+                holder.Contains($":{nodeId}#", StringComparison.Ordinal))
                 return true;
         }
 

@@ -33,20 +33,25 @@ internal static class SchedulingDelay
         get
         {
             lock (s_delays)
-                return s_delays.Count == 0 ? 0 : s_delays.Sum(l => l.By.TotalSeconds) / (RunClock.Now - s_delays.Peek().At + s_sleepInterval).TotalSeconds;
+                return s_delays.Count == 0
+                    ? 0
+                    : s_delays.Sum(l => l.By.TotalSeconds) / (RunClock.Now - s_delays.Peek().At +
+                        s_sleepInterval).TotalSeconds;
         }
     }
 
     public static void Start() => _ = s_thread.Value;
 
     /// <summary>Returns how much may be subtracted from a failover in the given interval.</summary>
-    public static TimeSpan Allowance(TimeSpan from, TimeSpan to) => Between(from, to) is var lost && lost < MaxAllowance ? lost : MaxAllowance;
+    public static TimeSpan Allowance(TimeSpan from, TimeSpan to) =>
+        Between(from, to) is var lost && lost < MaxAllowance ? lost : MaxAllowance;
 
     /// <summary>Returns how much scheduling delay a failover in the given interval may have suffered.</summary>
     public static TimeSpan Between(TimeSpan from, TimeSpan to)
     {
         lock (s_delays)
-            return s_delays.Where(l => l.At >= from && l.At <= to + s_sleepInterval).Aggregate(TimeSpan.Zero, (sum, l) => sum + l.By * Hops);
+            return s_delays.Where(l => l.At >= from && l.At <= to + s_sleepInterval)
+                .Aggregate(TimeSpan.Zero, (sum, l) => sum + l.By * Hops);
     }
 
     private static void Watch()

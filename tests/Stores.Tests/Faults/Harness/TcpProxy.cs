@@ -119,7 +119,8 @@ internal class TcpProxy : IAsyncDisposable
             while (true)
                 _ = ServeAsync(await listener.AcceptSocketAsync(_stopping.Token));
         }
-        catch (Exception exception) when (exception is SocketException or OperationCanceledException or InvalidOperationException)
+        catch (Exception exception)
+            when (exception is SocketException or OperationCanceledException or InvalidOperationException)
         {
             // The proxy is refusing connections or shutting down.
         }

@@ -20,7 +20,8 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     public TimeSpan Duration => duration;
 
     /// <summary>All stores, except Kubernetes if no API server can be started.</summary>
-    public static string[] AvailableStores => [.. Fault.AllStores.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
+    public static string[] AvailableStores =>
+        [.. Fault.AllStores.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
 
     public IReadOnlyList<string> Stores => stores;
 
@@ -55,7 +56,8 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
     private async Task SoakAsync(string store, TimeSpan end)
     {
         await using var cluster = await Cluster.StartAsync(store, LeaseDuration, nodes: 4);
-        var faults = FaultTable.All.Where(f => f.Stores.Contains(store)).SelectMany(f => Enumerable.Repeat(f, f.Weight)).ToArray();
+        var faults = FaultTable.All.Where(f => f.Stores.Contains(store)).SelectMany(f => Enumerable.Repeat(f, f.Weight))
+            .ToArray();
         var reportedAt = RunClock.Now;
         var changesBefore = LeaderChanges;
         var wiped = false;
@@ -79,7 +81,9 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
                 if (RunClock.Now - reportedAt < ProgressInterval)
                     continue;
                 reportedAt = RunClock.Now;
-                log($"  {store}: {(end - reportedAt).TotalSeconds:0} s left; {Injections} faults, {LeaderChanges} leader changes, {_violations.Count} violations; last: {fault.Name}");
+                log(
+                    $"  {store}: {(end - reportedAt).TotalSeconds:0} s left; {Injections} faults, " +
+                    $"{LeaderChanges} leader changes, {_violations.Count} violations; last: {fault.Name}");
             }
 
             await cluster.CheckJobsAsync(wiped);

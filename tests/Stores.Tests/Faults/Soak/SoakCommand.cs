@@ -41,12 +41,17 @@ internal static class SoakCommand
                     Console.WriteLine(Usage);
                     return 0;
                 default:
-                    await Console.Error.WriteLineAsync($"The argument '{arguments[i]}' is unknown or has an invalid value. See ./test soak --help.");
+                    await Console.Error.WriteLineAsync(
+                        $"The argument '{arguments[i]}' is unknown or has an invalid value. See ./test soak --help.");
                     return 2;
             }
         }
 
-        var soak = new Soak(store is null ? Soak.AvailableStores : [store], duration ?? TimeSpan.FromMinutes(1), seed, Console.WriteLine);
+        var soak = new Soak(
+            store is null ? Soak.AvailableStores : [store],
+            duration ?? TimeSpan.FromMinutes(1),
+            seed,
+            Console.WriteLine);
         await soak.RunAsync();
         var written = SoakReport.Create(soak);
         Console.WriteLine();

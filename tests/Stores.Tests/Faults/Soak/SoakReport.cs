@@ -13,12 +13,18 @@ internal static class SoakReport
         var text = new StringBuilder();
         Line(text, $"# Soak test of {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC");
         Line(text, $"");
-        Line(text, $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease duration {StoreCluster.TimedLease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
+        Line(
+            text,
+            $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease duration " +
+            $"{StoreCluster.TimedLease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; " +
+            $"{RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
         Line(text, $"");
         Line(text, $"- leader changes: {soak.LeaderChanges}");
         Line(text, $"- faults: {soak.Injections}");
         Line(text, $"- status samples checked: {soak.Samples}");
-        Line(text, $"- scheduling delay caused by other load on the machine: {100 * SchedulingDelay.Share:0} % of the time");
+        Line(
+            text,
+            $"- scheduling delay caused by other load on the machine: {100 * SchedulingDelay.Share:0} % of the time");
         Line(text, $"- violations: {soak.Violations.Count}");
         foreach (var violation in soak.Violations)
             Line(text, $"  - {violation}");
@@ -26,12 +32,17 @@ internal static class SoakReport
         foreach (var late in soak.Overdue)
             Line(text, $"  - {late}");
         Line(text, $"");
-        Line(text, $"| store | fault | count | no leader, median ms | worst ms | recovery, median ms | worst ms | bound ms |");
+        Line(
+            text,
+            $"| store | fault | count | no leader, median ms | worst ms | recovery, median ms | worst ms | bound ms |");
         Line(text, $"|---|---|---:|---:|---:|---:|---:|---:|");
         foreach (var f in soak.Statistics.OrderBy(f => f.Store).ThenByDescending(f => f.Injections))
         {
             var bound = f.Fault.BoundOn(f.Store, StoreCluster.TimedLease).TotalMilliseconds;
-            Line(text, $"| {f.Store} | {f.Fault.Name} | {f.Injections} | {Median(f.Gaps)} | {Worst(f.Gaps)} | {Median(f.Recoveries)} | {Worst(f.Recoveries)} | {bound:0} |");
+            Line(
+                text,
+                $"| {f.Store} | {f.Fault.Name} | {f.Injections} | {Median(f.Gaps)} | {Worst(f.Gaps)} | " +
+                $"{Median(f.Recoveries)} | {Worst(f.Recoveries)} | {bound:0} |");
         }
 
         Line(text, $"");
@@ -41,11 +52,13 @@ internal static class SoakReport
         return text.ToString().TrimEnd();
     }
 
-    private static string Median(List<double> values) => values.Count == 0 ? "–" : Text(values.Order().ElementAt(values.Count / 2));
+    private static string Median(List<double> values) =>
+        values.Count == 0 ? "–" : Text(values.Order().ElementAt(values.Count / 2));
 
     private static string Worst(List<double> values) => values.Count == 0 ? "–" : Text(values.Max());
 
     private static string Text(double value) => value.ToString("0", CultureInfo.InvariantCulture);
 
-    private static void Line(StringBuilder text, FormattableString line) => text.Append(line.ToString(CultureInfo.InvariantCulture)).Append('\n');
+    private static void Line(StringBuilder text, FormattableString line) =>
+        text.Append(line.ToString(CultureInfo.InvariantCulture)).Append('\n');
 }

@@ -16,7 +16,8 @@ public sealed class SoakTests(ITestOutputHelper output)
         var report = SoakReport.Create(soak);
         output.WriteLine(report);
         await SoakCommand.WriteAsync(Path.Combine(SourceFolder.Root, "artifacts", "soak.md"), report);
-        Assert.True(soak.Violations is [] && soak.Overdue is [], string.Join('\n', soak.Violations.Concat(soak.Overdue)));
+        Assert.True(
+            soak.Violations is [] && soak.Overdue is [], string.Join('\n', soak.Violations.Concat(soak.Overdue)));
         Assert.True(soak.LeaderChanges >= 6, $"The leader changed only {soak.LeaderChanges} times.");
     }
 }

@@ -48,7 +48,11 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
         await broken.WaitForExitAsync();
 
         var slow = Start("slow", "slow");
-        await Wait.UntilAsync(async () => await CountSleepingSessionsAsync() == 1, "the slow migration runs", _processes.GetOutput, Limit);
+        await Wait.UntilAsync(
+            async () => await CountSleepingSessionsAsync() == 1,
+            "the slow migration runs",
+            _processes.GetOutput,
+            Limit);
         await UntilWorkingAsync("update");
         slow.Stop();
         await slow.WaitForExitAsync();
@@ -69,7 +73,8 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
         Assert.Equal("done", (await MigrationsAsync()).State);
         Assert.DoesNotContain("Unhandled exception", _processes.GetOutput(), StringComparison.Ordinal);
 
-        async Task<JobState> MigrationsAsync() => (await JobState.ReadAllAsync(store, "shop", default)).Single(job => job.Job == "migrations");
+        async Task<JobState> MigrationsAsync() =>
+            (await JobState.ReadAllAsync(store, "shop", default)).Single(job => job.Job == "migrations");
     }
 
     private static async Task StopAsync(WorkerProcess process)
@@ -88,20 +93,32 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     private Task UntilPrintedAsync(WorkerProcess process, string text) =>
-        Wait.UntilAsync(() => process.Output.Any(line => line.Contains(text, StringComparison.Ordinal)), text, _processes.GetOutput, Limit);
+        Wait.UntilAsync(
+            () => process.Output.Any(line => line.Contains(text, StringComparison.Ordinal)),
+            text,
+            _processes.GetOutput,
+            Limit);
 
     private async Task UntilWorkingAsync(string node)
     {
         var before = await QueryAsync("SELECT coalesce(max(id), 0) FROM work");
-        await Wait.UntilAsync(async () => await QueryAsync($"SELECT count(*) > 0 FROM work WHERE id > {before} AND node = '{node}'") is true, $"{node} works", _processes.GetOutput, Limit);
+        await Wait.UntilAsync(
+            async () =>
+                await QueryAsync($"SELECT count(*) > 0 FROM work WHERE id > {before} AND node = '{node}'") is true,
+            $"{node} works",
+            _processes.GetOutput,
+            Limit);
     }
 
-    private async Task<long> CountSleepingSessionsAsync() => (long)(await QueryAsync("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))!;
+    private async Task<long> CountSleepingSessionsAsync() =>
+        (long)(await QueryAsync("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))!;
 
     private Task<object?> QueryAsync(string sql) => postgres.QueryAsync(sql, Database);
 
     private WorkerProcess Start(string build, string node) => _processes.Track(new WorkerProcess(
-        new ProcessStartInfo("dotnet", [Deploy(build), "--Build", build, "--Node", node]) { WorkingDirectory = _builds.Path }, [$"ConnectionStrings__shop={ConnectionString}"]));
+        new ProcessStartInfo(
+            "dotnet", [Deploy(build), "--Build", build, "--Node", node]) { WorkingDirectory = _builds.Path },
+        [$"ConnectionStrings__shop={ConnectionString}"]));
 
     /// <summary>
     /// Copies the application and gives it another module version ID, as compiling changed code would.
@@ -118,7 +135,8 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
         var bytes = File.ReadAllBytes(original);
         using var image = new PEReader(File.OpenRead(original));
         var metadata = image.GetMetadataReader();
-        Guid.NewGuid().TryWriteBytes(bytes.AsSpan(bytes.AsSpan().IndexOf(metadata.GetGuid(metadata.GetModuleDefinition().Mvid).ToByteArray())));
+        Guid.NewGuid().TryWriteBytes(
+            bytes.AsSpan(bytes.AsSpan().IndexOf(metadata.GetGuid(metadata.GetModuleDefinition().Mvid).ToByteArray())));
         File.WriteAllBytes(copy, bytes);
         return copy;
     }

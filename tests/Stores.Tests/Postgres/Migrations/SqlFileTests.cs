@@ -25,9 +25,12 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     [Fact]
     public async Task A_file_with_explicit_transactions_is_applied_atomically_and_only_once()
     {
-        const string Raise = "START TRANSACTION; UPDATE prices SET cents = cents + 10; COMMIT; START TRANSACTION; ALTER TABLE prices ADD currency text NOT NULL";
+        const string Raise =
+            "START TRANSACTION; UPDATE prices SET cents = cents + 10; COMMIT; START TRANSACTION; " +
+            "ALTER TABLE prices ADD currency text NOT NULL";
 
-        Assert.StartsWith("2.sql: column \"currency\"", await FailAsync(Prices, $"{Raise}; COMMIT;"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "2.sql: column \"currency\"", await FailAsync(Prices, $"{Raise}; COMMIT;"), StringComparison.Ordinal);
         Assert.Equal(100, await QueryAsync("SELECT cents FROM prices"));
 
         await MigrateAsync(Prices, $"{Raise} DEFAULT 'EUR'; COMMIT;");
@@ -66,7 +69,8 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     {
         var error = await FailAsync(Prices, "CREATE INDEX CONCURRENTLY by_cents ON prices (cents)");
 
-        Assert.StartsWith("2.sql: line 1: this statement cannot run inside a transaction", error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "2.sql: line 1: this statement cannot run inside a transaction", error, StringComparison.Ordinal);
         Assert.Equal(true, await QueryAsync("SELECT to_regclass('prices') IS NULL"));
     }
 
@@ -85,7 +89,8 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
 
         Assert.Equal(101L, await QueryAsync("SELECT sum(cents) FROM prices"));
         Assert.Equal(true, await QueryAsync("SELECT indisvalid FROM pg_index WHERE indexrelid = 'by_cents'::regclass"));
-        Assert.Equal("1.sql 2.sql", await QueryAsync("SELECT string_agg(file, ' ' ORDER BY file) FROM applied_migrations"));
+        Assert.Equal(
+            "1.sql 2.sql", await QueryAsync("SELECT string_agg(file, ' ' ORDER BY file) FROM applied_migrations"));
     }
 
     [Fact]
@@ -129,7 +134,8 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     public async Task With_nothing_pending_a_replica_does_not_need_the_migration_lease()
     {
         await MigrateAsync(Prices);
-        await using var otherBuild = new Candidate("shop.migrations", _store, new ElectionOptions { LeaseDuration = TimeSpan.FromMinutes(5) });
+        await using var otherBuild =
+            new Candidate("shop.migrations", _store, new ElectionOptions { LeaseDuration = TimeSpan.FromMinutes(5) });
         await otherBuild.UntilLeadingAsync();
 
         await MigrateAsync(Prices);
@@ -138,12 +144,14 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     [Fact]
     public async Task Replicas_that_elect_in_a_missing_database_create_it_once_and_all_start()
     {
-        var stores = Enumerable.Range(0, 3).Select(_ => new PostgresStore(ConnectionString, Timing.BootClock.Instance)).ToList();
+        var stores =
+            Enumerable.Range(0, 3).Select(_ => new PostgresStore(ConnectionString, Timing.BootClock.Instance)).ToList();
         var replicas = stores.ConvertAll(store => CreateReplica(store, Prices));
 
         await Task.WhenAll(replicas.Select(replica => replica.WaitForAsync()));
 
-        Assert.Single(replicas.SelectMany(replica => replica.Log), line => line.Contains("created the missing database", StringComparison.Ordinal));
+        Assert.Single(replicas.SelectMany(replica => replica.Log), line =>
+            line.Contains("created the missing database", StringComparison.Ordinal));
         Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM prices"));
         await Task.WhenAll(replicas.Select(replica => replica.DisposeAsync().AsTask()));
         await Task.WhenAll(stores.Select(store => store.DisposeAsync().AsTask()));
@@ -155,11 +163,21 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         const string Raise = "UPDATE prices SET cents = cents + 10";
         await MigrateAsync(Prices);
         await using var source = NpgsqlDataSource.Create(ConnectionString);
-        await using var old = await Fencing.PostgresFencedTransaction.BeginAsync(source, new Term("shop", new CandidateId("old", "a"), 1), TimeSpan.FromMinutes(1));
-        await old.Connection.RunAsync([new(Raise), Sql.Command("INSERT INTO applied_migrations VALUES ('2.sql', $1, 1, 'old')", new SqlMigration("2.sql", Raise).Checksum)], default);
+        await using var old = await Fencing.PostgresFencedTransaction
+            .BeginAsync(source, new Term("shop", new CandidateId("old", "a"), 1), TimeSpan.FromMinutes(1));
+        await old.Connection.RunAsync(
+            [
+                new(Raise),
+                Sql.Command(
+                    "INSERT INTO applied_migrations VALUES ('2.sql', $1, 1, 'old')",
+                    new SqlMigration("2.sql", Raise).Checksum),
+            ],
+            default);
 
         var migrating = MigrateAsync(Prices, Raise);
-        await Wait.UntilAsync(async () => await QueryAsync("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted") is true, "the new replica waits for the old leader");
+        await Wait.UntilAsync(
+            async () => await QueryAsync("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted") is true,
+            "the new replica waits for the old leader");
         await old.CommitAsync();
         await migrating;
 
@@ -171,14 +189,19 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     {
         await MigrateAsync(Prices);
         await using var source = NpgsqlDataSource.Create(ConnectionString);
-        var term = new Term("shop.migrations", new CandidateId("frozen", "a"), (long)(await QueryAsync("SELECT max(token) + 1 FROM election_fence"))!);
-        await using var frozen = await Fencing.PostgresFencedTransaction.BeginAsync(source, term, TimeSpan.FromMinutes(5));
+        var term = new Term(
+            "shop.migrations",
+            new CandidateId("frozen", "a"),
+            (long)(await QueryAsync("SELECT max(token) + 1 FROM election_fence"))!);
+        await using var frozen =
+            await Fencing.PostgresFencedTransaction.BeginAsync(source, term, TimeSpan.FromMinutes(5));
         await MigrationSessions.LabelAsync(frozen.Connection, term, isLocal: true, default);
         var statement = frozen.Connection.RunAsync([new("SELECT pg_sleep(600)")], default);
 
         await MigrateAsync(Prices, "UPDATE prices SET cents = 0");
 
-        Assert.Equal(PostgresErrorCodes.AdminShutdown, (await Assert.ThrowsAsync<PostgresException>(() => statement)).SqlState);
+        Assert.Equal(
+            PostgresErrorCodes.AdminShutdown, (await Assert.ThrowsAsync<PostgresException>(() => statement)).SqlState);
     }
 
     [Fact]
@@ -188,14 +211,20 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await using var pooler = await PgBouncer.StartAsync(postgres, "transaction");
         _throughPooler = $"{pooler.ConnectionString};Database={_database}";
         var error = await FailAsync(Prices, "-- aspire-election:no-transaction\nVACUUM prices");
-        Assert.StartsWith("2.sql runs outside a transaction and needs one server session", error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "2.sql runs outside a transaction and needs one server session", error, StringComparison.Ordinal);
     }
 
     private async Task MigrateAsync(params string[] files)
     {
         await using var replica = CreateReplica(_store, files);
         var waiting = replica.WaitForAsync();
-        await Wait.UntilAsync(() => waiting.IsCompleted || replica.Log.Any(line => line.Contains("will be retried", StringComparison.Ordinal)), "the migrations end", within: TimeSpan.FromMinutes(1));
+        await Wait.UntilAsync(
+            () =>
+                waiting.IsCompleted ||
+                replica.Log.Any(line => line.Contains("will be retried", StringComparison.Ordinal)),
+            "the migrations end",
+            within: TimeSpan.FromMinutes(1));
         Assert.True(waiting.IsCompletedSuccessfully, string.Join('\n', replica.Log));
     }
 
@@ -204,7 +233,10 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await using var replica = CreateReplica(_store, files);
         _ = replica.WaitForAsync();
         string? error = null;
-        await Wait.UntilAsync(async () => (error = (await replica.StateAsync())?.LastError) is not null, "the migrations fail", within: TimeSpan.FromMinutes(1));
+        await Wait.UntilAsync(
+            async () => (error = (await replica.StateAsync())?.LastError) is not null,
+            "the migrations fail",
+            within: TimeSpan.FromMinutes(1));
         return error!;
     }
 

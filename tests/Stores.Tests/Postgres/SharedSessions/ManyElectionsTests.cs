@@ -31,7 +31,8 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     public override async ValueTask InitializeAsync()
     {
         await base.InitializeAsync();
-        await Server.QueryAsync($"CREATE ROLE {_user} LOGIN PASSWORD '{Server.Password}' CONNECTION LIMIT {Connections}");
+        await Server.QueryAsync(
+            $"CREATE ROLE {_user} LOGIN PASSWORD '{Server.Password}' CONNECTION LIMIT {Connections}");
         await Server.QueryAsync($"CREATE DATABASE {_user} OWNER {_user}");
         _created = true;
     }
@@ -59,7 +60,10 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
 
         using var stop = new CancellationTokenSource();
         var monitoring = Task.Factory.StartNew(
-            () => MonitorForSplitBrain(one, two, stop.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => MonitorForSplitBrain(one, two, stop.Token),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
         var frozen = Clock.GetTimestamp();
         proxyOfOne.BlackHole();
         await UntilAllLead(two);
@@ -76,7 +80,9 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
         proxyOfTwo.Refuse();
         await UntilAllLead(one);
         Print("of a killed process", killed);
-        Assert.True(_becameLeaderAt.Values.All(at => at < killed + LeaseDuration.ToTicksOf(Clock)), "The failover waited for a lease to expire.");
+        Assert.True(
+            _becameLeaderAt.Values.All(at => at < killed + LeaseDuration.ToTicksOf(Clock)),
+            "The failover waited for a lease to expire.");
         output.WriteLine($"at most {_peakConnections} connections of {Connections}");
         Assert.InRange(_peakConnections, 1, 20);
     }
@@ -103,7 +109,8 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     /// Looks for elections with two leaders. A term that is no longer trusted never becomes trusted again. So if one
     /// node leads under the same term before and after the other is seen leading, both led at that instant.
     /// </summary>
-    private static (long Checks, List<string> SplitBrains) MonitorForSplitBrain(Candidate[] one, Candidate[] two, CancellationToken stop)
+    private static (long Checks, List<string> SplitBrains) MonitorForSplitBrain(
+        Candidate[] one, Candidate[] two, CancellationToken stop)
     {
         var (checks, splitBrains) = (0L, new List<string>());
         while (!stop.IsCancellationRequested)
@@ -123,7 +130,8 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
     private Task UntilAllLead(Candidate[] candidates) => Until(
         async () =>
         {
-            var connections = await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE usename = $1", _user);
+            var connections =
+                await QueryScalarAsync<long>("SELECT count(*) FROM pg_stat_activity WHERE usename = $1", _user);
             _peakConnections = Math.Max(_peakConnections, (int)connections);
             return candidates.All(c => c.IsLeader);
         },
@@ -141,8 +149,11 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
 
     private void Print(string description, long since)
     {
-        var times = _becameLeaderAt.Values.Select(at => (at - since) * 1000.0 / Clock.TimestampFrequency).Order().ToList();
-        output.WriteLine($"{Count} leases {description} failed over: first after {times[0]:0} ms, median {times[Count / 2]:0} ms, last {times[^1]:0} ms");
+        var times =
+            _becameLeaderAt.Values.Select(at => (at - since) * 1000.0 / Clock.TimestampFrequency).Order().ToList();
+        output.WriteLine(
+            $"{Count} leases {description} failed over: first after {times[0]:0} ms, median {times[Count / 2]:0} ms, " +
+            $"last {times[^1]:0} ms");
     }
 
     private async Task<long> CountAsync(string sql)

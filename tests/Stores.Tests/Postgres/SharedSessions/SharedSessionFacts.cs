@@ -22,20 +22,24 @@ public abstract class SharedSessionFacts(PostgresServer server) : PostgresFacts(
 
     protected string[] Elections(int count) => [.. Enumerable.Range(0, count).Select(n => $"{Election}-{n}")];
 
-    protected Candidacy CandidacyFor(string election, string node, TimeSpan? leaseDuration = null, int priority = 0) => new(
-        election, new CandidateId(node, Guid.NewGuid().ToString("N")), leaseDuration ?? LongLease, priority, null,
-        () => RenewRequests.TryAdd($"{election} {node}", Clock.GetTimestamp()));
+    protected Candidacy CandidacyFor(string election, string node, TimeSpan? leaseDuration = null, int priority = 0) =>
+        new(
+            election, new CandidateId(node, Guid.NewGuid().ToString("N")), leaseDuration ?? LongLease, priority, null,
+            () => RenewRequests.TryAdd($"{election} {node}", Clock.GetTimestamp()));
 
     /// <summary>
     /// Acquires the leases on the thread pool, because the test's synchronization context would start a thread for each
     /// of thousands of continuations.
     /// </summary>
-    protected Task<Grant[]> AcquireAll(IElectionStore store, IEnumerable<string> elections, string node, TimeSpan? leaseDuration = null) =>
+    protected Task<Grant[]> AcquireAll(
+        IElectionStore store, IEnumerable<string> elections, string node, TimeSpan? leaseDuration = null) =>
         Task.Run(() => Task.WhenAll(elections.Select(e => Acquire(store, CandidacyFor(e, node, leaseDuration)))));
 
     protected Task UntilRegistered(IReadOnlyCollection<string> elections, int waitersPerElection = 1) => Until(
-        async () => await QueryScalarAsync<long>("SELECT count(*) FROM election_waiters WHERE election = ANY ($1)", (object)elections.ToArray())
-            == elections.Count * waitersPerElection,
+        async () =>
+            await QueryScalarAsync<long>(
+                "SELECT count(*) FROM election_waiters WHERE election = ANY ($1)", (object)elections.ToArray())
+                == elections.Count * waitersPerElection,
         $"each of {elections.Count} leases has {waitersPerElection} waiter(s)");
 
     /// <summary>
@@ -55,8 +59,10 @@ public abstract class SharedSessionFacts(PostgresServer server) : PostgresFacts(
         """, Keys(elections));
 
     /// <summary>Renews all leases concurrently and asserts that each renewal has the expected result.</summary>
-    protected static async Task AssertAllAsync(RenewAnswer expected, IElectionStore store, IEnumerable<Grant> grants, TimeSpan? leaseDuration = null) =>
-        Assert.All(await Task.WhenAll(grants.Select(g => Renew(store, g, leaseDuration))), result => Assert.Equal(expected, result));
+    protected static async Task AssertAllAsync(
+        RenewAnswer expected, IElectionStore store, IEnumerable<Grant> grants, TimeSpan? leaseDuration = null) =>
+        Assert.All(await Task.WhenAll(grants.Select(g => Renew(store, g, leaseDuration))), result =>
+            Assert.Equal(expected, result));
 
     protected static long[] Keys(IEnumerable<string> elections) => [.. elections.Select(AdvisoryLockKeys.LegacyKeyFor)];
 }

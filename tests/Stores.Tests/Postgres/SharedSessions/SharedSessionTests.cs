@@ -31,7 +31,9 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedSessionFac
             Assert.Equal(RenewAnswer.Renewed, await Renew(one, other, leaseDuration));
 
         var next = await waiting;
-        Assert.True(next.AnchoredAt >= unrenewed.AnchoredAt + leaseDuration.ToTicksOf(Clock), "The lease was acquired within the previous leader's trust window.");
+        Assert.True(
+            next.AnchoredAt >= unrenewed.AnchoredAt + leaseDuration.ToTicksOf(Clock),
+            "The lease was acquired within the previous leader's trust window.");
         Assert.True(RenewRequests.ContainsKey($"{Election} silent"));
         Assert.Equal(RenewAnswer.Lost, await Renew(one, unrenewed, leaseDuration));
     }
@@ -67,7 +69,8 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedSessionFac
         var elections = Elections(10);
         foreach (var grant in await AcquireAll(store, elections, "node-0"))
             await store.ReleaseAsync(grant.Term, CancellationToken.None);
-        await using var transaction = await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
+        await using var transaction =
+            await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
         var held = Acquire(store, CandidacyFor(elections[0], "node-1"));
         var grants = await AcquireAll(store, elections.Skip(1), "node-1");
         await AssertAllAsync(RenewAnswer.Renewed, store, grants);
@@ -83,7 +86,8 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedSessionFac
         var grants = await AcquireAll(one, elections, "node-1");
         var waiting = elections.Select(e => Acquire(two, CandidacyFor(e, "node-2"))).ToArray();
         await UntilRegistered(elections);
-        await using var transaction = await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
+        await using var transaction =
+            await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
         await Task.WhenAll(grants.Select(g => one.ReleaseAsync(g.Term, CancellationToken.None).AsTask()));
         await Task.WhenAll(waiting.Skip(1)).WaitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
         Assert.False(waiting[0].IsCompleted, "The lease was acquired while its row was locked.");

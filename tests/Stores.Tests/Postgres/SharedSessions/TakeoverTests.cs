@@ -18,10 +18,13 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await UntilRegistered(elections);
         await UntilWatched(elections);
         var before = Clock.GetTimestamp();
-        await QueryScalarAsync<long>("SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
+        await QueryScalarAsync<long>(
+            "SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
         Print(before, await next);
         await AssertAllAsync(RenewAnswer.Renewed, two, await next);
-        await Until(() => RenewRequests.Keys.Count(d => d.EndsWith("node-1", StringComparison.Ordinal)) == 50, "all previous leaders are notified");
+        await Until(
+            () => RenewRequests.Keys.Count(d => d.EndsWith("node-1", StringComparison.Ordinal)) == 50,
+            "all previous leaders are notified");
     }
 
     [Fact]
@@ -37,7 +40,8 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await UntilWatched(elections, 2);
         var before = Clock.GetTimestamp();
         process.Refuse();
-        var acquired = await Task.WhenAll(next.Zip(later, (first, second) => Task.WhenAny(first, second).Unwrap())).WaitAsync(WaitTimeout);
+        var acquired = await Task.WhenAll(next.Zip(later, (first, second) => Task.WhenAny(first, second).Unwrap()))
+            .WaitAsync(WaitTimeout);
         Assert.All(acquired, grant => AssertPreferred("node-2", grant, before));
         Print(before, acquired);
         Assert.Equal(elections.Length, next.Concat(later).Count(campaign => campaign.IsCompleted));
@@ -59,7 +63,12 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await AssertAllAsync(RenewAnswer.Renewed, one, grants, leaseDuration);
         process.BlackHole();
         var acquired = await next;
-        Assert.All(acquired, t => Assert.True(t.AnchoredAt >= sent + leaseDuration.ToTicksOf(Clock), "The lease was acquired within the previous leader's trust window."));
+        Assert.All(
+            acquired,
+            t =>
+                Assert.True(
+                    t.AnchoredAt >= sent + leaseDuration.ToTicksOf(Clock),
+                    "The lease was acquired within the previous leader's trust window."));
         Print(sent, acquired);
         process.Heal();
         await AssertAllAsync(RenewAnswer.Lost, one, grants, leaseDuration);
@@ -79,7 +88,8 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
             WHERE locktype = 'advisory' AND NOT granted AND datname = current_database()
             """) == 8, "eight holders are watched");
         var before = Clock.GetTimestamp();
-        await QueryScalarAsync<long>("SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
+        await QueryScalarAsync<long>(
+            "SELECT count(pg_terminate_backend(pid)) FROM unnest($1::int[]) AS pid", await HoldersOf(elections));
         Print(before, await next);
     }
 
@@ -92,12 +102,15 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         var store = CreateStore();
         await CreateTablesAsync();
         await using var other = await Source.OpenConnectionAsync();
-        await using var acquireLock = new NpgsqlCommand($"SET application_name = 'nightly report'; SELECT pg_advisory_lock({key})", other);
+        await using var acquireLock =
+            new NpgsqlCommand($"SET application_name = 'nightly report'; SELECT pg_advisory_lock({key})", other);
         await acquireLock.ExecuteNonQueryAsync();
-        var refused = await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
+        var refused =
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
         Assert.Contains("does not lead", refused.Message, StringComparison.Ordinal);
         await acquireLock.DisposeAsync();
-        await using var releaseLock = new NpgsqlCommand($"SELECT pg_advisory_unlock({key}); RESET application_name", other);
+        await using var releaseLock =
+            new NpgsqlCommand($"SELECT pg_advisory_unlock({key}); RESET application_name", other);
         await releaseLock.ExecuteNonQueryAsync();
         await Acquire(store, CreateCandidacy("node-1"));
     }
@@ -139,7 +152,8 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
             times.Add(Milliseconds(before, await waiting[n]));
         }
 
-        output.WriteLine($"resign to next term: median {times.Order().ElementAt(5):0.0} ms, worst {times.Max():0.0} ms");
+        output.WriteLine(
+            $"resign to next term: median {times.Order().ElementAt(5):0.0} ms, worst {times.Max():0.0} ms");
         Assert.All(waiting.Skip(10), w => Assert.False(w.IsCompleted));
         await AssertAllAsync(RenewAnswer.Renewed, one, grants.Skip(10));
     }
@@ -147,7 +161,9 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     private void Print(long before, IReadOnlyCollection<Grant> acquired)
     {
         var times = acquired.Select(t => Milliseconds(before, t)).Order().ToList();
-        output.WriteLine($"{times.Count} leases acquired: first after {times[0]:0.0} ms, median {times[times.Count / 2]:0.0} ms, last {times[^1]:0.0} ms");
+        output.WriteLine(
+            $"{times.Count} leases acquired: first after {times[0]:0.0} ms, median {times[times.Count / 2]:0.0} ms, " +
+            $"last {times[^1]:0.0} ms");
     }
 
     private static double Milliseconds(long before, Grant grant) =>

@@ -19,7 +19,9 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
                 continue;
             if (first is not null && !IsExempt(first, period))
             {
-                Fail($"two leaders: node {first.Node.Index} in term {first.Token} and node {period.Node.Index} in term {period.Token}");
+                Fail(
+                    $"two leaders: node {first.Node.Index} in term {first.Token} and node {period.Node.Index} in " +
+                    $"term {period.Token}");
                 return;
             }
 
@@ -31,8 +33,12 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
     {
         var (older, newer) = first.GrantedAt < other.GrantedAt ? (first, other) : (other, first);
         // Even after a data loss, a candidate that knows of a live term must not acquire the lease.
-        if (History.KnownLiveTerms.GetValueOrDefault(newer.Token)?.Contains(older.Token) == true || History.TermsSeenAtDataLoss.Exists(
-            t => t.Host == newer.Host && t.Term == older.Token && t.Until > newer.GrantedAt + s_maxNotificationDelay && t.At + MaxTimeInFlight(newer) < newer.GrantedAt))
+        if (History.KnownLiveTerms.GetValueOrDefault(newer.Token)?.Contains(older.Token) == true ||
+            History.TermsSeenAtDataLoss.Exists(
+                t =>
+                    t.Host == newer.Host && t.Term == older.Token &&
+                    t.Until > newer.GrantedAt + s_maxNotificationDelay &&
+                    t.At + MaxTimeInFlight(newer) < newer.GrantedAt))
         {
             return false;
         }
@@ -40,7 +46,8 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
         foreach (var (at, notified) in History.Plan.WaitsForExpiry ? History.DataLosses : History.StateLosses)
         {
             // A term whose file was created before the folder was emptied may be granted afterwards.
-            if (at >= older.GrantedAt - (History.Plan.Kind == StoreKind.Folder ? RoundTrip : 0) && Now <= LatestStepDown(older, newer.GrantedAt, at, notified))
+            if (at >= older.GrantedAt - (History.Plan.Kind == StoreKind.Folder ? RoundTrip : 0) &&
+                Now <= LatestStepDown(older, newer.GrantedAt, at, notified))
                 return true;
         }
 
@@ -55,9 +62,11 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
     /// <summary>
     /// How long an acquire request can be in flight that was sent before its sender learned of the live term.
     /// </summary>
-    private long MaxTimeInFlight(LeadershipPeriod period) => period.Node.Connection is { } connection && connection.Conditions.IsHealthy && connection.Conditions.HealthySince + History.Plan.LeaseDuration.Ticks < period.GrantedAt
-        ? RoundTrip
-        : History.Plan.LeaseDuration.Ticks;
+    private long MaxTimeInFlight(LeadershipPeriod period) =>
+        period.Node.Connection is { } connection && connection.Conditions.IsHealthy &&
+            connection.Conditions.HealthySince + History.Plan.LeaseDuration.Ticks < period.GrantedAt
+            ? RoundTrip
+            : History.Plan.LeaseDuration.Ticks;
 
     /// <summary>
     /// The latest time at which the old leader must step down after the store lost acknowledged state.
@@ -68,12 +77,16 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
         var trustWindowEnd = lostAt + older.Host.Clock.InTrueTime(trust.Ticks);
         var connection = older.Node.Connection!;
         // A delayed message blocks the later ones for at most one lease duration.
-        var isUp = connection.IsConnected && connection.Conditions.IsHealthy && connection.Conditions.HealthySince + History.Plan.LeaseDuration.Ticks < lostAt &&
-            older.Host.RunningSince <= lostAt && (notified || connection.ConnectedSince + History.Plan.LeaseDuration.Ticks < lostAt);
+        var isUp = connection.IsConnected && connection.Conditions.IsHealthy &&
+            connection.Conditions.HealthySince + History.Plan.LeaseDuration.Ticks < lostAt &&
+            older.Host.RunningSince <= lostAt &&
+            (notified || connection.ConnectedSince + History.Plan.LeaseDuration.Ticks < lostAt);
         if (!isUp)
             return trustWindowEnd;
         // A leader that is not notified of the loss itself is notified of the next leader, and then queries the store.
-        var notifiedAt = notified ? Math.Max(lostAt, connection.ConnectedSince) : Math.Max(lostAt, succeededAt) + RoundTrip;
+        var notifiedAt = notified
+            ? Math.Max(lostAt, connection.ConnectedSince)
+            : Math.Max(lostAt, succeededAt) + RoundTrip;
         return Math.Min(trustWindowEnd, notifiedAt + s_maxNotificationDelay);
     }
 }

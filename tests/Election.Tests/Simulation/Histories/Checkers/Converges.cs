@@ -33,7 +33,9 @@ internal sealed class Converges(History history) : Checker(history)
         if (FindDisagreement() is { } problem)
             Fail($"{(Now - History.Plan.FaultsEndAt) / 1e7:0.0} s after the last fault, {problem}");
         else if (!_hasConverged && History.Nodes.Any(n => n.IsParticipating))
-            Fail($"{(Now - History.Plan.FaultsEndAt) / 1e7:0.0} s after the last fault, the election has not been stable for a lease duration");
+            Fail(
+                $"{(Now - History.Plan.FaultsEndAt) / 1e7:0.0} s after the last fault, " +
+                "the election has not been stable for a lease duration");
     }
 
     private string? FindDisagreement()
@@ -46,13 +48,15 @@ internal sealed class Converges(History history) : Checker(history)
             return $"{leading.Count} nodes lead";
         var leader = leading[0];
         if (participants.FirstOrDefault(n => n.Priority > leader.Priority) is { } better)
-            return $"node {leader.Index} leads with priority {leader.Priority}, but node {better.Index} has {better.Priority}";
+            return $"node {leader.Index} leads with priority {leader.Priority}, " +
+                $"but node {better.Index} has {better.Priority}";
         foreach (var node in participants)
         {
             if (node.Candidate!.Leader is not { } seen)
                 return $"node {node.Index} sees no leader";
             if (seen.Term != leader.CurrentPeriod!.Token || seen.NodeId != leader.Candidate!.Id.NodeId)
-                return $"node {node.Index} sees {seen.NodeId} as the leader in term {seen.Term}, but node {leader.Index} leads in term {leader.CurrentPeriod.Token}";
+                return $"node {node.Index} sees {seen.NodeId} as the leader in term {seen.Term}, " +
+                    $"but node {leader.Index} leads in term {leader.CurrentPeriod.Token}";
         }
 
         return null;

@@ -35,7 +35,9 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     public override void OnRequestServed(int node, string operation)
     {
         if (operation is "renew" or "create the term" or "write the term" or "withdraw the term" ||
-            (IsSessionStatement(operation) && (History.Nodes[node].CurrentPeriod is not null || History.Nodes[node].LedUntil > Now - 2 * LeaseDuration)))
+            (IsSessionStatement(operation) &&
+                (History.Nodes[node].CurrentPeriod is not null ||
+                    History.Nodes[node].LedUntil > Now - 2 * LeaseDuration)))
         {
             _extendedAt = Now;
         }
@@ -44,7 +46,8 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     /// <summary>
     /// Whether the operation is a statement on a session. Any statement extends all leases of its session.
     /// </summary>
-    private static bool IsSessionStatement(string operation) => operation is "keep alive" or "acquire the lease" or "acquire side leases" or "release leases" or "notify";
+    private static bool IsSessionStatement(string operation) =>
+        operation is "keep alive" or "acquire the lease" or "acquire side leases" or "release leases" or "notify";
 
     public override void Check()
     {
@@ -67,14 +70,22 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
             return;
         var isQueue = History.Plan.Kind == StoreKind.Queue;
         // In etcd's queue of keys, a waiter keeps its position until its own lease expires.
-        var grace = isQueue ? (long)(LeaseDuration / MinClockRate) + s_etcdExpiryDelay : (long)(Math.Min(LeaseDuration / 4, s_maxGrace) * 1.25);
+        var grace = isQueue
+            ? (long)(LeaseDuration / MinClockRate) + s_etcdExpiryDelay
+            : (long)(Math.Min(LeaseDuration / 4, s_maxGrace) * 1.25);
         var attemptTime = (History.Plan.Kind == StoreKind.LeaseDuration ? 20 : 60) * History.Plan.BaseLatency + s_slack;
-        var deadline = Math.Max(Math.Max(_leaderlessSince, _extendedAt + (long)(LeaseDuration / MinClockRate)), Math.Max(ready, faultFreeSince == 0 ? 0 : faultFreeSince + RejoinTime))
-            + attemptTime + (History.Nodes.Count - 1) * (grace + attemptTime) + LeaseDuration / 5 + (isQueue ? s_etcdExpiryDelay : 0)
+        var deadline = Math.Max(
+            Math.Max(_leaderlessSince, _extendedAt + (long)(LeaseDuration / MinClockRate)),
+            Math.Max(ready, faultFreeSince == 0 ? 0 : faultFreeSince + RejoinTime))
+            + attemptTime + (History.Nodes.Count - 1) * (grace + attemptTime) + LeaseDuration / 5
+            + (isQueue ? s_etcdExpiryDelay : 0)
             + (History.Plan.WaitsForExpiry ? (long)(LeaseDuration / MinClockRate) : 0);
         _nextCheckAt = deadline;
         if (Now > deadline)
-            Fail($"there has been no leader for {(Now - _leaderlessSince) / 1e4:0} ms; the lease was last extended {(Now - _extendedAt) / 1e4:0} ms ago, and a healthy candidate has been waiting for {(Now - ready) / 1e4:0} ms");
+            Fail(
+                $"there has been no leader for {(Now - _leaderlessSince) / 1e4:0} ms; the lease was last extended " +
+                $"{(Now - _extendedAt) / 1e4:0} ms ago, " +
+                $"and a healthy candidate has been waiting for {(Now - ready) / 1e4:0} ms");
     }
 
     /// <summary>
@@ -83,9 +94,15 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     /// </summary>
     private long ReadyAt(Node node)
     {
-        if (node is not { IsParticipating: true, Host: { IsRunning: true } host, Connection: { IsUp: true } connection } || !connection.Conditions.IsHealthy)
+        if (node
+            is not { IsParticipating: true, Host: { IsRunning: true } host, Connection: { IsUp: true } connection } ||
+            !connection.Conditions.IsHealthy)
             return long.MaxValue;
-        var since = Math.Max(Math.Max(node.StartedAt, host.RunningSince), Math.Max(connection.ConnectedSince, Math.Max(connection.Conditions.HealthySince, Math.Max(node.LedUntil, node.ResignedAt))));
+        var since = Math.Max(
+            Math.Max(node.StartedAt, host.RunningSince),
+            Math.Max(
+                connection.ConnectedSince,
+                Math.Max(connection.Conditions.HealthySince, Math.Max(node.LedUntil, node.ResignedAt))));
         return since <= 0 ? RejoinTime : since + RejoinTime;
     }
 }

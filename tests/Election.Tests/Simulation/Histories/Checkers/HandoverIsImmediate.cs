@@ -25,7 +25,9 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
         _ready.AddRange(History.Nodes.Where(n => n != period.Node && IsReady(n, StableCutoff)));
         if (_ready.Count == 0 || !IsStoreFaultFree(StableCutoff) || !IsHealthy(period.Node, StableCutoff))
             return;
-        var grace = History.Plan.Kind == StoreKind.Queue ? History.Plan.LeaseDuration.Ticks * 2 : (long)(Math.Min(History.Plan.LeaseDuration.Ticks / 4, 250 * TimeSpan.TicksPerMillisecond) * 1.25);
+        var grace = History.Plan.Kind == StoreKind.Queue
+            ? History.Plan.LeaseDuration.Ticks * 2
+            : (long)(Math.Min(History.Plan.LeaseDuration.Ticks / 4, 250 * TimeSpan.TicksPerMillisecond) * 1.25);
         var attemptTime = (History.Plan.Kind == StoreKind.Folder ? 60 : 20) * History.Plan.BaseLatency + s_slack;
         _releasedAt = Now;
         _acquireDeadline = Now + attemptTime + (History.Nodes.Count - 1 - _ready.Count) * (grace + attemptTime);
@@ -35,11 +37,13 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
 
     public override void OnRequestServed(int node, string operation)
     {
-        if (_releasedAt >= 0 && node != _releasedBy?.Index && operation == "acquire" && ++_acquireRequests > 2 && History.FaultFreeSince <= StableCutoff)
+        if (_releasedAt >= 0 && node != _releasedBy?.Index && operation == "acquire" && ++_acquireRequests > 2 &&
+            History.FaultFreeSince <= StableCutoff)
             Fail($"one release caused {_acquireRequests} acquire requests");
         // The file store first claims the term number and then writes the record. A node that is hit by a fault between
         // the two steps blocks the election for a lease duration without having been granted the lease (seed 3160).
-        if (_releasedAt >= 0 && operation == "create the term" && node != _releasedBy?.Index && !_ready.Exists(n => n.Index == node))
+        if (_releasedAt >= 0 && operation == "create the term" && node != _releasedBy?.Index &&
+            !_ready.Exists(n => n.Index == node))
             _acquireDeadline = Now + 2 * History.Plan.LeaseDuration.Ticks;
         // An interrupted statement may hold the lock until its session reaches the idle timeout.
         if (_releasedAt >= 0 && operation == "acquire the lease" && !_ready.Exists(n => n.Index == node))
@@ -62,23 +66,29 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
     {
         if (_releasedAt < 0)
             return;
-        if (!IsStoreFaultFree(_releasedAt) || !IsHealthy(_releasedBy!, _releasedAt) || !_ready.TrueForAll(n => IsReady(n, _releasedAt)))
+        if (!IsStoreFaultFree(_releasedAt) || !IsHealthy(_releasedBy!, _releasedAt) ||
+            !_ready.TrueForAll(n => IsReady(n, _releasedAt)))
             _releasedAt = -1;
         else if (Now > _acquireDeadline)
             Fail($"no node has acquired the lease {(Now - _releasedAt) / 1e4} ms after its release");
     }
 
-    private bool IsStoreFaultFree(long since) => History.StoreFaultFreeSince is { } faultFreeSince && faultFreeSince <= since;
+    private bool IsStoreFaultFree(long since) =>
+        History.StoreFaultFreeSince is { } faultFreeSince && faultFreeSince <= since;
 
     /// <summary>
     /// Whether the releasing node, which also takes part in the handover, has been free of faults. Also true if its
     /// process has exited since.
     /// </summary>
     private static bool IsHealthy(Node node, long since) =>
-        node is not { Host: { } host, Connection: { } connection } || (host.IsRunning && host.RunningSince <= since && connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since);
+        node is not { Host: { } host, Connection: { } connection } ||
+        (host.IsRunning && host.RunningSince <= since && connection.Conditions.IsHealthy &&
+            connection.Conditions.HealthySince <= since);
 
     /// <summary>Whether the node is campaigning and has been free of faults since the given time.</summary>
     private static bool IsReady(Node node, long since) =>
-        node is { IsParticipating: true, Host: { IsRunning: true } host, Connection: { IsUp: true } connection } && node.StartedAt <= since && node.ResignedAt <= since && node.LedUntil <= since &&
-        host.RunningSince <= since && connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since && connection.ConnectedSince <= since;
+        node is { IsParticipating: true, Host: { IsRunning: true } host, Connection: { IsUp: true } connection } &&
+        node.StartedAt <= since && node.ResignedAt <= since && node.LedUntil <= since &&
+        host.RunningSince <= since && connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since &&
+        connection.ConnectedSince <= since;
 }

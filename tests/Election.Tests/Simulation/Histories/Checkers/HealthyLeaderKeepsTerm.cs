@@ -10,18 +10,24 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
 
     public override void OnLeadershipEnded(LeadershipPeriod period)
     {
-        if (period.Leadership.EndedBecause is not LossReason.Expired || period.Node.Host != period.Host || period.Node.Connection is not { IsUp: true } connection)
+        if (period.Leadership.EndedBecause is not LossReason.Expired || period.Node.Host != period.Host ||
+            period.Node.Connection is not { IsUp: true } connection)
             return;
         // Allow for one renewal that was sent before the last fault ended, plus a quarter period until the retry.
-        var retryWindow = period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks * 5 / 12) + 4 * History.Plan.BaseLatency + s_slack;
+        var retryWindow = period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks * 5 / 12) +
+            4 * History.Plan.BaseLatency + s_slack;
         // On connections that retransmit, a lost message delays the later ones (head-of-line blocking).
         var blockingDelay = History.Plan.Kind == StoreKind.LeaseDuration ? 0 : History.Plan.LeaseDuration.Ticks;
         var since = Now - retryWindow;
-        if (connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since - blockingDelay && connection.ConnectedSince <= since - blockingDelay && period.Host.RunningSince <= since &&
-            period.StartedAt <= since && History.StoreFaultFreeSince is { } faultFreeSince && faultFreeSince <= since - blockingDelay && History.GrantedAt.TryGetValue(period.Token, out var granted) &&
+        if (connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since - blockingDelay &&
+            connection.ConnectedSince <= since - blockingDelay && period.Host.RunningSince <= since &&
+            period.StartedAt <= since && History.StoreFaultFreeSince is { } faultFreeSince &&
+            faultFreeSince <= since - blockingDelay && History.GrantedAt.TryGetValue(period.Token, out var granted) &&
             !History.StateLosses.Exists(b => b.At >= granted))
         {
-            Fail($"node {period.Node.Index} let term {period.Token} expire, although no fault prevented a renewal in the last {retryWindow / 1e4:0} ms");
+            Fail(
+                $"node {period.Node.Index} let term {period.Token} expire, " +
+                $"although no fault prevented a renewal in the last {retryWindow / 1e4:0} ms");
         }
     }
 }

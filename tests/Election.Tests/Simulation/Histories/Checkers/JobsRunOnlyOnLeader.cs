@@ -9,16 +9,24 @@ internal sealed class JobsRunOnlyOnLeader(History history) : Checker(history)
     public override void OnWorkStarted(WorkRun run)
     {
         // A leadership that the store revoked at the instant of its grant is never observed, so it is exempt.
-        if (run.Leadership.EndedBecause != LossReason.Lost && !History.Periods.Exists(r => r.Leadership == run.Leadership))
-            Fail($"{run.Name} started on node {run.Node.Index} in term {run.Leadership.Token}, in which that node never led");
+        if (run.Leadership.EndedBecause != LossReason.Lost &&
+            !History.Periods.Exists(r => r.Leadership == run.Leadership))
+            Fail(
+                $"{run.Name} started on node {run.Node.Index} in term {run.Leadership.Token}, " +
+                "in which that node never led");
         if (run.Name == LeaderWork.Writer)
             return;
         if (!run.Leadership.IsTrusted)
             Fail($"{run.Name} started on node {run.Node.Index} after term {run.Leadership.Token} ended");
-        foreach (var other in History.Nodes.Where(n => n != run.Node && n.Work is not null && n.Host is { IsRunning: true }))
+        foreach (var other in History.Nodes.Where(n =>
+            n != run.Node && n.Work is not null && n.Host is { IsRunning: true }))
         {
-            if (other.Work!.Running.FirstOrDefault(r => r.Name == run.Name && r.Leadership.IsTrusted) is { } duplicate && !History.IsOverlapAllowed(duplicate.Leadership, run.Leadership))
-                Fail($"{run.Name} is running on node {other.Index} in term {duplicate.Leadership.Token} and on node {run.Node.Index} in term {run.Leadership.Token}");
+            if (other.Work!.Running.FirstOrDefault(r => r.Name == run.Name && r.Leadership.IsTrusted)
+                is { } duplicate &&
+                !History.IsOverlapAllowed(duplicate.Leadership, run.Leadership))
+                Fail(
+                    $"{run.Name} is running on node {other.Index} in term {duplicate.Leadership.Token} and on node " +
+                    $"{run.Node.Index} in term {run.Leadership.Token}");
         }
     }
 }

@@ -16,7 +16,9 @@ internal sealed class LoopsMakeProgress(History history) : Checker(history)
         var limit = lease * 4 + TimeSpan.FromSeconds(3) + History.Plan.DrainLimit;
         foreach (var node in History.Nodes)
         {
-            if (node is { IsParticipating: true, Host: { IsRunning: true } host } && Now - Math.Max(host.RunningSince, node.StartedAt) > limit.Ticks * 2 && node.Candidate!.TimeSinceLastLoop > limit)
+            if (node is { IsParticipating: true, Host: { IsRunning: true } host } &&
+                Now - Math.Max(host.RunningSince, node.StartedAt) > limit.Ticks * 2 &&
+                node.Candidate!.TimeSinceLastLoop > limit)
                 Fail($"the loops of node {node.Index} have been stalled for {node.Candidate.TimeSinceLastLoop}");
         }
     }

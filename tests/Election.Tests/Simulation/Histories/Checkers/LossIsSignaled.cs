@@ -23,10 +23,12 @@ internal sealed class LossIsSignaled(History history) : Checker(history)
             var period = _ended[i];
             if (!period.Host.IsAlive || period.Leadership.Lost.IsCancellationRequested)
                 _ended.RemoveAt(i);
-            else if (period.Host.IsRunning && Now > Math.Max(period.EndedAt!.Value, period.Host.RunningSince) + MaxSignalDelay(period))
+            else if (period.Host.IsRunning &&
+                Now > Math.Max(period.EndedAt!.Value, period.Host.RunningSince) + MaxSignalDelay(period))
                 Fail($"node {period.Node.Index} did not signal the end of term {period.Token} to its work");
         }
     }
 
-    private long MaxSignalDelay(LeadershipPeriod period) => period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks / 10) + s_slack;
+    private long MaxSignalDelay(LeadershipPeriod period) =>
+        period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks / 10) + s_slack;
 }

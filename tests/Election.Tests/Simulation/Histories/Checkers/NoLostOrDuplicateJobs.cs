@@ -66,10 +66,12 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
             _attemptedInTerms.Add(token);
         if (run.Name == LeaderWork.PeriodicJob)
             _periodicStartedAt = Now;
-        else if (run.Name == LeaderWork.RunOnceJob && _doneAt is { } done && History.GrantedAt.TryGetValue(token, out var granted) && done < granted)
+        else if (run.Name == LeaderWork.RunOnceJob && _doneAt is { } done &&
+            History.GrantedAt.TryGetValue(token, out var granted) && done < granted)
             Fail($"{run.Name} ran again in term {token}, although its success was recorded before that term");
         // If no messages are lost, the leader that wrote the record also knows about it.
-        else if (run.Name == LeaderWork.RunOnceJob && _doneAt is { } doneAt && History.FaultFreeSince is { } faultFreeSince && faultFreeSince < doneAt - History.Plan.LeaseDuration.Ticks)
+        else if (run.Name == LeaderWork.RunOnceJob && _doneAt is { } doneAt &&
+            History.FaultFreeSince is { } faultFreeSince && faultFreeSince < doneAt - History.Plan.LeaseDuration.Ticks)
             Fail($"{run.Name} ran again in term {token}, {(Now - doneAt) / 1e4} ms after its success was recorded");
     }
 
@@ -81,7 +83,8 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
     {
         var (last, at, isComparable) = (_last, _lastAt, _lastEnded && !_lastWasCatchUp);
         // An interrupted run is repeated immediately, without shifting the schedule.
-        (_last, _lastAt, _lastWasCatchUp, _lastEnded) = (state, Now, state.Interrupted > 0 || (last is not null && !_lastEnded), false);
+        (_last, _lastAt, _lastWasCatchUp, _lastEnded) =
+            (state, Now, state.Interrupted > 0 || (last is not null && !_lastEnded), false);
         if (last is null || !isComparable || !History.Plan.WallClocksAgree)
             return;
         // The new term cannot have seen a write that was still in flight when the term was granted.
@@ -89,17 +92,23 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
             return;
         var interval = state.LastRun!.Value - last.LastRun!.Value;
         var fastest = History.Plan.Nodes.Max(n => n.Rate);
-        if (interval < (History.Plan.LeaseDuration * LeaderWork.PeriodInLeaseDurations / 2 / Math.Max(1, fastest)) - TimeSpan.FromTicks(s_slack))
-            Fail($"{state.Job} started in term {state.LastTerm} only {interval.TotalMilliseconds} ms after its start in term {last.LastTerm}, less than half its period");
+        if (interval <
+            (History.Plan.LeaseDuration * LeaderWork.PeriodInLeaseDurations / 2 / Math.Max(1, fastest)) - TimeSpan
+                .FromTicks(s_slack))
+            Fail(
+                $"{state.Job} started in term {state.LastTerm} only {interval.TotalMilliseconds} ms after its start " +
+                $"in term {last.LastTerm}, less than half its period");
     }
 
     /// <summary>
     /// Requires the run-once job to be recorded or attempted. A leader whose term outlived a data loss is exempt
     /// because it remembers that the job is done; the next leader repeats the job.
     /// </summary>
-    public override string? PendingCondition() => !_isRecordedAsDone && Leader is { } leader && leader.GrantedAt >= _ledgerLostAt && !_attemptedInTerms.Contains(leader.Token)
-        ? $"{LeaderWork.RunOnceJob} is not recorded as done, and term {leader.Token} has not run it"
-        : null;
+    public override string? PendingCondition() =>
+        !_isRecordedAsDone && Leader is { } leader && leader.GrantedAt >= _ledgerLostAt &&
+            !_attemptedInTerms.Contains(leader.Token)
+            ? $"{LeaderWork.RunOnceJob} is not recorded as done, and term {leader.Token} has not run it"
+            : null;
 
     public override void Finish()
     {
@@ -115,9 +124,13 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
     public override void Check()
     {
         var timeout = ProgressTimeout;
-        if (History.FaultFreeSince is not { } faultFreeSince || Now - faultFreeSince < timeout || Now - _periodicStartedAt < timeout)
+        if (History.FaultFreeSince is not { } faultFreeSince || Now - faultFreeSince < timeout ||
+            Now - _periodicStartedAt < timeout)
             return;
-        if (History.Nodes.FirstOrDefault(n => n.CurrentPeriod is not null) is { CurrentPeriod: { } period } && Now - period.StartedAt > timeout)
-            Fail($"no run of {LeaderWork.PeriodicJob} has started for {(Now - _periodicStartedAt) / 1e7} s under a healthy leader");
+        if (History.Nodes.FirstOrDefault(n => n.CurrentPeriod is not null) is { CurrentPeriod: { } period } &&
+            Now - period.StartedAt > timeout)
+            Fail(
+                $"no run of {LeaderWork.PeriodicJob} has started for {(Now - _periodicStartedAt) / 1e7} s under a " +
+                "healthy leader");
     }
 }

@@ -11,10 +11,15 @@ internal sealed class NoSpuriousStepDown(History history) : Checker(history)
         switch (period.Leadership.EndedBecause)
         {
             // Sessions are exempt: a session that its client abandoned keeps its locks until the server notices.
-            case LossReason.Lost when History.Plan.Kind != StoreKind.Session && History.Server.RemainingLease(period.Leadership.Term) is { } left:
-                Fail($"node {period.Node.Index} reported term {period.Token} as lost, but its lease was valid for another {left / 1e4:0.0} ms");
+            case LossReason.Lost
+                when History.Plan.Kind != StoreKind.Session &&
+                    History.Server.RemainingLease(period.Leadership.Term) is { } left:
+                Fail(
+                    $"node {period.Node.Index} reported term {period.Token} as lost, " +
+                    $"but its lease was valid for another {left / 1e4:0.0} ms");
                 break;
-            case LossReason.Preempted when MinPriority(period.Node) >= History.Nodes.Where(n => n != period.Node).Max(MaxPriority):
+            case LossReason.Preempted
+                when MinPriority(period.Node) >= History.Nodes.Where(n => n != period.Node).Max(MaxPriority):
                 Fail($"node {period.Node.Index} yielded term {period.Token}, but no candidate has a higher priority");
                 break;
         }
@@ -25,5 +30,6 @@ internal sealed class NoSpuriousStepDown(History history) : Checker(history)
     private int MaxPriority(Node node) => Priorities(node).Max();
 
     private IEnumerable<int> Priorities(Node node) => History.Plan.Faults
-        .Where(f => f.Kind == FaultKind.Priority && f.Affects(node.Index)).Select(f => (int)f.Amount).Prepend(node.Plan.Priority);
+        .Where(f => f.Kind == FaultKind.Priority && f.Affects(node.Index)).Select(f => (int)f.Amount)
+            .Prepend(node.Plan.Priority);
 }

@@ -13,8 +13,11 @@ internal sealed class RegisterRejectsStaleWrites : Checker
 
     private void OnAccepted(Term term, string operation)
     {
-        if (_last is { } last && (term.Token < last.Token || (term.Token == last.Token && term.Candidate != last.Candidate)))
-            Fail($"the register accepted a {operation} with token {term.Token} from {term.Candidate} after token {last.Token} from {last.Candidate}");
+        if (_last is { } last &&
+            (term.Token < last.Token || (term.Token == last.Token && term.Candidate != last.Candidate)))
+            Fail(
+                $"the register accepted a {operation} with token {term.Token} from {term.Candidate} after token " +
+                $"{last.Token} from {last.Candidate}");
         _last = term;
     }
 }

@@ -13,7 +13,8 @@ internal sealed class ReleasesOnStepDown(History history) : Checker(history)
 
     public override void OnLeadershipEnded(LeadershipPeriod period)
     {
-        if (!IsFaultFree() || period.Leadership.EndedBecause is not (LossReason.Resigned or LossReason.Stopped or LossReason.Preempted))
+        if (!IsFaultFree() ||
+            period.Leadership.EndedBecause is not (LossReason.Resigned or LossReason.Stopped or LossReason.Preempted))
             return;
         if (!_released.Contains(period.Token))
             _due.Add((period, Now + 20 * History.Plan.BaseLatency + s_slack));
@@ -30,9 +31,12 @@ internal sealed class ReleasesOnStepDown(History history) : Checker(history)
         if (_due.Count == 0 || Now <= _due[0].Deadline)
             return;
         if (IsFaultFree())
-            Fail($"node {_due[0].LeadershipPeriod.Node.Index} ended term {_due[0].LeadershipPeriod.Token} as {_due[0].LeadershipPeriod.Leadership.EndedBecause} but did not release the lease");
+            Fail(
+                $"node {_due[0].LeadershipPeriod.Node.Index} ended term {_due[0].LeadershipPeriod.Token} as " +
+                $"{_due[0].LeadershipPeriod.Leadership.EndedBecause} but did not release the lease");
         _due.RemoveAt(0);
     }
 
-    private bool IsFaultFree() => History.FaultFreeSince is { } faultFreeSince && faultFreeSince <= Now - 4 * History.Plan.LeaseDuration.Ticks;
+    private bool IsFaultFree() =>
+        History.FaultFreeSince is { } faultFreeSince && faultFreeSince <= Now - 4 * History.Plan.LeaseDuration.Ticks;
 }

@@ -30,7 +30,8 @@ internal sealed class ResignedLeaderHoldsOff(History history) : Checker(history)
         if (_resigned is not { EndedAt: { } ended } resigned || _next is not null)
             return;
         // Nodes that are notified late see the lease as free for longer.
-        var maxVacancy = resigned.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks / 10) - 4 * History.Plan.BaseLatency;
+        var maxVacancy =
+            resigned.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks / 10) - 4 * History.Plan.BaseLatency;
         if (period.Node != resigned.Node && Now - ended < maxVacancy && period.Node.StartedAt <= StableCutoff)
             _next = period;
         else
@@ -39,7 +40,8 @@ internal sealed class ResignedLeaderHoldsOff(History history) : Checker(history)
 
     public override void OnRequestSent(int node, string operation)
     {
-        if (operation is not ("acquire" or "acquire the lease" or "enter the queue" or "grant a lease") || _resigned is not { EndedAt: { } ended } resigned ||
+        if (operation is not ("acquire" or "acquire the lease" or "enter the queue" or "grant a lease") ||
+            _resigned is not { EndedAt: { } ended } resigned ||
             resigned.Node.Index != node || _next is null || resigned.Node.Host != resigned.Host || !IsFaultFree())
         {
             return;

@@ -38,7 +38,9 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
         History.Log.Note($"node {node.Node.Index} leads {node.Election} in term {held.Token}");
         var highest = _highest.GetValueOrDefault(node.Election);
         if (held.Token <= highest && !IsExempt(node, held.Token, long.MinValue))
-            Fail($"node {node.Node.Index} leads {node.Election} with token {held.Token} after a leader with token {highest}");
+            Fail(
+                $"node {node.Node.Index} leads {node.Election} with token {held.Token} after a " +
+                $"leader with token {highest}");
         _highest[node.Election] = Math.Max(highest, held.Token);
     }
 
@@ -52,7 +54,9 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
                 if (node.FindSide(election) is not { Held: not null, Host.IsRunning: true } side)
                     continue;
                 if (one is not null && !AreExempt(one, side))
-                    Fail($"two leaders in {election}: node {one.Node.Index} in term {one.Held!.Token} and node {node.Index} in term {side.Held.Token}");
+                    Fail(
+                        $"two leaders in {election}: node {one.Node.Index} in term {one.Held!.Token} and node " +
+                        $"{node.Index} in term {side.Held.Token}");
                 one = side;
             }
         }
@@ -62,7 +66,8 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
     {
         foreach (var election in History.Elections.Skip(1))
         {
-            if (FindDisagreement([.. AllCandidates.Where(s => s.Election == election && s.Node.IsParticipating)]) is { } problem)
+            if (FindDisagreement([.. AllCandidates.Where(s => s.Election == election && s.Node.IsParticipating)])
+                is { } problem)
                 return $"in {election}, {problem}";
         }
 
@@ -82,9 +87,11 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
         if (participants.Where(s => s.Held is not null).ToList() is not [var leader])
             return $"{participants.Count(s => s.Held is not null)} nodes lead";
         if (participants.Find(s => s.Priority > leader.Priority) is { } better)
-            return $"node {leader.Node.Index} leads with priority {leader.Priority}, but node {better.Node.Index} has {better.Priority}";
+            return $"node {leader.Node.Index} leads with priority {leader.Priority}, " +
+                $"but node {better.Node.Index} has {better.Priority}";
         return participants.Find(s => s.Candidate.Leader?.Term != leader.Held!.Token) is { } outdated
-            ? $"node {outdated.Node.Index} sees term {outdated.Candidate.Leader?.Term}, but node {leader.Node.Index} leads in term {leader.Held!.Token}"
+            ? $"node {outdated.Node.Index} sees term {outdated.Candidate.Leader?.Term}, " +
+              $"but node {leader.Node.Index} leads in term {leader.Held!.Token}"
             : null;
     }
 
@@ -96,8 +103,9 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
         return IsExempt(old, old.Held!.Token, Now - old.Host.Clock.InTrueTime(trust.Ticks));
     }
 
-    private bool IsExempt(SideNode node, long token, long notBefore) => _stateLosses.TryGetValue(node.Election, out var losses) &&
-        losses.Exists(at => at >= GrantedAt(node.Election, token) && at >= notBefore);
+    private bool IsExempt(SideNode node, long token, long notBefore) =>
+        _stateLosses.TryGetValue(node.Election, out var losses) &&
+            losses.Exists(at => at >= GrantedAt(node.Election, token) && at >= notBefore);
 
     private long GrantedAt(string election, long token) => _grantedAt.GetValueOrDefault((election, token), Now);
 }

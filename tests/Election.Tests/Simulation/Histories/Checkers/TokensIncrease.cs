@@ -7,14 +7,16 @@ namespace AspireElection.Tests.Simulation.Histories;
 internal sealed class TokensIncrease(History history) : Checker(history)
 {
     /// <summary>A lower bound for every server timestamp, in microseconds.</summary>
-    private static readonly long s_minClockToken = (new DateTimeOffset(2025, 1, 1, 0, 0, 0, TimeSpan.Zero) - DateTimeOffset.UnixEpoch).Ticks / 10;
+    private static readonly long s_minClockToken =
+        (new DateTimeOffset(2025, 1, 1, 0, 0, 0, TimeSpan.Zero) - DateTimeOffset.UnixEpoch).Ticks / 10;
 
     private readonly Dictionary<long, LeadershipPeriod> _seen = [];
     private long _highest;
 
     public override void OnLeadershipStarted(LeadershipPeriod period)
     {
-        if (_seen.TryGetValue(period.Token, out var before) && (before.Leadership == period.Leadership || !LacksReliableClock(period.Token)))
+        if (_seen.TryGetValue(period.Token, out var before) &&
+            (before.Leadership == period.Leadership || !LacksReliableClock(period.Token)))
         {
             Fail(before.Leadership == period.Leadership
                 ? $"node {period.Node.Index} resumed term {period.Token} after stepping down"
@@ -36,17 +38,20 @@ internal sealed class TokensIncrease(History history) : Checker(history)
     private bool LacksReliableClock(long token) => History.StateLosses.Count > 0 && History.Plan switch
     {
         { Kind: StoreKind.Folder, WallClocksAgree: false } => true,
-        { Kind: StoreKind.Queue } => token > s_minClockToken && (History.TimeRequestFailed || token > _highest - 2_000_000 - Drift),
+        { Kind: StoreKind.Queue } =>
+            token > s_minClockToken && (History.TimeRequestFailed || token > _highest - 2_000_000 - Drift),
         _ => false,
     };
 
     /// <summary>How far the fastest clock drifts from the slowest in ten minutes, in microseconds.</summary>
-    private long Drift { get; } = (long)((history.Plan.Nodes.Max(n => n.Rate) - history.Plan.Nodes.Min(n => n.Rate)) * 600_000_000);
+    private long Drift { get; } =
+        (long)((history.Plan.Nodes.Max(n => n.Rate) - history.Plan.Nodes.Min(n => n.Rate)) * 600_000_000);
 
     /// <summary>
     /// Whether a lower token is acceptable: either it was granted before the store lost state and the grant arrived
     /// late, or a store without a clock lost its data and a node that had seen no earlier token has a slow wall clock.
     /// </summary>
     private bool IsExempt(LeadershipPeriod period) =>
-        LacksReliableClock(period.Token) || History.GrantedAt.TryGetValue(period.Token, out var at) && History.StateLosses.Any(b => b.At >= at);
+        LacksReliableClock(period.Token) ||
+        History.GrantedAt.TryGetValue(period.Token, out var at) && History.StateLosses.Any(b => b.At >= at);
 }

@@ -11,7 +11,8 @@ internal sealed class TrustWindowEndsBeforeLease(History history) : Checker(hist
 
     public override void OnReleased(long token)
     {
-        if (_heldLease is var (period, until) && period.Token != token && Now < until && History.Server.RemainingLease(period.Leadership.Term) is null)
+        if (_heldLease is var (period, until) && period.Token != token && Now < until &&
+            History.Server.RemainingLease(period.Leadership.Term) is null)
             Fail($"the release of term {token} ended the lease of node {period.Node.Index} in term {period.Token}");
     }
 
@@ -20,12 +21,15 @@ internal sealed class TrustWindowEndsBeforeLease(History history) : Checker(hist
         _heldLease = null;
         foreach (var node in History.Nodes)
         {
-            if (node.CurrentPeriod is not { } period || History.Server.RemainingLease(period.Leadership.Term) is not { } lease)
+            if (node.CurrentPeriod is not { } period ||
+                History.Server.RemainingLease(period.Leadership.Term) is not { } lease)
                 continue;
             _heldLease = (period, Now + lease);
             var (end, now) = (period.Leadership.EndDueAt, period.Host.Clock.GetTimestamp());
             if (end > now && period.Host.Clock.InTrueTime(end - now) is var trust && trust > lease)
-                Fail($"the trust window of node {node.Index} in term {period.Token} ends in {trust / 1e4:0.0} ms, but its lease expires in {lease / 1e4:0.0} ms");
+                Fail(
+                    $"the trust window of node {node.Index} in term {period.Token} ends in {trust / 1e4:0.0} ms, " +
+                    $"but its lease expires in {lease / 1e4:0.0} ms");
         }
     }
 }

@@ -13,15 +13,19 @@ internal sealed class WorkEndsBeforeNextTerm(History history) : Checker(history)
         foreach (var run in period.Node.Work!.Running)
         {
             var ended = History.Periods.FirstOrDefault(r => r.Leadership == run.Leadership)?.EndedAt;
-            var timeLimit = period.Host.Clock.InTrueTime((History.Plan.DrainLimit + History.Plan.LeaseDuration).Ticks) - s_slack;
+            var timeLimit =
+                period.Host.Clock.InTrueTime((History.Plan.DrainLimit + History.Plan.LeaseDuration).Ticks) - s_slack;
             if (run.Leadership != period.Leadership && ended is { } at && Now - at < timeLimit)
-                Fail($"node {period.Node.Index} leads in term {period.Token} while {run.Name} from term {run.Leadership.Token} is still running");
+                Fail(
+                    $"node {period.Node.Index} leads in term {period.Token} while {run.Name} from term " +
+                    $"{run.Leadership.Token} is still running");
         }
     }
 
     public override void OnWorkStarted(WorkRun run)
     {
-        if (run.Node.Work!.Running.Any(other => other != run && other.Name == run.Name && run.Name != LeaderWork.Writer))
+        if (run.Node.Work!.Running.Any(other =>
+            other != run && other.Name == run.Name && run.Name != LeaderWork.Writer))
             Fail($"{run.Name} is running twice concurrently on node {run.Node.Index}");
     }
 }

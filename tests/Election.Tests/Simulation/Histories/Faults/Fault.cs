@@ -41,16 +41,25 @@ internal enum FaultKind
 /// Whether a partition delivers the blocked messages when it heals instead of dropping them.
 /// </param>
 internal sealed record Fault(
-    FaultKind Kind, long At, long Duration = 0, int Nodes = 0, long Amount = 0, double Probability = 0, bool BuffersMessages = false)
+    FaultKind Kind,
+    long At,
+    long Duration = 0,
+    int Nodes = 0,
+    long Amount = 0,
+    double Probability = 0,
+    bool BuffersMessages = false)
 {
     public long EndsAt => At + Duration;
 
     /// <summary>Whether this is an operator action rather than a failure.</summary>
-    public bool IsBenign => Kind is FaultKind.Priority or FaultKind.Join or FaultKind.Leave or FaultKind.Resign or FaultKind.WallStep;
+    public bool IsBenign =>
+        Kind is FaultKind.Priority or FaultKind.Join or FaultKind.Leave or FaultKind.Resign or FaultKind.WallStep;
 
     /// <summary>Whether the fault affects the store's server rather than a node or a connection.</summary>
-    public bool AffectsStore => Kind is FaultKind.StoreHang or FaultKind.StoreRestart or FaultKind.StoreRestartEmpty or FaultKind.StoreWipe or FaultKind.EndSession or
-        FaultKind.SlowSession or FaultKind.RowLock;
+    public bool AffectsStore =>
+        Kind is FaultKind.StoreHang or FaultKind.StoreRestart or FaultKind.StoreRestartEmpty or FaultKind.StoreWipe
+            or FaultKind.EndSession or
+            FaultKind.SlowSession or FaultKind.RowLock;
 
     public bool IsActive { get; private set; }
 
@@ -74,5 +83,6 @@ internal sealed record Fault(
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{At / 1e7:0.000}s {Kind}{(Duration > 0 ? $" for {Duration / 1e4:0}ms" : "")}{(Nodes != 0 ? $" nodes {Convert.ToString(Nodes, 2)}" : "")}{(Amount != 0 ? $" amount {Amount}" : "")}{(Probability > 0 ? $" chance {Probability:0.00}" : "")}{(BuffersMessages ? " buffered" : "")}");
+        $"{At / 1e7:0.000}s " +
+        $"{Kind}{(Duration > 0 ? $" for {Duration / 1e4:0}ms" : "")}{(Nodes != 0 ? $" nodes {Convert.ToString(Nodes, 2)}" : "")}{(Amount != 0 ? $" amount {Amount}" : "")}{(Probability > 0 ? $" chance {Probability:0.00}" : "")}{(BuffersMessages ? " buffered" : "")}");
 }

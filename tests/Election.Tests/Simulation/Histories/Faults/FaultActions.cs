@@ -108,6 +108,8 @@ internal static class FaultActions
             node.RegisterConnection?.Conditions.Start(fault);
     }
 
-    private static bool IsNetworkFault(FaultKind kind) => kind is FaultKind.Delay or FaultKind.LostRequests or FaultKind.LostReplies
-        or FaultKind.LostNotifications or FaultKind.Errors or FaultKind.Partition or FaultKind.PartitionOfRequests or FaultKind.PartitionOfReplies;
+    private static bool IsNetworkFault(FaultKind kind) =>
+        kind is FaultKind.Delay or FaultKind.LostRequests or FaultKind.LostReplies
+            or FaultKind.LostNotifications or FaultKind.Errors or FaultKind.Partition or FaultKind.PartitionOfRequests
+            or FaultKind.PartitionOfReplies;
 }

@@ -7,20 +7,30 @@ internal static class FaultGenerator
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
 
-    private static readonly FaultKind[] s_kinds = [.. Enum.GetValues<FaultKind>().Where(k => k is not (FaultKind.SlowSession or FaultKind.RowLock))];
+    private static readonly FaultKind[] s_kinds =
+        [.. Enum.GetValues<FaultKind>().Where(k => k is not (FaultKind.SlowSession or FaultKind.RowLock))];
 
     public static List<Fault> Generate(SeededRandom random, StoreKind store, long leaseTicks, int nodes, long until)
     {
-        var kinds = Enumerable.Range(0, random.Next(1, 6)).Select(_ => KindForStore(store, s_kinds[random.Next(s_kinds.Length)])).Distinct().ToArray();
+        var kinds = Enumerable.Range(0, random.Next(1, 6))
+            .Select(_ => KindForStore(store, s_kinds[random.Next(s_kinds.Length)]))
+            .Distinct()
+            .ToArray();
         var faults = new List<Fault>();
         var count = random.NextBool(0.05) ? 0 : 1 + random.Next((int)(until / leaseTicks));
         for (var i = 0; i < count; i++)
         {
-            var fault = GenerateFault(random, random.Pick<FaultKind>(kinds), leaseTicks, nodes, random.NextInt64(until));
+            var fault =
+                GenerateFault(random, random.Pick<FaultKind>(kinds), leaseTicks, nodes, random.NextInt64(until));
             faults.Add(fault);
             // Follow a delay with a partition, so that the leader has only delayed responses to rely on.
             if (fault.Kind == FaultKind.Delay && random.NextBool(0.5))
-                faults.Add(new Fault(FaultKind.Partition, fault.At + random.NextInt64(fault.Duration), 2 * leaseTicks, fault.Nodes, BuffersMessages: random.NextBool(0.5)));
+                faults.Add(new Fault(
+                    FaultKind.Partition,
+                    fault.At + random.NextInt64(fault.Duration),
+                    2 * leaseTicks,
+                    fault.Nodes,
+                    BuffersMessages: random.NextBool(0.5)));
         }
 
         for (var i = random.NextBool(0.2) ? random.Next(1, 4) : 0; i > 0; i--)
@@ -33,20 +43,25 @@ internal static class FaultGenerator
     [
         new Fault(FaultKind.Delay, at, leaseTicks / 2, (1 << nodes) - 1, Amount: leaseTicks / 3),
         new Fault(FaultKind.Resign, at + leaseTicks / 20),
-        new Fault(FaultKind.Partition, at + (long)(leaseTicks * random.Between(0.2, 0.7)), 2 * leaseTicks, 1 + random.Next((1 << nodes) - 2)),
+        new Fault(
+            FaultKind.Partition,
+            at + (long)(leaseTicks * random.Between(0.2, 0.7)),
+            2 * leaseTicks,
+            1 + random.Next((1 << nodes) - 2)),
     ];
 
     /// <summary>
     /// Delays a release for several lease durations while leadership rotates, so that it may arrive in a later term of
     /// the same node.
     /// </summary>
-    public static IEnumerable<Fault> LateRelease(SeededRandom random, long leaseTicks, int nodes, long at) => !random.NextBool(0.05) ? [] :
-    [
-        new Fault(FaultKind.Delay, at, leaseTicks / 20, (1 << nodes) - 1, Amount: 4 * leaseTicks),
-        new Fault(FaultKind.Resign, at + 1),
-        new Fault(FaultKind.Resign, at + (leaseTicks * 3 / 2)),
-        new Fault(FaultKind.Resign, at + (4 * leaseTicks)),
-    ];
+    public static IEnumerable<Fault> LateRelease(SeededRandom random, long leaseTicks, int nodes, long at) =>
+        !random.NextBool(0.05) ? [] :
+        [
+            new Fault(FaultKind.Delay, at, leaseTicks / 20, (1 << nodes) - 1, Amount: 4 * leaseTicks),
+            new Fault(FaultKind.Resign, at + 1),
+            new Fault(FaultKind.Resign, at + (leaseTicks * 3 / 2)),
+            new Fault(FaultKind.Resign, at + (4 * leaseTicks)),
+        ];
 
     /// <summary>
     /// Substitutes fault kinds that do not apply to the store. Only PostgreSQL has sessions to end. It is never wiped,
@@ -64,7 +79,8 @@ internal static class FaultGenerator
     /// Generates the faults specific to shared sessions: a terminated session, a slow session and a locked election
     /// row.
     /// </summary>
-    public static IEnumerable<Fault> GenerateSessionFaults(SeededRandom random, long leaseTicks, int nodes, int elections, long until)
+    public static IEnumerable<Fault> GenerateSessionFaults(
+        SeededRandom random, long leaseTicks, int nodes, int elections, long until)
     {
         for (var i = random.NextBool(0.5) ? random.Next(1, 6) : 0; i > 0; i--)
         {
@@ -83,8 +99,16 @@ internal static class FaultGenerator
         if (random.NextBool(0.15))
         {
             var at = random.NextInt64(until);
-            yield return new Fault(FaultKind.Partition, at, 2 * leaseTicks, 1 + random.Next((1 << nodes) - 1), BuffersMessages: random.NextBool(0.5));
-            yield return new Fault(random.Pick(FaultKind.StoreRestart, FaultKind.StoreRestartEmpty), at + random.NextInt64(leaseTicks), TimeSpan.TicksPerMillisecond);
+            yield return new Fault(
+                FaultKind.Partition,
+                at,
+                2 * leaseTicks,
+                1 + random.Next((1 << nodes) - 1),
+                BuffersMessages: random.NextBool(0.5));
+            yield return new Fault(
+                random.Pick(FaultKind.StoreRestart, FaultKind.StoreRestartEmpty),
+                at + random.NextInt64(leaseTicks),
+                TimeSpan.TicksPerMillisecond);
         }
     }
 
@@ -95,19 +119,33 @@ internal static class FaultGenerator
         var window = random.Pick(leaseTicks / 10, leaseTicks / 3, leaseTicks, leaseTicks * 2, leaseTicks * 4);
         return kind switch
         {
-            FaultKind.Delay => new Fault(kind, at, window, someNodes, Amount: random.Pick(5 * Millisecond, leaseTicks / 10, leaseTicks / 3, leaseTicks)),
+            FaultKind.Delay => new Fault(
+                kind,
+                at,
+                window,
+                someNodes,
+                Amount: random.Pick(5 * Millisecond, leaseTicks / 10, leaseTicks / 3, leaseTicks)),
             FaultKind.LostRequests or FaultKind.LostReplies or FaultKind.LostNotifications or FaultKind.Errors =>
                 new Fault(kind, at, window, someNodes, Amount: leaseTicks, Probability: random.Pick(0.1, 0.5, 0.9)),
             FaultKind.Partition or FaultKind.PartitionOfRequests or FaultKind.PartitionOfReplies =>
                 new Fault(kind, at, window, someNodes, BuffersMessages: random.NextBool(0.5)),
-            FaultKind.Pause => new Fault(kind, at, random.Pick(Millisecond, 20 * Millisecond, leaseTicks / 5, leaseTicks, 2 * leaseTicks), oneNode),
-            FaultKind.Suspend => new Fault(kind, at, random.Pick(leaseTicks / 2, leaseTicks, 2 * leaseTicks, 5 * leaseTicks), oneNode),
-            FaultKind.WallStep => new Fault(kind, at, 0, oneNode, Amount: random.Between(-36_000_000_000L, 36_000_000_000L)),
-            FaultKind.Crash => new Fault(kind, at, random.Pick(0, leaseTicks / 10, leaseTicks, 3 * leaseTicks), oneNode),
+            FaultKind.Pause => new Fault(
+                kind,
+                at,
+                random.Pick(Millisecond, 20 * Millisecond, leaseTicks / 5, leaseTicks, 2 * leaseTicks),
+                oneNode),
+            FaultKind.Suspend =>
+                new Fault(kind, at, random.Pick(leaseTicks / 2, leaseTicks, 2 * leaseTicks, 5 * leaseTicks), oneNode),
+            FaultKind.WallStep =>
+                new Fault(kind, at, 0, oneNode, Amount: random.Between(-36_000_000_000L, 36_000_000_000L)),
+            FaultKind.Crash =>
+                new Fault(kind, at, random.Pick(0, leaseTicks / 10, leaseTicks, 3 * leaseTicks), oneNode),
             FaultKind.Priority => new Fault(kind, at, 0, oneNode, Amount: random.Pick(-5, 0, 5, 10, 20)),
             FaultKind.Join or FaultKind.Leave or FaultKind.Cut => new Fault(kind, at, 0, oneNode),
-            FaultKind.StoreHang => new Fault(kind, at, random.Pick(leaseTicks / 10, leaseTicks / 3, leaseTicks, 2 * leaseTicks)),
-            FaultKind.StoreRestart or FaultKind.StoreRestartEmpty => new Fault(kind, at, random.Pick(Millisecond, leaseTicks / 10, leaseTicks / 2, 2 * leaseTicks)),
+            FaultKind.StoreHang =>
+                new Fault(kind, at, random.Pick(leaseTicks / 10, leaseTicks / 3, leaseTicks, 2 * leaseTicks)),
+            FaultKind.StoreRestart or FaultKind.StoreRestartEmpty =>
+                new Fault(kind, at, random.Pick(Millisecond, leaseTicks / 10, leaseTicks / 2, 2 * leaseTicks)),
             _ => new Fault(kind, at),
         };
     }

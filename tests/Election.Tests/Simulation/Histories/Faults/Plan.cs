@@ -62,9 +62,12 @@ internal sealed record Plan(
     public int SideElectionCount { get; init; }
 
     /// <summary>The time by which the election must have converged. The history ends then at the latest.</summary>
-    public long ConvergenceDeadline => FaultsEndAt + 12 * LeaseDuration.Ticks + DrainLimit.Ticks * 2 + TimeSpan.FromSeconds(15).Ticks;
+    public long ConvergenceDeadline =>
+        FaultsEndAt + 12 * LeaseDuration.Ticks + DrainLimit.Ticks * 2 + TimeSpan.FromSeconds(15).Ticks;
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Kind}, seed {Seed}, lease {LeaseDuration.TotalMilliseconds} ms, {Nodes.Count} nodes, {Faults.Count} faults, {FaultsEndAt / LeaseDuration.Ticks} lease durations{(Mutant == WorldMutant.None ? "" : $", with {Mutant}")}");
+        $"{Kind}, seed {Seed}, lease {LeaseDuration.TotalMilliseconds} ms, {Nodes.Count} nodes, {Faults.Count} " +
+        $"faults, {FaultsEndAt / LeaseDuration.Ticks} lease " +
+        $"durations{(Mutant == WorldMutant.None ? "" : $", with {Mutant}")}");
 }

@@ -24,16 +24,34 @@ internal static class PlanGenerator
             random.Between(0, 1_000_000_000_000L),
             wallClocksAgree ? 0 : random.Between(-36_000_000_000L, 36_000_000_000L),
             i == 0 ? 0 : random.NextBool(0.8) ? random.Between(0L, leaseDuration.Ticks) : -1,
-            random.Pick(WorkStyle.StopsImmediately, WorkStyle.StopsImmediately, WorkStyle.StopsImmediately, WorkStyle.DrainsSlowly, WorkStyle.IgnoresCancellation, WorkStyle.Throws))).ToList();
+            random.Pick(
+                WorkStyle.StopsImmediately,
+                WorkStyle.StopsImmediately,
+                WorkStyle.StopsImmediately,
+                WorkStyle.DrainsSlowly,
+                WorkStyle.IgnoresCancellation,
+                WorkStyle.Throws)))
+                .ToList();
         var leases = random.NextBool(0.05) ? 60 : random.NextBool(0.2) ? random.Next(15, 40) : random.Next(4, 15);
         var until = leases * leaseDuration.Ticks;
         var faults = FaultGenerator.Generate(random.Fork(99), kind, leaseDuration.Ticks, nodes.Count, until)
             .Where(f => !wallClocksAgree || f.Kind != FaultKind.WallStep).ToList();
         if (kind == StoreKind.LeaseDuration)
-            faults = [.. faults.Concat(FaultGenerator.LateRelease(random.Fork(94), leaseDuration.Ticks, nodes.Count, until / 2)).OrderBy(f => f.At)];
+            faults =
+            [
+                .. faults.Concat(
+                    FaultGenerator.LateRelease(random.Fork(94), leaseDuration.Ticks, nodes.Count, until / 2))
+                    .OrderBy(f => f.At),
+            ];
         var sides = kind == StoreKind.Session ? random.Fork(96).Next(1, 4) : 0;
         if (sides > 0)
-            faults = [.. faults.Concat(FaultGenerator.GenerateSessionFaults(random.Fork(95), leaseDuration.Ticks, nodes.Count, 1 + sides, until)).OrderBy(f => f.At)];
+            faults =
+            [
+                .. faults.Concat(
+                    FaultGenerator.GenerateSessionFaults(
+                        random.Fork(95), leaseDuration.Ticks, nodes.Count, 1 + sides, until))
+                    .OrderBy(f => f.At),
+            ];
         return new Plan(
             seed,
             kind,

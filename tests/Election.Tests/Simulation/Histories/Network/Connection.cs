@@ -54,7 +54,8 @@ internal sealed class Connection
     public event Action? Reconnected;
 
     /// <summary>Sends a request. The response may never arrive, so the caller must apply a timeout.</summary>
-    public Task<T> RequestAsync<T>(string operation, Func<T> atServer) => RequestAsync<T>(operation, responder => responder.Respond(atServer()));
+    public Task<T> RequestAsync<T>(string operation, Func<T> atServer) =>
+        RequestAsync<T>(operation, responder => responder.Respond(atServer()));
 
     /// <summary>Sends a request to which the server may respond later. The caller must apply a timeout.</summary>
     public Task<T> RequestAsync<T>(string operation, Action<IResponder<T>> atServer)
@@ -186,7 +187,8 @@ internal sealed class Connection
         void Fail(string reason);
     }
 
-    private sealed class Call<T>(Connection connection, string operation, Action<IResponder<T>> atServer) : ScheduledEvent, ICall, IResponder<T>
+    private sealed class Call<T>(Connection connection, string operation, Action<IResponder<T>> atServer)
+        : ScheduledEvent, ICall, IResponder<T>
     {
         private readonly TaskCompletionSource<T> _response = new();
         private readonly int _epoch = connection.Epoch;
@@ -198,7 +200,8 @@ internal sealed class Connection
             var transit = connection._conditions.NextTransit(MessageKind.Request);
             connection._pendingCalls.Add(this);
             if (transit.Fails)
-                connection.Deliver(connection._history.Time.Now + transit.Delay, () => Fail($"{operation} was refused"));
+                connection.Deliver(connection._history.Time.Now + transit.Delay, () =>
+                    Fail($"{operation} was refused"));
             else if (!transit.Lost)
                 connection.Transmit(transit, connection._requests, this);
         }
@@ -219,9 +222,11 @@ internal sealed class Connection
             }
         });
 
-        public void Respond(T response) => Reply(new Delivery(connection, _epoch, () => Complete(s => s.TrySetResult(response))));
+        public void Respond(T response) =>
+            Reply(new Delivery(connection, _epoch, () => Complete(s => s.TrySetResult(response))));
 
-        public void Reject(Exception exception) => Reply(new Delivery(connection, _epoch, () => Complete(s => s.TrySetException(exception))));
+        public void Reject(Exception exception) =>
+            Reply(new Delivery(connection, _epoch, () => Complete(s => s.TrySetException(exception))));
 
         public void Fail(string reason) => Complete(s => s.TrySetException(new StoreUnavailableException(reason)));
 
@@ -229,7 +234,8 @@ internal sealed class Connection
         {
             var transit = connection._conditions.NextTransit(MessageKind.Reply);
             if (transit.Fails)
-                connection.Deliver(connection._history.Time.Now + transit.Delay, () => Fail($"the reply to {operation} was lost"));
+                connection.Deliver(connection._history.Time.Now + transit.Delay, () =>
+                    Fail($"the reply to {operation} was lost"));
             else if (!transit.Lost)
                 connection.Transmit(transit, connection._replies, reply);
         }

@@ -42,17 +42,25 @@ internal sealed class NetworkConditions(SeededRandom random, long baseLatency, b
     }
 
     private Transit Lose(Transit transit, Fault fault) =>
-        retransmits ? transit with { Delay = transit.Delay + random.NextInt64(fault.Amount) } : transit with { Lost = true };
+        retransmits
+            ? transit with { Delay = transit.Delay + random.NextInt64(fault.Amount) }
+            : transit with { Lost = true };
 
     private Transit ApplyFault(Transit transit, Fault fault, MessageKind kind) => fault.Kind switch
     {
-        FaultKind.Partition or FaultKind.PartitionOfRequests when kind == MessageKind.Request => transit with { BlockedBy = fault },
-        FaultKind.Partition or FaultKind.PartitionOfReplies when kind != MessageKind.Request => transit with { BlockedBy = fault },
+        FaultKind.Partition or FaultKind.PartitionOfRequests when kind == MessageKind.Request =>
+            transit with { BlockedBy = fault },
+        FaultKind.Partition or FaultKind.PartitionOfReplies when kind != MessageKind.Request =>
+            transit with { BlockedBy = fault },
         FaultKind.Delay => transit with { Delay = transit.Delay + random.NextInt64(fault.Amount), IsReordered = true },
-        FaultKind.LostRequests when kind == MessageKind.Request && random.NextBool(fault.Probability) => Lose(transit, fault),
-        FaultKind.LostReplies when kind == MessageKind.Reply && random.NextBool(fault.Probability) => Lose(transit, fault),
-        FaultKind.LostNotifications when kind == MessageKind.Notification && random.NextBool(fault.Probability) => Lose(transit, fault),
-        FaultKind.Errors when kind != MessageKind.Notification && random.NextBool(fault.Probability / 2) => transit with { Fails = true },
+        FaultKind.LostRequests when kind == MessageKind.Request && random.NextBool(fault.Probability) =>
+            Lose(transit, fault),
+        FaultKind.LostReplies when kind == MessageKind.Reply && random.NextBool(fault.Probability) =>
+            Lose(transit, fault),
+        FaultKind.LostNotifications when kind == MessageKind.Notification && random.NextBool(fault.Probability) =>
+            Lose(transit, fault),
+        FaultKind.Errors when kind != MessageKind.Notification && random.NextBool(fault.Probability / 2) =>
+            transit with { Fails = true },
         _ => transit,
     };
 }
@@ -71,4 +79,5 @@ internal enum MessageKind
 /// <param name="Lost">Whether the message is dropped silently.</param>
 /// <param name="Fails">Whether the message is dropped and the waiting caller receives an error immediately.</param>
 /// <param name="BlockedBy">The partition that blocks the message, if any.</param>
-internal readonly record struct Transit(long Delay, bool IsReordered = false, bool Lost = false, bool Fails = false, Fault? BlockedBy = null);
+internal readonly record struct Transit(
+    long Delay, bool IsReordered = false, bool Lost = false, bool Fails = false, Fault? BlockedBy = null);

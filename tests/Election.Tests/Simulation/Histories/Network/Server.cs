@@ -3,7 +3,8 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// <summary>A simulated server with a separate clock. It can hang, and restart with or without its data.</summary>
 internal abstract class Server(History history, double rate)
 {
-    private static readonly long s_epoch = (new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) - DateTimeOffset.UnixEpoch).Ticks / 10;
+    private static readonly long s_epoch =
+        (new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) - DateTimeOffset.UnixEpoch).Ticks / 10;
 
     private readonly Queue<Action> _queuedRequests = new();
     private long _hangsUntil;

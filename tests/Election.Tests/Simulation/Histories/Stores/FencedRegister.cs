@@ -32,7 +32,8 @@ internal sealed class FencedRegister(History history) : Server(history, 1)
     {
     }
 
-    public override IElectionStore CreateClient(Connection connection) => throw new NotSupportedException("The register is not an election store.");
+    public override IElectionStore CreateClient(Connection connection) =>
+        throw new NotSupportedException("The register is not an election store.");
 
     protected override void OnStopped(bool losesData)
     {

@@ -3,7 +3,9 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// <summary>
 /// The base class of simulated store clients. It provides requests with timeouts, membership and the ledger.
 /// </summary>
-internal abstract class StoreClient(Connection connection, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime) : IElectionStore
+internal abstract class StoreClient(
+    Connection connection, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime)
+    : IElectionStore
 {
     protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
@@ -15,25 +17,31 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
 
     public abstract ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken);
 
-    public abstract ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken);
+    public abstract ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken);
 
     public abstract ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken);
 
     public abstract IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken);
 
-    public virtual async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
-        await RequestAsync("heartbeat", () => members().Heartbeat(self, serverTime()), RequestTimeout, cancellationToken);
+    public virtual async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(
+        Member self, CancellationToken cancellationToken) =>
+        await RequestAsync(
+            "heartbeat", () => members().Heartbeat(self, serverTime()), RequestTimeout, cancellationToken);
 
-    public virtual async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
+    public virtual async ValueTask<IReadOnlyList<Member>> ListAsync(
+        string election, CancellationToken cancellationToken) =>
         await RequestAsync("list", () => members().List(), RequestTimeout, cancellationToken);
 
     public virtual async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
         await RequestAsync("leave", () => members().Remove(id), RequestTimeout, cancellationToken);
 
-    public ValueTask<int> RemoveStaleAsync(string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
+    public ValueTask<int> RemoveStaleAsync(
+        string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
         throw new NotSupportedException("The simulation never removes members.");
 
-    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(string election, string prefix, CancellationToken cancellationToken) =>
+    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
+        string election, string prefix, CancellationToken cancellationToken) =>
         await RequestAsync("read", () => ledger().Read(prefix), RequestTimeout, cancellationToken);
 
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
@@ -42,7 +50,8 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
         throw new NotSupportedException("The simulation never appends to a log.");
 
-    public ValueTask<IReadOnlyList<string>> ReadLogAsync(string election, string log, CancellationToken cancellationToken) =>
+    public ValueTask<IReadOnlyList<string>> ReadLogAsync(
+        string election, string log, CancellationToken cancellationToken) =>
         throw new NotSupportedException("The simulation never reads a log.");
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
@@ -52,14 +61,23 @@ internal abstract class StoreClient(Connection connection, Func<MemberRows> memb
     /// <paramref name="onLateResponse"/>.
     /// </summary>
     protected Task<T> RequestAsync<T>(
-        string operation, Func<T> atServer, TimeSpan timeout, CancellationToken cancellationToken, Action<T>? onLateResponse = null) =>
-        RequestAsync<T>(operation, responder => responder.Respond(atServer()), timeout, cancellationToken, onLateResponse);
+        string operation,
+        Func<T> atServer,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Action<T>? onLateResponse = null) =>
+        RequestAsync<T>(
+            operation, responder => responder.Respond(atServer()), timeout, cancellationToken, onLateResponse);
 
     /// <summary>
     /// Sends a request to which the server may respond later, and waits at most <paramref name="timeout"/>.
     /// </summary>
     protected async Task<T> RequestAsync<T>(
-        string operation, Action<IResponder<T>> atServer, TimeSpan timeout, CancellationToken cancellationToken, Action<T>? onLateResponse = null)
+        string operation,
+        Action<IResponder<T>> atServer,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Action<T>? onLateResponse = null)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var response = connection.RequestAsync<T>(operation, atServer);

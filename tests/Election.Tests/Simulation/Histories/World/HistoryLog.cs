@@ -32,7 +32,8 @@ internal sealed class HistoryLog(TrueTime time)
         {
             var entry = _last[i % Capacity];
             var prefix = entry.Node < 0 ? string.Empty : $"node {entry.Node} {entry.Verb} ";
-            lines.Add(string.Create(CultureInfo.InvariantCulture, $"{entry.At / 1e4,12:0.000} ms  {prefix}{entry.Text}"));
+            lines.Add(
+                string.Create(CultureInfo.InvariantCulture, $"{entry.At / 1e4,12:0.000} ms  {prefix}{entry.Text}"));
         }
 
         return lines;

@@ -58,7 +58,8 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
             _ready.Add(new WorkItem(d, state));
     }
 
-    public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException("Blocking calls are not allowed in the simulation.");
+    public override void Send(SendOrPostCallback d, object? state) =>
+        throw new NotSupportedException("Blocking calls are not allowed in the simulation.");
 
     public override SynchronizationContext CreateCopy() => this;
 

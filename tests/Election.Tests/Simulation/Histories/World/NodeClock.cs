@@ -28,7 +28,8 @@ internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan pl
         return _read;
     }
 
-    public override DateTimeOffset GetUtcNow() => s_epoch.AddTicks((long)(time.Now * (plan.WallClocksAgree ? 1 : node.Rate))) + WallOffset;
+    public override DateTimeOffset GetUtcNow() =>
+        s_epoch.AddTicks((long)(time.Now * (plan.WallClocksAgree ? 1 : node.Rate))) + WallOffset;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

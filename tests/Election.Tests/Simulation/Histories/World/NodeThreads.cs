@@ -41,7 +41,9 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
         host.Post(static queue => CancelNext((Queue<CancellationTokenSource>)queue!), _cancelling);
     }
 
-    public override ConfiguredTaskAwaitable YieldAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    public override ConfiguredTaskAwaitable YieldAsync() =>
+        Task.CompletedTask.ConfigureAwait(
+            ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     public override async Task<T> Track<T>(Task<T> task) => await task;
 

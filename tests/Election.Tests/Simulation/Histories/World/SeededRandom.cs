@@ -27,7 +27,8 @@ internal sealed class SeededRandom : Random
 
     public override int Next(int maxValue) => (int)(NextDouble() * maxValue);
 
-    public override int Next(int minValue, int maxValue) => minValue + (int)(NextDouble() * (maxValue - (double)minValue));
+    public override int Next(int minValue, int maxValue) =>
+        minValue + (int)(NextDouble() * (maxValue - (double)minValue));
 
     public override long NextInt64(long maxValue) => (long)(NextDouble() * maxValue);
 

@@ -6,7 +6,8 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 internal sealed class RaftCheckers(RaftHistory history)
 {
     private readonly Dictionary<long, int> _leaders = [];
-    private readonly Dictionary<(long Index, long Term), (long PreviousTerm, EntryKind Kind, byte[] Data)> _entries = [];
+    private readonly Dictionary<(long Index, long Term), (long PreviousTerm, EntryKind Kind, byte[] Data)> _entries =
+        [];
     private readonly Dictionary<long, (long Term, long CommittedIn, ulong State)> _committed = [];
     private long _lastCommitted;
     private long _lastTrusted;
@@ -37,14 +38,17 @@ internal sealed class RaftCheckers(RaftHistory history)
     /// <summary>Election safety: at most one leader in a term.</summary>
     public void CheckElectionSafety(RaftNode node)
     {
-        if (node.Raft.Role == RaftRole.Leader && !_leaders.TryAdd(node.Raft.Term, node.Index) && _leaders[node.Raft.Term] != node.Index)
-            throw new RaftFailure("ElectionSafety", $"{Id(_leaders[node.Raft.Term])} and {node.Plan.Id} lead term {node.Raft.Term}");
+        if (node.Raft.Role == RaftRole.Leader && !_leaders.TryAdd(node.Raft.Term, node.Index) &&
+            _leaders[node.Raft.Term] != node.Index)
+            throw new RaftFailure(
+                "ElectionSafety", $"{Id(_leaders[node.Raft.Term])} and {node.Plan.Id} lead term {node.Raft.Term}");
     }
 
     public void OnStored(RaftNode node, Ready ready)
     {
         CheckLogMatching(node, ready);
-        if (ready.Entries is [.., { Kind: EntryKind.Leader } first] && first.Term == node.Raft.Term && node.Raft.Role == RaftRole.Leader)
+        if (ready.Entries is [.., { Kind: EntryKind.Leader } first] && first.Term == node.Raft.Term &&
+            node.Raft.Role == RaftRole.Leader)
             CheckLeaderCompleteness(node, first.Term);
     }
 
@@ -65,7 +69,9 @@ internal sealed class RaftCheckers(RaftHistory history)
     {
         Reads++;
         if (readIndex < minIndex)
-            throw new RaftFailure("StaleRead", $"{node.Plan.Id} read at index {readIndex}, but index {minIndex} was already acknowledged");
+            throw new RaftFailure(
+                "StaleRead",
+                $"{node.Plan.Id} read at index {readIndex}, but index {minIndex} was already acknowledged");
     }
 
     /// <summary>Lease safety: in true (simulated) time, the trust windows of two peers never overlap.</summary>
@@ -74,7 +80,10 @@ internal sealed class RaftCheckers(RaftHistory history)
         foreach (var other in history.Nodes)
         {
             if (other != node && other.IsInTrustWindow)
-                throw new RaftFailure("LeaseSafety", $"{node.Plan.Id} leads term {term} while {other.Plan.Id} still trusts term {other.Candidate.Term} for another {(other.Candidate.TrueTrustEnd - history.Now) / 1e4:0.0} ms");
+                throw new RaftFailure(
+                    "LeaseSafety",
+                    $"{node.Plan.Id} leads term {term} while {other.Plan.Id} still trusts term " +
+                    $"{other.Candidate.Term} for another {(other.Candidate.TrueTrustEnd - history.Now) / 1e4:0.0} ms");
         }
 
         if (term <= _lastTrusted)
@@ -89,7 +98,9 @@ internal sealed class RaftCheckers(RaftHistory history)
     public static void CheckEvent(RaftNode node, RaftEvent raftEvent, long released)
     {
         if (raftEvent is RoundConfirmed round && round.Term <= released)
-            throw new RaftFailure("ReleasedTerm", $"{node.Plan.Id} was notified of a renewal of term {round.Term}, which it had released");
+            throw new RaftFailure(
+                "ReleasedTerm",
+                $"{node.Plan.Id} was notified of a renewal of term {round.Term}, which it had released");
     }
 
     /// <summary>
@@ -97,7 +108,8 @@ internal sealed class RaftCheckers(RaftHistory history)
     /// </summary>
     public void CheckVacancy()
     {
-        if (history.Nodes.Any(n => n.IsInTrustWindow) || !history.Nodes.Any(n => n.IsUp && n.Candidate.IsCampaigning && n.Raft.IsEligible))
+        if (history.Nodes.Any(n => n.IsInTrustWindow) ||
+            !history.Nodes.Any(n => n.IsUp && n.Candidate.IsCampaigning && n.Raft.IsEligible))
         {
             _vacantSince = history.Now;
             return;
@@ -105,13 +117,15 @@ internal sealed class RaftCheckers(RaftHistory history)
 
         LongestVacancy = Math.Max(LongestVacancy, history.Now - _vacantSince);
         if (LongestVacancy > MaxVacancy)
-            throw new RaftFailure("Vacancy", $"no leader since {_vacantSince / 1e4:0.0} ms although a candidate is waiting");
+            throw new RaftFailure(
+                "Vacancy", $"no leader since {_vacantSince / 1e4:0.0} ms although a candidate is waiting");
     }
 
     public void Finish()
     {
         var leaders = history.Nodes.Where(n => n.IsInTrustWindow).ToArray();
-        var candidates = history.Nodes.Where(n => n.Candidate.WantsToLead && (n.Raft.IsEligible || n.IsInTrustWindow)).ToArray();
+        var candidates =
+            history.Nodes.Where(n => n.Candidate.WantsToLead && (n.Raft.IsEligible || n.IsInTrustWindow)).ToArray();
         if (candidates.Length == 0)
             return;
         if (leaders.Length != 1)
@@ -121,14 +135,17 @@ internal sealed class RaftCheckers(RaftHistory history)
         if (history.Plan.IsCalm)
             return;
         if (candidates.Any(n => n.Candidate.Priority > leader.Candidate.Priority))
-            throw new RaftFailure("Liveness", $"{leader.Plan.Id} leads at the end although a better candidate is waiting");
+            throw new RaftFailure(
+                "Liveness", $"{leader.Plan.Id} leads at the end although a better candidate is waiting");
         if (_trusted != leader.Index || history.Now - _trustedSince < 1500 * RaftPlan.Ms)
-            throw new RaftFailure("Liveness", $"{leader.Plan.Id} has led for only {(history.Now - _trustedSince) / 1e4:0.0} ms");
+            throw new RaftFailure(
+                "Liveness", $"{leader.Plan.Id} has led for only {(history.Now - _trustedSince) / 1e4:0.0} ms");
         foreach (var node in history.Nodes)
         {
             // The latest writes may still be in flight.
             if (node.Machine.Applied < _lastCommitted - 30)
-                throw new RaftFailure("Liveness", $"{node.Plan.Id} has applied {node.Machine.Applied} of {_lastCommitted}");
+                throw new RaftFailure(
+                    "Liveness", $"{node.Plan.Id} has applied {node.Machine.Applied} of {_lastCommitted}");
         }
 
         CheckLeaderCompleteness(leader, long.MaxValue);
@@ -144,14 +161,20 @@ internal sealed class RaftCheckers(RaftHistory history)
         foreach (var entry in ready.Entries)
         {
             if (previous is not { } before)
-                throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores {entry.Index} without the entry before it");
+                throw new RaftFailure(
+                    "LogMatching", $"{node.Plan.Id} stores {entry.Index} without the entry before it");
             if (before > entry.Term)
-                throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores {entry.Index} of term {entry.Term} after an entry of term {before}");
+                throw new RaftFailure(
+                    "LogMatching",
+                    $"{node.Plan.Id} stores {entry.Index} of term {entry.Term} after an entry of term {before}");
             var (seenBefore, kind, data) = _entries.TryGetValue((entry.Index, entry.Term), out var known)
                 ? known
                 : _entries[(entry.Index, entry.Term)] = (before, entry.Kind, entry.Data);
             if (seenBefore != before || kind != entry.Kind || !data.AsSpan().SequenceEqual(entry.Data))
-                throw new RaftFailure("LogMatching", $"{node.Plan.Id} stores an entry {entry.Index} of term {entry.Term} that differs from one seen earlier");
+                throw new RaftFailure(
+                    "LogMatching",
+                    $"{node.Plan.Id} stores an entry {entry.Index} of term {entry.Term} that differs " +
+                    "from one seen earlier");
             previous = entry.Term;
         }
     }
@@ -164,15 +187,21 @@ internal sealed class RaftCheckers(RaftHistory history)
     {
         for (var index = (node.Disk.Snapshot?.Index ?? 0) + 1; index <= _lastCommitted; index++)
         {
-            if (_committed.TryGetValue(index, out var entry) && entry.CommittedIn < leaderTerm && node.Disk.TermAt(index) != entry.Term)
-                throw new RaftFailure("LeaderCompleteness", $"{node.Plan.Id} leads term {leaderTerm} without entry {index} of term {entry.Term}, which is committed");
+            if (_committed.TryGetValue(index, out var entry) && entry.CommittedIn < leaderTerm &&
+                node.Disk.TermAt(index) != entry.Term)
+                throw new RaftFailure(
+                    "LeaderCompleteness",
+                    $"{node.Plan.Id} leads term {leaderTerm} without entry {index} of term {entry.Term}, " +
+                    "which is committed");
         }
     }
 
     private void CheckState(RaftNode node, long index, ulong state)
     {
         if (_committed.TryGetValue(index, out var known) && known.State != state)
-            throw new RaftFailure("StateMachineSafety", $"{node.Plan.Id} has a state at index {index} that differs from the one applied earlier");
+            throw new RaftFailure(
+                "StateMachineSafety",
+                $"{node.Plan.Id} has a state at index {index} that differs from the one applied earlier");
     }
 
     private string Id(int node) => history.Plan.Nodes[node].Id;

@@ -51,7 +51,11 @@ internal static class RaftFaults
 
     private static void Cut(RaftHistory history, Func<int, int, bool> isCut, long until)
     {
-        var cut = (from f in Enumerable.Range(0, history.Nodes.Count) from t in Enumerable.Range(0, history.Nodes.Count) where f != t && isCut(f, t) select (f, t)).ToArray();
+        var cut =
+            (from f in Enumerable
+                .Range(0, history.Nodes.Count) from t in Enumerable
+                    .Range(0, history.Nodes.Count) where f != t && isCut(f, t) select (f, t))
+                .ToArray();
         foreach (var (from, to) in cut)
             history.Network.Cut(from, to, 1);
         history.At(until, () => Array.ForEach(cut, c => history.Network.Cut(c.f, c.t, -1)));

@@ -16,7 +16,8 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     private const int DefaultCalmCount = 200;
 
     [Fact]
-    public void Raft_histories_keep_every_property() => Explore(output, FromEnvironment("RAFT_HISTORIES", DefaultCount));
+    public void Raft_histories_keep_every_property() =>
+        Explore(output, FromEnvironment("RAFT_HISTORIES", DefaultCount));
 
     /// <remarks>
     /// The fixed seeds are regression cases. In 580 a candidate with a higher term deposes the winner; in 647 and 943
@@ -28,7 +29,8 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         var first = FromEnvironment("FIRST_SEED", 1);
         var count = FromEnvironment("RAFT_HISTORIES", DefaultCalmCount);
         var longest = 0L;
-        foreach (var seed in new[] { 580ul, 647ul, 943ul, 513ul, 518ul, 836ul }.Concat(Enumerable.Range(0, (int)count).Select(i => first + (ulong)i)))
+        foreach (var seed in new[] { 580ul, 647ul, 943ul, 513ul, 518ul, 836ul }
+            .Concat(Enumerable.Range(0, (int)count).Select(i => first + (ulong)i)))
         {
             var history = new RaftHistory(new RaftPlan(seed, calm: true));
             if (RunAndCatch(history) is not null)
@@ -36,7 +38,10 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             longest = Math.Max(longest, history.Check.LongestVacancy);
         }
 
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"longest time without a leader while a candidate was waiting: {longest / 1e4:0} ms"));
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"longest time without a leader while a candidate was waiting: {longest / 1e4:0} ms"));
     }
 
     [Fact]
@@ -80,7 +85,9 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         });
         output.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{count} histories in {watch.Elapsed.TotalSeconds:0.0} s: {terms} terms, {commits} commits, {reads} reads, {messages} messages; the last leader was elected at most {latest / 1e4:0} ms after the last fault"));
+            $"{count} histories in {watch.Elapsed.TotalSeconds:0.0} s: {terms} terms, {commits} commits, {reads} " +
+            $"reads, {messages} messages; the last leader was elected at most {latest / 1e4:0} ms " +
+            $"after the last fault"));
         if (run.LowestBreakIteration is { } failed)
             Assert.Fail(Describe(first + (ulong)failed));
     }
@@ -94,7 +101,8 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             Environment.NewLine,
             [
                 $"seed {seed} violates {failure?.Message}; to replay it:",
-                $"RAFT_HISTORIES=1 FIRST_SEED={seed} dotnet test tests/Election.Tests --filter {(calm ? nameof(In_calm_histories_no_candidate_waits_for_a_lease_to_expire) : nameof(Raft_histories_keep_every_property))}",
+                $"RAFT_HISTORIES=1 FIRST_SEED={seed} dotnet test tests/Election.Tests --filter " +
+                $"{(calm ? nameof(In_calm_histories_no_candidate_waits_for_a_lease_to_expire) : nameof(Raft_histories_keep_every_property))}",
                 history.Plan.ToString(),
                 .. history.Plan.Nodes.Select(n => "  " + n),
                 .. history.Plan.Faults.OrderBy(f => f.At).Select(f => "  " + f),
@@ -119,5 +127,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     }
 
     internal static ulong FromEnvironment(string name, ulong defaultValue) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : defaultValue;
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
+            ? ulong.Parse(text, CultureInfo.InvariantCulture)
+            : defaultValue;
 }

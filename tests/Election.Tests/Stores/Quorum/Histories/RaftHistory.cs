@@ -58,7 +58,10 @@ internal sealed class RaftHistory
             Hash = (Hash ^ letter) * 1099511628211;
         Hash = (Hash ^ (ulong)Now) * 1099511628211;
         if (_isTraced)
-            _lines.Add(string.Create(CultureInfo.InvariantCulture, $"{Now / 1e4,10:0.00} ms  {(node < 0 ? "-" : Plan.Nodes[node].Id)}  {description}"));
+            _lines.Add(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{Now / 1e4,10:0.00} ms  {(node < 0 ? "-" : Plan.Nodes[node].Id)}  {description}"));
     }
 
     /// <exception cref="RaftFailure">A checker found a violation.</exception>

@@ -27,7 +27,8 @@ internal sealed class RaftMachine(RaftHistory history, RaftNode node)
     public void Apply(LogEntry entry)
     {
         if (entry.Index != Applied + 1)
-            throw new RaftFailure("AppliedInOrder", $"{node.Plan.Id} applies index {entry.Index} after index {Applied}");
+            throw new RaftFailure(
+                "AppliedInOrder", $"{node.Plan.Id} applies index {entry.Index} after index {Applied}");
         Applied = entry.Index;
         State = (State ^ (ulong)entry.Term ^ ((ulong)entry.Kind << 60)) * 1099511628211;
         foreach (var octet in entry.Data)

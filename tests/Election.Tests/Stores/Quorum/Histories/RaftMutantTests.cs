@@ -39,13 +39,17 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
     private static string? Search(MistakenWorld world, Mistake mutant)
     {
         if (mutant == Mistake.None)
-            return TryHistories(world, 100) ?? RaftMistakes.Scenarios.Values.Select(s => TryScenario(world, s)).FirstOrDefault(f => f is not null);
-        return RaftMistakes.Scenarios.TryGetValue(mutant.Name, out var scenario) ? TryScenario(world, scenario) : TryHistories(world, MaxHistories);
+            return TryHistories(world, 100)
+                ?? RaftMistakes.Scenarios.Values.Select(s => TryScenario(world, s)).FirstOrDefault(f => f is not null);
+        return RaftMistakes.Scenarios.TryGetValue(mutant.Name, out var scenario)
+            ? TryScenario(world, scenario)
+            : TryHistories(world, MaxHistories);
     }
 
     private static string? TryHistories(MistakenWorld world, int histories)
     {
-        var firstFailure = world.Copy(typeof(RaftMutantTests)).GetMethod(nameof(FirstFailure), BindingFlags.Static | BindingFlags.Public)!;
+        var firstFailure = world.Copy(typeof(RaftMutantTests))
+            .GetMethod(nameof(FirstFailure), BindingFlags.Static | BindingFlags.Public)!;
         return (string?)firstFailure.Invoke(null, [histories, SecondsPerMutant]);
     }
 

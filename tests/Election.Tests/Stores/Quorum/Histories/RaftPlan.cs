@@ -26,11 +26,14 @@ internal enum RaftFaultKind
 internal sealed record RaftFault(RaftFaultKind Kind, long At, long Duration, int Node, long Value)
 {
     public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{Kind} of {Node} at {At / 1e4:0.0} ms for {Duration / 1e4:0.0} ms ({Value})");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Kind} of {Node} at {At / 1e4:0.0} ms for {Duration / 1e4:0.0} ms ({Value})");
 }
 
 /// <summary>The parameters of one peer in a history.</summary>
-internal sealed record RaftNodePlan(string Id, double Rate, long Origin, int Priority, bool IsCandidate, long LeaseDuration, long Fsync, long StartsAt);
+internal sealed record RaftNodePlan(
+    string Id, double Rate, long Origin, int Priority, bool IsCandidate, long LeaseDuration, long Fsync, long StartsAt);
 
 /// <summary>All parameters of a history, generated from its seed.</summary>
 internal sealed class RaftPlan
@@ -72,7 +75,8 @@ internal sealed class RaftPlan
             i == 0 || _dice.NextBool(0.85),
             leases[_dice.Next(leases.Length)] * Ms,
             _dice.Pick(0, 0, 1, 8) * Ms,
-            storm ? _dice.Between(0, 5 * Ms) : _dice.NextBool(0.7) ? _dice.Between(0, 50 * Ms) : _dice.Between(0, 2_000 * Ms)))];
+            storm ? _dice.Between(0, 5 * Ms)
+            : _dice.NextBool(0.7) ? _dice.Between(0, 50 * Ms) : _dice.Between(0, 2_000 * Ms)))];
         Eligible = count >= 3 && _dice.NextBool(0.35) ? _dice.Pick(1, 2, count - 1) : count;
         LossRate = _dice.Pick(0, 0, 0.02, 0.1, 0.25);
         DuplicateRate = _dice.Pick(0, 0.02, 0.15);
@@ -86,7 +90,11 @@ internal sealed class RaftPlan
         [
             .. Enumerable.Range(0, _dice.Next(14)).Select(_ => DrawFault()),
             .. Enumerable.Range(0, storm ? _dice.Next(40) : 0).Select(_ => new RaftFault(
-                RaftFaultKind.Crash, _dice.Between(10 * Ms, FaultsEnd / 2), _dice.Between(Ms, 40 * Ms), _dice.Next(-1, count), 0)),
+                RaftFaultKind.Crash,
+                _dice.Between(10 * Ms, FaultsEnd / 2),
+                _dice.Between(Ms, 40 * Ms),
+                _dice.Next(-1, count),
+                0)),
         ];
         if (!calm)
             return;
@@ -143,11 +151,14 @@ internal sealed class RaftPlan
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"seed {Seed}: {Nodes.Count} peers, {Eligible} eligible, loss {LossRate}, duplicated {DuplicateRate}, late {DelayRate} up to {MaxDelay / Ms} ms, latency {Latency / Ms} ms, writes every {WritesEvery / Ms} ms, snapshot every {CompactEvery}, {MaxEntriesPerMessage} entries per message");
+        $"seed {Seed}: {Nodes.Count} peers, {Eligible} eligible, loss {LossRate}, duplicated {DuplicateRate}, late " +
+        $"{DelayRate} up to {MaxDelay / Ms} ms, latency {Latency / Ms} ms, writes every {WritesEvery / Ms} ms, " +
+        $"snapshot every {CompactEvery}, {MaxEntriesPerMessage} entries per message");
 
     private RaftFault DrawCalm()
     {
-        var kind = _dice.Pick(RaftFaultKind.Resign, RaftFaultKind.Resign, RaftFaultKind.Leave, RaftFaultKind.Pause, RaftFaultKind.Slow);
+        var kind = _dice.Pick(
+            RaftFaultKind.Resign, RaftFaultKind.Resign, RaftFaultKind.Leave, RaftFaultKind.Pause, RaftFaultKind.Slow);
         var node = kind is RaftFaultKind.Resign or RaftFaultKind.Leave ? -1 : _dice.Next(-1, Nodes.Count);
         var at = _dice.Between(200 * Ms, FaultsEnd - (500 * Ms));
         return new RaftFault(kind, at, _dice.Between(5 * Ms, 150 * Ms), node, _dice.Between(20 * Ms, 60 * Ms));

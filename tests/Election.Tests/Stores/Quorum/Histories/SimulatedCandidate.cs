@@ -148,14 +148,16 @@ internal sealed class SimulatedCandidate(RaftHistory history, RaftNode node, See
                 OnElected(now, elected);
                 break;
             case RoundConfirmed round when round.LeaseDuration > TimeSpan.Zero:
-                if (round.Term == _term && !_deposed && now < _trustedUntil && round.SentAt + round.LeaseDuration - (LeaseDuration / 10) is var until && until > _trustedUntil)
+                if (round.Term == _term && !_deposed && now < _trustedUntil &&
+                    round.SentAt + round.LeaseDuration - (LeaseDuration / 10) is var until && until > _trustedUntil)
                     _trustedUntil = until;
                 break;
             case LeadershipLost lost when lost.Term == _term:
                 // The real candidate keeps trusting the lease until its next renewal returns or its thread is
                 // scheduled, but never beyond the trust window.
                 _deposed = true;
-                _trustedUntil = now + (_trustedUntil > now ? MaxTrustAfterLoss(_trustedUntil - now) * dice.NextDouble() : TimeSpan.Zero);
+                _trustedUntil = now +
+                    (_trustedUntil > now ? MaxTrustAfterLoss(_trustedUntil - now) * dice.NextDouble() : TimeSpan.Zero);
                 break;
         }
     }
@@ -206,7 +208,8 @@ internal sealed class SimulatedCandidate(RaftHistory history, RaftNode node, See
     /// How long a deposed leader may keep trusting the lease. In a calm history it learns of the loss quickly, because
     /// the other peers must wait for it.
     /// </summary>
-    private TimeSpan MaxTrustAfterLoss(TimeSpan remaining) => history.Plan.IsCalm && remaining > RetryDelay ? RetryDelay : remaining;
+    private TimeSpan MaxTrustAfterLoss(TimeSpan remaining) =>
+        history.Plan.IsCalm && remaining > RetryDelay ? RetryDelay : remaining;
 
     private void StepDownAfterLoss(TimeSpan now)
     {

@@ -59,11 +59,14 @@ public sealed class AbandonedTermTests
     {
         Collide();
         Deliver("a", "b");
-        _group.Deliver(m => (m is AppendEntries && m.To == "b") || (announced && m is AppendEntriesResponse && m.From == "b"));
+        _group.Deliver(m =>
+            (m is AppendEntries && m.To == "b") || (announced && m is AppendEntriesResponse && m.From == "b"));
         Assert.Equal(announced, _group["a"].IsLeader);
         _group.Drop();
         _group.Step(new AppendEntries("c", "a", 9, 0, 0, [], 0, 0, TimeSpan.Zero, []));
-        Assert.Equal(("c", new LeadershipLost(1, StepDownReason.HigherTerm)), (_group["a"].Leader, _group.Events<LeadershipLost>("a").Single()));
+        Assert.Equal(
+            ("c", new LeadershipLost(1, StepDownReason.HigherTerm)),
+            (_group["a"].Leader, _group.Events<LeadershipLost>("a").Single()));
         _group.Do("a", r => r.ReleaseLostTerm(_group.Now, 1));
         _group.SubmitBid("a", leaseDuration: LongLease);
         _group.RunWithin(600, () => _group["a"].IsLeader, "ab");
@@ -97,5 +100,6 @@ public sealed class AbandonedTermTests
     }
 
     private void Deliver(string one, string other) =>
-        _group.Deliver(m => m is VoteRequest or VoteResponse && ((m.From == one && m.To == other) || (m.From == other && m.To == one)));
+        _group.Deliver(m =>
+            m is VoteRequest or VoteResponse && ((m.From == one && m.To == other) || (m.From == other && m.To == one)));
 }

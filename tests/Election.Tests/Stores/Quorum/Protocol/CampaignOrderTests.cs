@@ -48,7 +48,8 @@ public sealed class CampaignOrderTests
         group.SubmitBid("c");
         group.Heartbeat("a");
         group.Heartbeat("a");
-        Assert.InRange(group["c"].WakeAt - group["b"].WakeAt, TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(80));
+        Assert.InRange(
+            group["c"].WakeAt - group["b"].WakeAt, TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(80));
         group.RunUntil(() => group["c"].IsLeader, "cd" + "a");
     }
 

@@ -86,9 +86,20 @@ public sealed class EligibilityTests
     public void A_truncated_membership_change_is_reverted()
     {
         var group = new RaftGroup("abc", "ab");
-        group.Step(new AppendEntries("a", "b", 1, 0, 0, [new LogEntry(1, 1, EntryKind.Eligible, RaftGroup.Bytes("c"))], 0, 0, TimeSpan.Zero, []));
+        group.Step(new AppendEntries(
+            "a",
+            "b",
+            1,
+            0,
+            0,
+            [new LogEntry(1, 1, EntryKind.Eligible, RaftGroup.Bytes("c"))],
+            0,
+            0,
+            TimeSpan.Zero,
+            []));
         Assert.Equal(3, group["b"].Eligible.Count);
-        group.Step(new AppendEntries("a", "b", 2, 0, 0, [new LogEntry(1, 2, EntryKind.Command, [])], 0, 0, TimeSpan.Zero, []));
+        group.Step(
+            new AppendEntries("a", "b", 2, 0, 0, [new LogEntry(1, 2, EntryKind.Command, [])], 0, 0, TimeSpan.Zero, []));
         Assert.Equal(["a", "b"], group["b"].Eligible);
         group.Restart("b");
         Assert.Equal(["a", "b"], group["b"].Eligible);

@@ -99,7 +99,8 @@ public sealed class LeaseTests
         group.Step(Confirmation("b", first));
         Assert.DoesNotContain(group.Events<RoundConfirmed>("a"), e => e.Round >= first);
         group.Step(Confirmation("d", first));
-        Assert.Equal(new RoundConfirmed(term, first, sentAt, RaftGroup.LeaseDuration), group.Events<RoundConfirmed>("a").Last());
+        Assert.Equal(
+            new RoundConfirmed(term, first, sentAt, RaftGroup.LeaseDuration), group.Events<RoundConfirmed>("a").Last());
         group.Step(Confirmation("e", second));
         Assert.Equal(second, group.Events<RoundConfirmed>("a").Last().Round);
 

@@ -41,7 +41,8 @@ public sealed class LogTests
         // (c): a leads term 4. Its entry from term 2 has reached c, but its entry from term 4 has not.
         group.SubmitBid("a");
         group.TickWhenDue("a");
-        group.Deliver(m => m is PreVoteRequest or PreVoteResponse or VoteRequest or VoteResponse && m.From != "e" && m.To != "e");
+        group.Deliver(m =>
+            m is PreVoteRequest or PreVoteResponse or VoteRequest or VoteResponse && m.From != "e" && m.To != "e");
         group.Drop();
         var term = group["a"].Term;
         Assert.Equal((RaftRole.Leader, 4L), (group["a"].Role, term));
@@ -72,7 +73,9 @@ public sealed class LogTests
         Assert.Equal("1 1 5", group.Terms("b"));
 
         static AppendEntries Append(long term, long previous, long previousTerm, params long[] entries) => new(
-            "a", "b", term, previous, previousTerm, [.. entries.Select((t, i) => new LogEntry(previous + 1 + i, t, EntryKind.Command, []))], 0, 0, TimeSpan.Zero, []);
+            "a", "b", term, previous, previousTerm,
+            [.. entries.Select((t, i) => new LogEntry(previous + 1 + i, t, EntryKind.Command, []))], 0, 0,
+            TimeSpan.Zero, []);
     }
 
     // Figure 2, rule 5: commitIndex = min(leaderCommit, index of last new entry).
@@ -93,7 +96,8 @@ public sealed class LogTests
         var group = new RaftGroup();
         group.Restore("b", 5, 1, 1);
         group.Step(new AppendEntries("a", "b", 5, 2, 1, [], 2, 0, TimeSpan.Zero, []));
-        var wrong = new AppendEntries("a", "b", 5, 1, 1, [new LogEntry(2, 5, EntryKind.Command, [])], 2, 0, TimeSpan.Zero, []);
+        var wrong =
+            new AppendEntries("a", "b", 5, 1, 1, [new LogEntry(2, 5, EntryKind.Command, [])], 2, 0, TimeSpan.Zero, []);
         Assert.Throws<InvalidOperationException>(() => group["b"].Step(group.Now, wrong));
     }
 

@@ -44,13 +44,16 @@ internal sealed class RaftGroup
 
     public static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    public static Bid Bid(string id, int priority = 0, TimeSpan? leaseDuration = null) => new(priority, leaseDuration ?? LeaseDuration, Bytes(id)) { Name = id };
+    public static Bid Bid(string id, int priority = 0, TimeSpan? leaseDuration = null) =>
+        new(priority, leaseDuration ?? LeaseDuration, Bytes(id)) { Name = id };
 
     public RaftDisk Disk(string id) => _disks[id];
 
     public IEnumerable<T> Events<T>(string id) => _events[id].OfType<T>();
 
-    public string Applied(string id) => string.Concat(_applied[id].Where(e => e.Kind == EntryKind.Command).Select(e => Encoding.UTF8.GetString(e.Data)));
+    public string Applied(string id) =>
+        string.Concat(
+            _applied[id].Where(e => e.Kind == EntryKind.Command).Select(e => Encoding.UTF8.GetString(e.Data)));
 
     /// <summary>Returns the terms of the persisted log entries, as in the figures of the Raft paper.</summary>
     public string Terms(string id) => string.Join(" ", _disks[id].Entries.Select(e => e.Term));
@@ -91,7 +94,8 @@ internal sealed class RaftGroup
         ProcessReady(id);
     }
 
-    public void SubmitBid(string id, int priority = 0, TimeSpan? leaseDuration = null) => Do(id, r => r.SubmitBid(Now, Bid(id, priority, leaseDuration)));
+    public void SubmitBid(string id, int priority = 0, TimeSpan? leaseDuration = null) =>
+        Do(id, r => r.SubmitBid(Now, Bid(id, priority, leaseDuration)));
 
     public void Step(RaftMessage message) => Do(message.To, r => r.Step(Now, message));
 
@@ -123,9 +127,11 @@ internal sealed class RaftGroup
         throw new InvalidOperationException("The peers never stop sending messages.");
     }
 
-    public void DeliverAmong(string ids) => Deliver(m => ids.Contains(m.From, StringComparison.Ordinal) && ids.Contains(m.To, StringComparison.Ordinal));
+    public void DeliverAmong(string ids) =>
+        Deliver(m => ids.Contains(m.From, StringComparison.Ordinal) && ids.Contains(m.To, StringComparison.Ordinal));
 
-    public void Drop(Func<RaftMessage, bool>? filter = null) => InFlight = [.. InFlight.Where(m => filter is not null && !filter(m))];
+    public void Drop(Func<RaftMessage, bool>? filter = null) =>
+        InFlight = [.. InFlight.Where(m => filter is not null && !filter(m))];
 
     /// <summary>Advances the clock to a peer's next timer and ticks the peer.</summary>
     public void TickWhenDue(string id)
@@ -140,7 +146,8 @@ internal sealed class RaftGroup
         for (var i = 0; i < 2_000 && !condition(); i++)
         {
             Advance(5);
-            foreach (var id in _ids.Where(i => among?.Contains(i, StringComparison.Ordinal) ?? true).Where(i => this[i].WakeAt <= Now))
+            foreach (var id in _ids.Where(i => among?.Contains(i, StringComparison.Ordinal) ?? true)
+                .Where(i => this[i].WakeAt <= Now))
                 Do(id, r => r.Tick(Now));
             DeliverAmong(among ?? string.Concat(_ids));
             Drop();
@@ -184,7 +191,8 @@ internal sealed class RaftGroup
         return round != 0 && Events<RoundConfirmed>(id).Any(e => e.Round == round && e.Term == this[id].Term);
     }
 
-    public void Propose(string id, string data) => Assert.True(Do(id, r => r.Propose(Now, r.Term, Bytes(data))).IsAccepted);
+    public void Propose(string id, string data) =>
+        Assert.True(Do(id, r => r.Propose(Now, r.Term, Bytes(data))).IsAccepted);
 
     private RaftState CreatePeer(string id) => new(
         new RaftSettings { Self = id, Peers = _ids, InitialEligible = _eligible },

@@ -50,7 +50,8 @@ public sealed class ReleaseNotificationTests
         Assert.Equal(9, _group["b"].Term);
         Assert.True(_group["b"].WakeAt - _group.Now > LongLease);
         _group.Step(new LeaseReleased("a", "b", 1));
-        Assert.True(_group["b"].WakeAt - _group.Now < TimeSpan.FromMilliseconds(200), $"{_group["b"].WakeAt - _group.Now}");
+        Assert.True(
+            _group["b"].WakeAt - _group.Now < TimeSpan.FromMilliseconds(200), $"{_group["b"].WakeAt - _group.Now}");
         Assert.Equal(1, _group.Events<LeaseVacated>("b").Single().Term);
     }
 

@@ -24,7 +24,9 @@ public sealed class SnapshotTests
     {
         LeaveBehind("c");
         var round = _group.Do("a", r => r.SendHeartbeat(_group.Now, r.Term, RaftGroup.LeaseDuration));
-        _group.Deliver(m => m is not InstallSnapshot && "ac".Contains(m.From, StringComparison.Ordinal) && "ac".Contains(m.To, StringComparison.Ordinal));
+        _group.Deliver(m =>
+            m is not InstallSnapshot && "ac".Contains(m.From, StringComparison.Ordinal) &&
+            "ac".Contains(m.To, StringComparison.Ordinal));
         Assert.Contains(_group.Events<RoundConfirmed>("a"), e => e.Round == round);
     }
 
@@ -32,7 +34,8 @@ public sealed class SnapshotTests
     [Theory]
     [InlineData(3, 2, "3 3", "entries that match the snapshot are kept")]
     [InlineData(3, 9, "", "entries that conflict with the snapshot are discarded")]
-    public void Entries_after_a_snapshot_are_kept_only_if_the_log_matches_it(long index, long term, string remaining, string reason)
+    public void Entries_after_a_snapshot_are_kept_only_if_the_log_matches_it(
+        long index, long term, string remaining, string reason)
     {
         _group.Restore("b", 9, 1, 2, 2, 3, 3);
         _group.Step(new InstallSnapshot("a", "b", 9, new Snapshot(index, term, ["a", "b", "c"], RaftGroup.Bytes("s"))));
@@ -49,13 +52,25 @@ public sealed class SnapshotTests
         _group.Step(new InstallSnapshot("a", "b", 5, new Snapshot(7, 4, ["a", "b", "c"], [])));
         Assert.Equal(10, _group["b"].Commit);
         // This request starts inside the snapshot and ends after it.
-        var append = new AppendEntries("a", "b", 5, 8, 4, [.. Enumerable.Range(9, 4).Select(i => new LogEntry(i, i < 11 ? 4 : 5, EntryKind.Command, []))], 11, 0, TimeSpan.Zero, []);
+        var append = new AppendEntries(
+            "a",
+            "b",
+            5,
+            8,
+            4,
+            [.. Enumerable.Range(9, 4).Select(i => new LogEntry(i, i < 11 ? 4 : 5, EntryKind.Command, []))],
+            11,
+            0,
+            TimeSpan.Zero,
+            []);
         var response = _group.GetResponse<AppendEntriesResponse>(append);
         Assert.Equal((true, 12L), (response.Matched, response.Match));
         Assert.Equal((12L, 11L), (_group["b"].LastIndex, _group["b"].Commit));
         Assert.Equal("5 5", _group.Terms("b"));
         // A request that ends inside the snapshot is acknowledged with the commit index.
-        Assert.Equal(11, _group.GetResponse<AppendEntriesResponse>(append with { PrevIndex = 2, PrevTerm = 1, Entries = [] }).Match);
+        Assert.Equal(
+            11,
+            _group.GetResponse<AppendEntriesResponse>(append with { PrevIndex = 2, PrevTerm = 1, Entries = [] }).Match);
     }
 
     [Fact]
@@ -76,7 +91,11 @@ public sealed class SnapshotTests
     public void Persisted_entries_that_conflict_with_the_snapshot_are_dropped_at_startup()
     {
         var disk = _group.Disk("b");
-        disk.Store(new Ready { TruncateFrom = 1, Entries = [.. Enumerable.Range(1, 6).Select(i => new LogEntry(i, 1, EntryKind.Command, []))] });
+        disk.Store(new Ready
+        {
+            TruncateFrom = 1,
+            Entries = [.. Enumerable.Range(1, 6).Select(i => new LogEntry(i, 1, EntryKind.Command, []))],
+        });
         disk.Store(new Ready { Snapshot = new Snapshot(4, 3, ["a", "b", "c"], []) });
         _group.Restart("b");
         Assert.Equal((4L, 3L), (_group["b"].LastIndex, _group["b"].Term));

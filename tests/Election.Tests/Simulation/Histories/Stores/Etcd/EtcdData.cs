@@ -96,7 +96,8 @@ internal sealed class EtcdData
         var (first, last) = (key.ToStringUtf8(), end.ToStringUtf8());
         return end.IsEmpty
             ? Find(first) is { } one ? [one] : []
-            : _keys.Where(k => string.CompareOrdinal(k.Key, first) >= 0 && string.CompareOrdinal(k.Key, last) < 0).Select(k => k.Value);
+            : _keys.Where(k => string.CompareOrdinal(k.Key, first) >= 0 && string.CompareOrdinal(k.Key, last) < 0)
+                .Select(k => k.Value);
     }
 
     private void Put(PutRequest put)
@@ -116,6 +117,10 @@ internal sealed class EtcdData
     private void Delete(string name)
     {
         if (_keys.Remove(name))
-            _log.Add(new Event { Type = Event.Types.EventType.Delete, Kv = new KeyValue { Key = ByteString.CopyFromUtf8(name), ModRevision = Revision + 1 } });
+            _log.Add(new Event
+            {
+                Type = Event.Types.EventType.Delete,
+                Kv = new KeyValue { Key = ByteString.CopyFromUtf8(name), ModRevision = Revision + 1 },
+            });
     }
 }

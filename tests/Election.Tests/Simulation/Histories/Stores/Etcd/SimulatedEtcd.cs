@@ -20,11 +20,13 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     private ulong _raftTerm = 1;
 
     public override long? RemainingLease(Term term) =>
-        LastTerm is { Released: false } last && last.Token == term.Token && last.Holder == term.Candidate && _data.Find(last.Key)?.CreateRevision == last.Created &&
+        LastTerm is { Released: false } last && last.Token == term.Token && last.Holder == term.Candidate &&
+            _data.Find(last.Key)?.CreateRevision == last.Created &&
         _leases.TryGetValue(last.Lease, out var lease) && lease.EndsAt > Now ? InTrueTime(lease.EndsAt - Now) : null;
 
     public override IElectionStore CreateClient(Connection connection) =>
-        new EtcdStore(EtcdOptions.Parse("http://simulated"), connection.Host.Clock, _ => new SimulatedEtcdConnection(this, connection));
+        new EtcdStore(EtcdOptions.Parse("http://simulated"), connection.Host.Clock, _ =>
+            new SimulatedEtcdConnection(this, connection));
 
     /// <summary>Deletes all keys and notifies their watchers. The leases remain.</summary>
     public override void Wipe()
@@ -41,7 +43,9 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     {
         LeaseGrantRequest => "grant a lease",
         // A renewal is the only transaction that reads just the leader's own key.
-        TxnRequest { Compare.Count: 0, Success: [{ RequestRange: { RangeEnd.IsEmpty: true } read }] } when read.Key.ToStringUtf8().StartsWith(EtcdKeys.Queue(History.Election), StringComparison.Ordinal) => "renew",
+        TxnRequest { Compare.Count: 0, Success: [{ RequestRange: { RangeEnd.IsEmpty: true } read }] }
+            when read.Key.ToStringUtf8().StartsWith(EtcdKeys.Queue(History.Election), StringComparison.Ordinal) =>
+                "renew",
         TxnRequest => "transaction",
         _ => request.GetType().Name,
     };
@@ -51,9 +55,18 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     {
         TxnRequest transaction => Execute(transaction),
         LeaseGrantRequest grant => new LeaseGrantResponse { ID = Grant(grant.TTL), TTL = grant.TTL },
-        LeaseKeepAliveRequest keepAlive => new LeaseKeepAliveResponse { Header = CreateHeader(), ID = keepAlive.ID, TTL = KeepAlive(keepAlive.ID) },
-        LeaseTimeToLiveRequest query => new LeaseTimeToLiveResponse { TTL = _leases.TryGetValue(query.ID, out var lease) ? Math.Max(0, (lease.EndsAt - Now) / TimeSpan.TicksPerSecond) : -1 },
-        LeaseRevokeRequest revoke => Revoke(revoke.ID) ? new LeaseRevokeResponse() : throw new RpcException(new Status(StatusCode.NotFound, "no such lease")),
+        LeaseKeepAliveRequest keepAlive =>
+            new LeaseKeepAliveResponse { Header = CreateHeader(), ID = keepAlive.ID, TTL = KeepAlive(keepAlive.ID) },
+        LeaseTimeToLiveRequest query => new LeaseTimeToLiveResponse
+        {
+            TTL = _leases.TryGetValue(query.ID, out var lease)
+                ? Math.Max(0, (lease.EndsAt - Now) / TimeSpan.TicksPerSecond)
+                : -1,
+        },
+        LeaseRevokeRequest revoke =>
+            Revoke(revoke.ID)
+                ? new LeaseRevokeResponse()
+                : throw new RpcException(new Status(StatusCode.NotFound, "no such lease")),
         _ => throw new NotSupportedException($"The simulated etcd does not implement {request.GetType().Name}."),
     };
 
@@ -99,7 +112,8 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
 
     private TxnResponse Execute(TxnRequest transaction)
     {
-        if (transaction.Success.Concat(transaction.Failure).Any(o => o.RequestPut is { Lease: not 0 } put && !_leases.ContainsKey(put.Lease)))
+        if (transaction.Success.Concat(transaction.Failure)
+            .Any(o => o.RequestPut is { Lease: not 0 } put && !_leases.ContainsKey(put.Lease)))
             throw new RpcException(new Status(StatusCode.NotFound, "no such lease"));
         var before = LastTerm;
         var response = _data.Execute(transaction, out var changed);
@@ -113,7 +127,8 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     {
         if (LastTerm is { } last && last != before)
         {
-            var isReleased = before is { Released: false } && changed.Any(e => e.Type == Event.Types.EventType.Delete && e.Kv.Key.ToStringUtf8() == before.Key);
+            var isReleased = before is { Released: false } &&
+                changed.Any(e => e.Type == Event.Types.EventType.Delete && e.Kv.Key.ToStringUtf8() == before.Key);
             if (isReleased)
                 History.OnReleased(before!.Token);
             if (!last.Released)
@@ -121,10 +136,14 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         }
 
         var ledger = EtcdKeys.Ledger(History.Election);
-        foreach (var written in changed.Where(e => e.Kv.Key.ToStringUtf8().StartsWith(ledger, StringComparison.Ordinal)))
+        foreach (var written in changed.Where(e =>
+            e.Kv.Key.ToStringUtf8().StartsWith(ledger, StringComparison.Ordinal)))
         {
             var fence = Fence.Parse(_data.Find(EtcdKeys.Fence(History.Election))?.Value.ToStringUtf8())!.Value;
-            History.OnLedgerWrite(new Term(History.Election, fence.Holder, fence.Token), written.Kv.Key.ToStringUtf8()[ledger.Length..], written.Kv.Value.ToStringUtf8());
+            History.OnLedgerWrite(
+                new Term(History.Election, fence.Holder, fence.Token),
+                written.Kv.Key.ToStringUtf8()[ledger.Length..],
+                written.Kv.Value.ToStringUtf8());
         }
     }
 

@@ -28,7 +28,9 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
     {
         try
         {
-            return await _connection.RequestAsync("time", () => DateTimeOffset.FromUnixTimeSeconds(_server.UtcNow.ToUnixTimeSeconds())).WaitAsync(timeout, clock);
+            return await _connection.RequestAsync("time", () =>
+                DateTimeOffset.FromUnixTimeSeconds(_server.UtcNow.ToUnixTimeSeconds()))
+                .WaitAsync(timeout, clock);
         }
         catch (Exception exception) when (exception is StoreUnavailableException or TimeoutException)
         {
@@ -58,22 +60,40 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
             _watches.Clear();
         }
 
-        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
-            new(RequestAsync<TResponse>(request, options.CancellationToken), Task.FromResult(new Metadata()), static () => Status.DefaultSuccess, static () => [], static () => { });
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
+            new(
+                RequestAsync<TResponse>(request, options.CancellationToken),
+                Task.FromResult(new Metadata()),
+                static () => Status.DefaultSuccess,
+                static () => [],
+                static () => { });
 
-        public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options)
+        public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options)
         {
-            var (stream, end) = typeof(TRequest) == typeof(WatchRequest) ? CreateWatch() : (new KeepAliveStream(this), static () => { });
-            return new((IClientStreamWriter<TRequest>)stream, (IAsyncStreamReader<TResponse>)stream, Task.FromResult(new Metadata()), static () => Status.DefaultSuccess, static () => [], end);
+            var (stream, end) = typeof(TRequest) == typeof(WatchRequest)
+                ? CreateWatch()
+                : (new KeepAliveStream(this), static () => { });
+            return new(
+                (IClientStreamWriter<TRequest>)stream,
+                (IAsyncStreamReader<TResponse>)stream,
+                Task.FromResult(new Metadata()),
+                static () => Status.DefaultSuccess,
+                static () => [],
+                end);
         }
 
-        public override TResponse BlockingUnaryCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
+        public override TResponse BlockingUnaryCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
             throw new NotSupportedException("Blocking calls are not allowed in the simulation.");
 
-        public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
+        public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
             throw new NotSupportedException("etcd has no such call.");
 
-        public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options) =>
+        public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method, string? host, CallOptions options) =>
             throw new NotSupportedException("etcd has no such call.");
 
         public async Task<T> RequestAsync<T>(object request, CancellationToken cancellationToken)
@@ -115,7 +135,8 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
     }
 
     /// <summary>A keep-alive stream. The store uses it for a single request and response.</summary>
-    private sealed class KeepAliveStream(Calls calls) : IClientStreamWriter<LeaseKeepAliveRequest>, IAsyncStreamReader<LeaseKeepAliveResponse>
+    private sealed class KeepAliveStream(Calls calls)
+        : IClientStreamWriter<LeaseKeepAliveRequest>, IAsyncStreamReader<LeaseKeepAliveResponse>
     {
         private LeaseKeepAliveRequest? _request;
 
@@ -144,7 +165,8 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
 }
 
 /// <summary>A watch on a key range. One object represents both the client side and the server side.</summary>
-internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<WatchResponse>> start) : IClientStreamWriter<WatchRequest>, IAsyncStreamReader<WatchResponse>
+internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<WatchResponse>> start)
+    : IClientStreamWriter<WatchRequest>, IAsyncStreamReader<WatchResponse>
 {
     private readonly Queue<WatchResponse> _responses = new();
     private TaskCompletionSource _signal = new();
@@ -161,7 +183,8 @@ internal sealed class EtcdWatch(Connection connection, Func<EtcdWatch, Task<Watc
     public bool Matches(Event change)
     {
         var key = change.Kv.Key.ToStringUtf8();
-        return string.CompareOrdinal(key, Request.Key.ToStringUtf8()) >= 0 && string.CompareOrdinal(key, Request.RangeEnd.ToStringUtf8()) < 0;
+        return string.CompareOrdinal(key, Request.Key.ToStringUtf8()) >= 0 &&
+            string.CompareOrdinal(key, Request.RangeEnd.ToStringUtf8()) < 0;
     }
 
     public void Enqueue(WatchResponse response)

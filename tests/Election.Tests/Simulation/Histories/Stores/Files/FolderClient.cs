@@ -34,15 +34,20 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
         return grant;
     }
 
-    public override ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) => _lease.RenewAsync(term, leaseDuration);
+    public override ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
+            _lease.RenewAsync(term, leaseDuration);
 
     public override ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => _lease.ReleaseAsync(term);
 
-    public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) => _observations.ObserveAsync(election, cancellationToken);
+    public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
+        _observations.ObserveAsync(election, cancellationToken);
 
-    public ValueTask<IReadOnlyList<string>> ListAsync(string extension) => ExecuteAsync("list", () => _server.Names(extension));
+    public ValueTask<IReadOnlyList<string>> ListAsync(string extension) =>
+        ExecuteAsync("list", () => _server.Names(extension));
 
-    public ValueTask<bool> ExistsAsync(string name) => ExecuteAsync("check for a file", () => _server.Find(name) is not null);
+    public ValueTask<bool> ExistsAsync(string name) =>
+        ExecuteAsync("check for a file", () => _server.Find(name) is not null);
 
     public ValueTask<string?> ReadAsync(string name) => ExecuteAsync("read", () => _server.Find(name)?.Text);
 
@@ -55,7 +60,9 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
             _locked.Add(file);
         try
         {
-            return await ExecuteAsync(locked ? "enter the queue" : "create the term", () => _server.Create(file)) ? file : null;
+            return await ExecuteAsync(locked ? "enter the queue" : "create the term", () => _server.Create(file))
+                ? file
+                : null;
         }
         catch (StoreUnavailableException)
         {
@@ -65,11 +72,14 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
         }
     }
 
-    public ValueTask<bool> IsLockedAsync(string name) => ExecuteAsync("check for a lock", () => _server.Find(name) is { } file && file.Owner._locked.Contains(file));
+    public ValueTask<bool> IsLockedAsync(string name) =>
+        ExecuteAsync("check for a lock", () => _server.Find(name) is { } file && file.Owner._locked.Contains(file));
 
-    public async ValueTask ReplaceAsync(string name, string text) => await ExecuteAsync("write the term", () => _server.Replace(new FolderFile(this, name) { Text = text }));
+    public async ValueTask ReplaceAsync(string name, string text) =>
+        await ExecuteAsync("write the term", () => _server.Replace(new FolderFile(this, name) { Text = text }));
 
-    public async ValueTask DeleteAsync(string name) => await ExecuteAsync("withdraw the term", () => _server.Delete(name));
+    public async ValueTask DeleteAsync(string name) =>
+        await ExecuteAsync("withdraw the term", () => _server.Delete(name));
 
     public IDisposable Listen(Action changed)
     {
@@ -87,7 +97,8 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
             listener();
     }
 
-    public async ValueTask WriteAsync(FolderFile file, string text) => await ExecuteAsync("write the term", () => _server.Write(file, text));
+    public async ValueTask WriteAsync(FolderFile file, string text) =>
+        await ExecuteAsync("write the term", () => _server.Write(file, text));
 
     public void Close(FolderFile file)
     {
@@ -96,7 +107,8 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
     }
 
     /// <summary>Executes a file operation. File operations have no timeout.</summary>
-    private async ValueTask<T> ExecuteAsync<T>(string operation, Func<T> action) => await RequestAsync(operation, action, Timeout.InfiniteTimeSpan, CancellationToken.None);
+    private async ValueTask<T> ExecuteAsync<T>(string operation, Func<T> action) =>
+        await RequestAsync(operation, action, Timeout.InfiniteTimeSpan, CancellationToken.None);
 
     private async Task LeaveQueueAsync(FolderFile file)
     {

@@ -34,13 +34,16 @@ internal sealed class FolderServer(History history, double rate) : Server(histor
     public override void OnDisconnected(Connection connection)
     {
         // The operating system unlocks the files of a process that has exited.
-        foreach (var file in _files.Values.Where(f => f.Owner.Owner == connection && f.Name.EndsWith(WaitQueue.Extension, StringComparison.Ordinal)).ToArray())
+        foreach (var file in _files.Values.Where(f =>
+            f.Owner.Owner == connection && f.Name.EndsWith(WaitQueue.Extension, StringComparison.Ordinal))
+            .ToArray())
             Delete(file.Name);
         if (!connection.Host.IsAlive)
             _clients.RemoveAll(c => c.Owner == connection);
     }
 
-    public IReadOnlyList<string> Names(string extension) => [.. _files.Keys.Where(n => n.EndsWith(extension, StringComparison.Ordinal))];
+    public IReadOnlyList<string> Names(string extension) =>
+        [.. _files.Keys.Where(n => n.EndsWith(extension, StringComparison.Ordinal))];
 
     public FolderFile? Find(string name) => _files.GetValueOrDefault(name);
 
@@ -54,7 +57,8 @@ internal sealed class FolderServer(History history, double rate) : Server(histor
 
     public bool Replace(FolderFile file)
     {
-        if (TermRecord.Parse(file.Text) is { Released: true } record && Find(file.Name) is { } before && TermRecord.Parse(before.Text) is { Released: false })
+        if (TermRecord.Parse(file.Text) is { Released: true } record && Find(file.Name) is { } before &&
+            TermRecord.Parse(before.Text) is { Released: false })
             History.OnReleased(record.Token);
         _files[file.Name] = file;
         return NotifyClients();

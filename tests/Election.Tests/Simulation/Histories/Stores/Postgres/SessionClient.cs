@@ -17,12 +17,17 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     private readonly Observations _observers;
 
     public SessionClient(SessionServer server, Connection connection)
-        : base(connection, () => server.Tables.MembersOf(History.Election), () => server.Tables.Ledger, () => server.UtcNow)
+        : base(
+            connection,
+            () => server.Tables.MembersOf(History.Election),
+            () => server.Tables.Ledger,
+            () => server.UtcNow)
     {
         _server = server;
         var errors = new PostgresErrors("Host=simulated;Username=sim");
         _leases = new PostgresLeases(this, errors, Clock, connection.Host.Threads);
-        _observation = new PostgresObservation(() => Listening = new SimulatedListeningSession(this, server), errors, Clock, connection.Host.Threads);
+        _observation = new PostgresObservation(
+            () => Listening = new SimulatedListeningSession(this, server), errors, Clock, connection.Host.Threads);
         _observers = new Observations(Kind, _observation.CreateWatch);
         connection.Disconnected += OnDisconnected;
     }
@@ -39,19 +44,28 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     public override ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
         _leases.AcquireAsync(candidacy, cancellationToken);
 
-    public override ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
+    public override ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
         _leases.RenewAsync(term, leaseDuration, cancellationToken);
 
-    public override ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => _leases.ReleaseAsync(term);
+    public override ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) =>
+        _leases.ReleaseAsync(term);
 
-    public override async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken) =>
-        await RequestAsync("heartbeat", () => _server.Tables.MembersOf(self.Election).Heartbeat(self, _server.UtcNow), RequestTimeout, cancellationToken);
+    public override async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(
+        Member self, CancellationToken cancellationToken) =>
+        await RequestAsync(
+            "heartbeat",
+            () => _server.Tables.MembersOf(self.Election).Heartbeat(self, _server.UtcNow),
+            RequestTimeout,
+            cancellationToken);
 
-    public override async ValueTask<IReadOnlyList<Member>> ListAsync(string election, CancellationToken cancellationToken) =>
+    public override async ValueTask<IReadOnlyList<Member>> ListAsync(
+        string election, CancellationToken cancellationToken) =>
         await RequestAsync("list", () => _server.Tables.MembersOf(election).List(), RequestTimeout, cancellationToken);
 
     public override async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        await RequestAsync("leave", () => _server.Tables.MembersOf(election).Remove(id), RequestTimeout, cancellationToken);
+        await RequestAsync(
+            "leave", () => _server.Tables.MembersOf(election).Remove(id), RequestTimeout, cancellationToken);
 
     public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         _observers.ObserveAsync(election, cancellationToken);
@@ -61,7 +75,11 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
         // Npgsql times out after 15 s, but concurrent requests use separate connections and would find the network
         // healed. The shorter timeout models that.
         var backend = await WithNpgsqlErrorsAsync(RequestAsync(
-            "open a session", () => _server.Open(this), _server.LeaseDuration, cancellationToken, onLateResponse: backend => _ = CloseAsync(backend)));
+            "open a session",
+            () => _server.Open(this),
+            _server.LeaseDuration,
+            cancellationToken,
+            onLateResponse: backend => _ = CloseAsync(backend)));
         var session = new SimulatedLeaseSession(this, _server, backend, first.LeaseDuration);
         _open.Add(session);
         // The session may have ended before the response to its opening arrived.
@@ -82,7 +100,8 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
         _open.Find(e => e.Pid == pid)?.End();
     }
 
-    public Task<T> RequestWithTimeoutAsync<T>(string operation, Action<IResponder<T>> atServer, TimeSpan timeout, CancellationToken cancellationToken) =>
+    public Task<T> RequestWithTimeoutAsync<T>(
+        string operation, Action<IResponder<T>> atServer, TimeSpan timeout, CancellationToken cancellationToken) =>
         RequestAsync(operation, atServer, timeout, cancellationToken);
 
     public void Close(SimulatedLeaseSession session, Backend backend)

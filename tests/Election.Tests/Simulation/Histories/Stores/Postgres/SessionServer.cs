@@ -20,7 +20,9 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     public TimeSpan LeaseDuration => History.Plan.LeaseDuration;
 
-    public SessionTables Tables => _tables ??= new SessionTables(History, _backends.ContainsKey, holder => _backends.Values.Any(b => b.Holder == holder));
+    public SessionTables Tables =>
+        _tables ??=
+            new SessionTables(History, _backends.ContainsKey, holder => _backends.Values.Any(b => b.Holder == holder));
 
     public override IElectionStore CreateClient(Connection connection)
     {
@@ -81,7 +83,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return true;
     }
 
-    public AcquireResult[] Acquire(Backend backend, IReadOnlyList<AcquireRequest> requests, double progress, TimeSpan leaseDuration)
+    public AcquireResult[] Acquire(
+        Backend backend, IReadOnlyList<AcquireRequest> requests, double progress, TimeSpan leaseDuration)
     {
         if (progress < 1)
         {
@@ -124,7 +127,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         return true;
     }
 
-    public bool UpdateWaitersAndNotify(Backend backend, IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections)
+    public bool UpdateWaitersAndNotify(
+        Backend backend, IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections)
     {
         Tables.Register(waiters, backend.Pid);
         foreach (var election in elections)
@@ -137,7 +141,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
     /// </summary>
     public void Wait(Backend backend, long holder, List<string> elections, TimeSpan timeout, IResponder<bool> responder)
     {
-        if (!_backends.Values.Any(b => b.Holder == holder) || elections.Exists(e => Tables.RowOf(e) is not { OnReleased: false } row || row.Holder != holder))
+        if (!_backends.Values.Any(b => b.Holder == holder) ||
+            elections.Exists(e => Tables.RowOf(e) is not { OnReleased: false } row || row.Holder != holder))
         {
             responder.Respond(true);
             return;
@@ -157,7 +162,9 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     /// <summary>Returns the row of the last term, and whether that term's session still holds the lock.</summary>
     public (TermRow? Row, bool IsHeld) ReadLease(string election) =>
-        (Tables.RowOf(election), Tables.RowOf(election) is { } row && row.Epoch == _epoch && Tables.HolderOf(election) == row.Backend);
+        (
+            Tables.RowOf(election),
+            Tables.RowOf(election) is { } row && row.Epoch == _epoch && Tables.HolderOf(election) == row.Backend);
 
     public bool Close(Backend backend)
     {
@@ -166,11 +173,14 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
     }
 
     public override long? RemainingLease(Term term) =>
-        SessionOf(term) is { AbortStatement: null } backend ? InTrueTime(backend.IdleSince + backend.IdleTimeout - Now) : null;
+        SessionOf(term) is { AbortStatement: null } backend
+            ? InTrueTime(backend.IdleSince + backend.IdleTimeout - Now)
+            : null;
 
     /// <summary>Returns the session that holds the term's lease, if any.</summary>
     public Backend? SessionOf(Term term) =>
-        Tables.RowOf(term.Election) is { } row && row.Token == term.Token && row.Id == term.Candidate && ReadLease(term.Election).IsHeld
+        Tables.RowOf(term.Election) is { } row && row.Token == term.Token && row.Id == term.Candidate &&
+            ReadLease(term.Election).IsHeld
             ? _backends.GetValueOrDefault(row.Backend)
             : null;
 
@@ -192,7 +202,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
 
     public override void LockRow(string? election) => Tables.LockedRow = election;
 
-    public override void Wipe() => throw new NotSupportedException("The simulation never empties the tables of a running server.");
+    public override void Wipe() =>
+        throw new NotSupportedException("The simulation never empties the tables of a running server.");
 
     public override void OnDisconnected(Connection connection)
     {
@@ -242,7 +253,10 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         if (result is not AcquireResult.Acquired acquired)
             return result;
         if (election == History.Election)
-            History.OnGranted(request.Candidacy.Id.ToString(), acquired.Token, before < request.OldestTrustedTerm ? [request.OldestTrustedTerm] : []);
+            History.OnGranted(
+                request.Candidacy.Id.ToString(),
+                acquired.Token,
+                before < request.OldestTrustedTerm ? [request.OldestTrustedTerm] : []);
         else
             History.SideChecker?.OnSideGranted(election, acquired.Token);
         return result;

@@ -4,7 +4,16 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>The row of the last term, which survives restarts.</summary>
 internal sealed record TermRow(
-    long Token, CandidateId Id, string? Address, TimeSpan LeaseDuration, int Backend, long Holder, int Epoch, int CrashMarker, DateTimeOffset Since, bool OnReleased = false);
+    long Token,
+    CandidateId Id,
+    string? Address,
+    TimeSpan LeaseDuration,
+    int Backend,
+    long Holder,
+    int Epoch,
+    int CrashMarker,
+    DateTimeOffset Since,
+    bool OnReleased = false);
 
 /// <summary>
 /// The locks and tables of the simulated PostgreSQL server, with a model of <see cref="AcquireStatement"/>.
@@ -42,30 +51,45 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
 
     public List<string> LeasesOf(int pid) => [.. _leaseHolders.Where(s => s.Value == pid).Select(s => s.Key)];
 
-    public AcquireResult Acquire(Backend backend, AcquireRequest request, (int Epoch, long Age) server, long now, long microseconds, DateTimeOffset time)
+    public AcquireResult Acquire(
+        Backend backend,
+        AcquireRequest request,
+        (int Epoch, long Age) server,
+        long now,
+        long microseconds,
+        DateTimeOffset time)
     {
         if (_crashMarker.CreatedAt == 0)
             _crashMarker.CreatedAt = microseconds;
-        var (candidacy, last, holder) = (request.Candidacy, RowOf(request.Candidacy.Election), HolderOf(request.Candidacy.Election));
+        var (candidacy, last, holder) =
+            (request.Candidacy, RowOf(request.Candidacy.Election), HolderOf(request.Candidacy.Election));
         var isLocked = holder != 0 && holder != backend.Pid;
         if (isLocked && last is { OnReleased: false } && isHolder(last.Holder))
             return new AcquireResult.Held(last.Holder);
-        if (last is not null && (last.CrashMarker != _crashMarker.Number || (!last.OnReleased && last.Id.Incarnation != candidacy.Id.Incarnation)) &&
-            $"{last.Token} {server.Epoch}" is var previousTerm && previousTerm != request.ExpiredTerm && last.Epoch != server.Epoch && last.LeaseDuration.Ticks > server.Age)
+        if (last is not null &&
+            (last.CrashMarker != _crashMarker.Number ||
+                (!last.OnReleased && last.Id.Incarnation != candidacy.Id.Incarnation)) &&
+            $"{last.Token} {server.Epoch}" is var previousTerm && previousTerm != request.ExpiredTerm &&
+            last.Epoch != server.Epoch && last.LeaseDuration.Ticks > server.Age)
         {
-            return new AcquireResult.Unexpired(previousTerm, TimeSpan.FromMilliseconds(Math.Ceiling((last.LeaseDuration.Ticks - server.Age) / 1e4)));
+            return new AcquireResult.Unexpired(
+                previousTerm, TimeSpan.FromMilliseconds(Math.Ceiling((last.LeaseDuration.Ticks - server.Age) / 1e4)));
         }
 
-        if (candidacy.WaitsForExpiry && last is { OnReleased: false } && last.Id.Incarnation != candidacy.Id.Incarnation &&
+        if (candidacy.WaitsForExpiry && last is { OnReleased: false } &&
+            last.Id.Incarnation != candidacy.Id.Incarnation &&
             $"{last.Token} {server.Epoch}" is var unexpired && unexpired != request.ExpiredTerm)
         {
             return new AcquireResult.Unexpired(unexpired, last.LeaseDuration);
         }
 
-        if ((last?.Token ?? 0) < request.OldestTrustedTerm || (request.OldestTrustedTerm > 0 && request.OldestTrustedTerm < _crashMarker.CreatedAt))
+        if ((last?.Token ?? 0) < request.OldestTrustedTerm ||
+            (request.OldestTrustedTerm > 0 && request.OldestTrustedTerm < _crashMarker.CreatedAt))
             return new AcquireResult.TermLost();
-        if (_waiters.Count(w => w.Key.Election == candidacy.Election && w.Value.Backend != backend.Pid && isOpen(w.Value.Backend) &&
-            Rank.Compare(w.Value.Priority, w.Key.Id, candidacy.Priority, candidacy.Id) < 0) is var better && better > (request.LastTerm == (last?.Token ?? 0) ? request.ElapsedSlots : 0))
+        if (_waiters.Count(w =>
+            w.Key.Election == candidacy.Election && w.Value.Backend != backend.Pid && isOpen(w.Value.Backend) &&
+                Rank.Compare(w.Value.Priority, w.Key.Id, candidacy.Priority, candidacy.Id) < 0) is var better &&
+                better > (request.LastTerm == (last?.Token ?? 0) ? request.ElapsedSlots : 0))
         {
             return new AcquireResult.Outranked(better, last?.Token ?? 0);
         }
@@ -76,10 +100,13 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         var token = FencingToken.Next(last?.Token ?? 0, candidacy.HighestToken, microseconds);
         // The commit may be asynchronous only if losing it in a crash is safe: the previous row must cover the new
         // lease duration, and the token must not be issued again.
-        var durable = last is null || last.LeaseDuration < candidacy.LeaseDuration || token == Math.Max(last.Token, candidacy.HighestToken) + 1;
+        var durable = last is null || last.LeaseDuration < candidacy.LeaseDuration ||
+            token == Math.Max(last.Token, candidacy.HighestToken) + 1;
         Write(
             candidacy.Election,
-            new TermRow(token, candidacy.Id, candidacy.Address, candidacy.LeaseDuration, backend.Pid, backend.Holder, server.Epoch, _crashMarker.Number, time),
+            new TermRow(
+                token, candidacy.Id, candidacy.Address, candidacy.LeaseDuration, backend.Pid, backend.Holder,
+                server.Epoch, _crashMarker.Number, time),
             durable,
             now);
         return new AcquireResult.Acquired(token, last?.OnReleased);
@@ -93,7 +120,8 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
     /// </summary>
     public bool TryMarkReleased(Term term, long now)
     {
-        if (term.Election == LockedRow || RowOf(term.Election) is not { } row || row.Token != term.Token || row.Id != term.Candidate)
+        if (term.Election == LockedRow || RowOf(term.Election) is not { } row || row.Token != term.Token ||
+            row.Id != term.Candidate)
             return false;
         Write(term.Election, row with { OnReleased = true }, durable: false, now);
         return true;
@@ -128,7 +156,8 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         if (crashes)
         {
             _crashMarker = (_crashMarker.Number + 1, 0);
-            foreach (var (at, election, before) in Enumerable.Reverse(_unflushed).Where(w => w.At > now - s_maxFlushDelay))
+            foreach (var (at, election, before) in Enumerable.Reverse(_unflushed)
+                .Where(w => w.At > now - s_maxFlushDelay))
             {
                 if (before is null)
                     _rows.Remove(election);

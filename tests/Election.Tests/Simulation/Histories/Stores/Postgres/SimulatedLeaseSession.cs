@@ -8,7 +8,8 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// The client side of a session that holds leases. It reports failures as Npgsql does, and notices the end of the
 /// session immediately while it is idle.
 /// </summary>
-internal sealed class SimulatedLeaseSession(SessionClient client, SessionServer server, Backend backend, TimeSpan leaseDuration) : ILeaseSession
+internal sealed class SimulatedLeaseSession(
+    SessionClient client, SessionServer server, Backend backend, TimeSpan leaseDuration) : ILeaseSession
 {
     private static readonly TimeSpan s_maxWait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(5);
@@ -28,7 +29,8 @@ internal sealed class SimulatedLeaseSession(SessionClient client, SessionServer 
     }
 
     public Task<AcquireResult[]> AcquireAsync(IReadOnlyList<AcquireRequest> requests) => RequestAsync(
-        requests.Any(w => w.Candidacy.Election == History.Election) ? "acquire the lease" : "acquire side leases", progress => server.Acquire(backend, requests, progress, leaseDuration));
+        requests.Any(w => w.Candidacy.Election == History.Election) ? "acquire the lease" : "acquire side leases",
+        progress => server.Acquire(backend, requests, progress, leaseDuration));
 
     public async Task ReleaseAsync(IReadOnlyList<HeldLease> leases, bool isLast) =>
         await RequestAsync("release leases", progress => server.Release(backend, leases, isLast, progress));
@@ -36,10 +38,13 @@ internal sealed class SimulatedLeaseSession(SessionClient client, SessionServer 
     public async Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) =>
         await RequestAsync("notify", _ => server.UpdateWaitersAndNotify(backend, waiters, elections));
 
-    public Task<bool> HeartbeatAsync(TimeSpan leaseDuration) => RequestAsync("keep alive", progress => progress == 1 && server.KeepAlive(backend, leaseDuration));
+    public Task<bool> HeartbeatAsync(TimeSpan leaseDuration) =>
+        RequestAsync("keep alive", progress => progress == 1 && server.KeepAlive(backend, leaseDuration));
 
     public Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting) => RequestAsync<bool>(
-        "wait for the holder", s_maxWait + s_slack, responder => server.Wait(backend, holder, [.. waiting.Select(c => c.Election)], s_maxWait, responder));
+        "wait for the holder",
+        s_maxWait + s_slack,
+        responder => server.Wait(backend, holder, [.. waiting.Select(c => c.Election)], s_maxWait, responder));
 
     public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
     {
@@ -63,7 +68,8 @@ internal sealed class SimulatedLeaseSession(SessionClient client, SessionServer 
     }
 
     private Task<T> RequestAsync<T>(string operation, Func<double, T> statement) =>
-        RequestAsync<T>(operation, _commandTimeout, responder => server.Run(backend, leaseDuration / 2, responder, statement));
+        RequestAsync<T>(operation, _commandTimeout, responder =>
+            server.Run(backend, leaseDuration / 2, responder, statement));
 
     private async Task<T> RequestAsync<T>(string operation, TimeSpan timeout, Action<IResponder<T>> atServer)
     {

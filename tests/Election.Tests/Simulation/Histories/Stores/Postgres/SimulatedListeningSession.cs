@@ -13,7 +13,8 @@ internal sealed class SimulatedListeningSession(SessionClient client, SessionSer
     public Task OpenAsync(Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken)
     {
         _listeners = (onChanged, onReleased);
-        return client.RequestWithTimeoutAsync<bool>("listen", responder => responder.Respond(client.IsListening = true), RequestTimeout.Max, cancellationToken);
+        return client.RequestWithTimeoutAsync<bool>(
+            "listen", responder => responder.Respond(client.IsListening = true), RequestTimeout.Max, cancellationToken);
     }
 
     public async Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken)
@@ -21,8 +22,15 @@ internal sealed class SimulatedListeningSession(SessionClient client, SessionSer
         // Hash table order is not deterministic, so a seed would not replay.
         elections.Sort(StringComparer.Ordinal);
         var leases = await client.RequestWithTimeoutAsync<List<(TermRow? Row, bool IsHeld)>>(
-            "poll", responder => responder.Respond(elections.ConvertAll(server.ReadLease)), RequestTimeout.Max, cancellationToken);
-        return [.. elections.Zip(leases, (election, lease) => new LeaseSnapshot(election, SightingOf(lease.Row, lease.IsHeld), lease.Row?.LeaseDuration))];
+            "poll",
+            responder => responder.Respond(elections.ConvertAll(server.ReadLease)),
+            RequestTimeout.Max,
+            cancellationToken);
+        return
+        [
+            .. elections.Zip(leases, (election, lease) =>
+                new LeaseSnapshot(election, SightingOf(lease.Row, lease.IsHeld), lease.Row?.LeaseDuration)),
+        ];
     }
 
     public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
@@ -53,7 +61,9 @@ internal sealed class SimulatedListeningSession(SessionClient client, SessionSer
     }
 
     private Sighting SightingOf(TermRow? row, bool isHeld) => new(
-        isHeld && row is { OnReleased: false } ? new Leader(row.Id.NodeId, row.Id.Incarnation, row.Address, row.Token, row.Since) : null,
+        isHeld && row is { OnReleased: false }
+            ? new Leader(row.Id.NodeId, row.Id.Incarnation, row.Address, row.Token, row.Since)
+            : null,
         client.Owner.Host.Clock.After(row?.LeaseDuration ?? TimeSpan.Zero),
         row?.OnReleased ?? false);
 }

@@ -11,10 +11,12 @@ internal sealed class RedisClient
 {
     private static readonly RedisScript[] s_scripts =
     [
-        RedisScript.Acquire, RedisScript.Renew, RedisScript.Release, RedisScript.Withdraw, RedisScript.ReadState, RedisScript.Heartbeat, RedisScript.Leave, RedisScript.Write,
+        RedisScript.Acquire, RedisScript.Renew, RedisScript.Release, RedisScript.Withdraw, RedisScript.ReadState,
+        RedisScript.Heartbeat, RedisScript.Leave, RedisScript.Write,
     ];
 
-    private static readonly string[] s_names = ["acquire", "renew", "release", "withdraw", "poll", "heartbeat", "leave", "write"];
+    private static readonly string[] s_names =
+        ["acquire", "renew", "release", "withdraw", "poll", "heartbeat", "leave", "write"];
 
     private readonly SimulatedRedis _server;
     private readonly IDatabase _database;
@@ -94,7 +96,9 @@ internal sealed class RedisClient
             return RequestAsync("subscribe", Subscriptions.Subscribe(channel));
         }
 
-        return _listeners.Remove((channel, handler)) && Subscriptions.Unsubscribe(channel) is { } drop ? RequestAsync("unsubscribe", drop) : Task.CompletedTask;
+        return _listeners.Remove((channel, handler)) && Subscriptions.Unsubscribe(channel) is { } drop
+            ? RequestAsync("unsubscribe", drop)
+            : Task.CompletedTask;
     }
 
     private Task<RedisResult> EvaluateAsync(byte[] hash, RedisKey[] keys, RedisValue[] values)
@@ -103,7 +107,9 @@ internal sealed class RedisClient
         string[] names = [.. keys.Select(k => (string)k!)];
         string[] arguments = [.. values.Select(v => (string)v!)];
         var response = RequestAsync(s_names[script], () => Result(_server.Run(s_scripts[script], names, arguments)));
-        return Connection.Mutant == WorldMutant.ReplyOfAnEarlierRequest && s_scripts[script] == RedisScript.Renew ? MismatchRenewalReplyAsync(response) : response;
+        return Connection.Mutant == WorldMutant.ReplyOfAnEarlierRequest && s_scripts[script] == RedisScript.Renew
+            ? MismatchRenewalReplyAsync(response)
+            : response;
     }
 
     private async Task<HashEntry[]> ReadAsync(RedisKey key)
@@ -182,6 +188,7 @@ internal sealed class RedisClient
             return proxy;
         }
 
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => _handler(targetMethod!.Name, args!);
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            _handler(targetMethod!.Name, args!);
     }
 }

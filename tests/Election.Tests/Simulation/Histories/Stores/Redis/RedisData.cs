@@ -13,7 +13,8 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
     /// <summary>
     /// Returns when the key expires, in milliseconds on the server's clock, or null if it does not exist.
     /// </summary>
-    public long? ExpiryOf(string key) => Find<string>(key) is null ? null : _expiries.GetValueOrDefault(key, long.MaxValue);
+    public long? ExpiryOf(string key) =>
+        Find<string>(key) is null ? null : _expiries.GetValueOrDefault(key, long.MaxValue);
 
     /// <returns>A string, an integer, an array of results or null, as <c>redis.call</c> returns them.</returns>
     public object? Execute(string command, string[] args) => command switch
@@ -23,7 +24,9 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
         "GET" => Find<string>(args[0]),
         "SET" => Set(args),
         "DEL" => _values.Remove(args[0]) ? 1L : 0L,
-        "PTTL" => Find<string>(args[0]) is null ? -2L : _expiries.TryGetValue(args[0], out var end) ? Math.Max(0, end - Milliseconds) : -1L,
+        "PTTL" =>
+            Find<string>(args[0]) is null ? -2L
+            : _expiries.TryGetValue(args[0], out var end) ? Math.Max(0, end - Milliseconds) : -1L,
         "PEXPIRE" => Find<string>(args[0]) is null ? 0L : SetExpiry(args[0], args[1]),
         "HGET" => Hash(args[0]).GetValueOrDefault(args[1]),
         "HMGET" => args[1..].Select(object? (field) => Hash(args[0]).GetValueOrDefault(field)).ToArray(),
@@ -37,7 +40,8 @@ internal sealed class RedisData(Func<long> microseconds, Func<string, string, lo
         "ZREM" => SortedSet(args[0]).Remove(args[1]) ? 1L : 0L,
         "ZCARD" => (long)SortedSet(args[0]).Count,
         "ZRANK" => Array.IndexOf(Ranked(args[0]), args[1]) is >= 0 and var rank ? (long)rank : null,
-        "ZRANGE" => Ranked(args[0])[(int)ParseInteger(args[1])..(int)Math.Min(ParseInteger(args[2]) + 1, SortedSet(args[0]).Count)],
+        "ZRANGE" => Ranked(args[0])[
+            (int)ParseInteger(args[1])..(int)Math.Min(ParseInteger(args[2]) + 1, SortedSet(args[0]).Count)],
         _ => throw new NotSupportedException($"The simulated Redis does not implement {command}."),
     };
 

@@ -18,7 +18,8 @@ internal sealed class SimulatedRedis : Server
     public override long? RemainingLease(Term term)
     {
         var leaseKey = Key(RedisKeys.LeaseScriptKeys(term.Election)[0]);
-        return _data.Execute("GET", [leaseKey]) is string held && held == $"{term.Token}:{term.Candidate}" && _data.ExpiryOf(leaseKey) * 1000 - Microseconds is > 0 and var left
+        return _data.Execute("GET", [leaseKey]) is string held && held == $"{term.Token}:{term.Candidate}" &&
+            _data.ExpiryOf(leaseKey) * 1000 - Microseconds is > 0 and var left
             ? InTrueTime(left * TimeSpan.TicksPerMicrosecond)
             : null;
     }
@@ -28,7 +29,9 @@ internal sealed class SimulatedRedis : Server
         var client = new RedisClient(this, connection);
         _clients.Add(client);
         var store = new RedisStore(client.Multiplexer, connection.Host.Clock);
-        return History.Plan.StoreHasNoTimeouts ? new InterceptedStore(store) { OnRenew = RenewWithoutTimeoutAsync } : store;
+        return History.Plan.StoreHasNoTimeouts
+            ? new InterceptedStore(store) { OnRenew = RenewWithoutTimeoutAsync }
+            : store;
     }
 
     public override void Wipe() => LoseData("wiped", notified: false);
@@ -56,7 +59,10 @@ internal sealed class SimulatedRedis : Server
         }
         else if (script == RedisScript.Write && result is 1L)
         {
-            History.OnLedgerWrite(new Term(History.Election, LeaseState.ParseCandidateId(arguments[1]), ParseInteger(arguments[0])), arguments[2], arguments[3]);
+            History.OnLedgerWrite(
+                new Term(History.Election, LeaseState.ParseCandidateId(arguments[1]), ParseInteger(arguments[0])),
+                arguments[2],
+                arguments[3]);
         }
 
         return result;
@@ -98,7 +104,8 @@ internal sealed class SimulatedRedis : Server
     /// <summary>
     /// Turns a renewal that timed out into one that never completes, so that the core must apply its own timeout.
     /// </summary>
-    private static async ValueTask<RenewAnswer> RenewWithoutTimeoutAsync(Func<ValueTask<RenewAnswer>> renew, CancellationToken cancellationToken)
+    private static async ValueTask<RenewAnswer> RenewWithoutTimeoutAsync(
+        Func<ValueTask<RenewAnswer>> renew, CancellationToken cancellationToken)
     {
         try
         {
