@@ -4,26 +4,30 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Mutants;
 
-/// <summary>A running server as another world's object: twenty worlds need no twenty servers.</summary>
+/// <summary>Exposes a running server to a mutant's load context, so that all mutants can share one server.</summary>
 internal static class AttachedServer
 {
-    private static readonly string[] s_where =
+    private static readonly string[] s_addressProperties =
         [nameof(LocalServer.Port), nameof(LocalServer.Password), nameof(LocalServer.Folder)];
 
     /// <summary>
-    /// An object of the fresh copy <paramref name="type"/> of the server's type, at the same address; it can be neither
-    /// started nor harmed.
+    /// Creates an instance of <paramref name="type"/>, the load context's copy of the server's type, with the same
+    /// address. The instance does not own the process, so it cannot start the server or inject faults.
     /// </summary>
-    public static object AttachedAs(this RealServer server, Type type)
+    public static object AttachAs(this RealServer server, Type type)
     {
         var attached = Activator.CreateInstance(type)!;
-        var (mine, its) = (AddressOf(server), AddressOf(attached));
-        foreach (var property in s_where)
-            its.GetType().GetProperty(property)!.SetValue(its, mine.GetType().GetProperty(property)!.GetValue(mine));
+        var (source, target) = (GetSettings(server), GetSettings(attached));
+        foreach (var name in s_addressProperties)
+        {
+            var value = source.GetType().GetProperty(name)!.GetValue(source);
+            target.GetType().GetProperty(name)!.SetValue(target, value);
+        }
+
         return attached;
     }
 
-    private static object AddressOf(object server) =>
+    private static object GetSettings(object server) =>
         server.GetType().BaseType!.GetProperty("Settings", BindingFlags.Instance | BindingFlags.NonPublic)!
             .GetValue(server)!;
 }

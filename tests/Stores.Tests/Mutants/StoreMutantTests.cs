@@ -1,0 +1,75 @@
+using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Mutants;
+
+namespace AspireElection.Stores.Tests.Mutants;
+
+/// <summary>Verifies on a real server that the Redis tests detect every mutant.</summary>
+public sealed class RedisMutantTests(ITestOutputHelper output)
+{
+    // Compiling saturates both cores and the thread pool, so tests running in parallel would miss their deadlines.
+    [Fact]
+    [FullTier]
+    public async Task Every_mutant_is_detected()
+    {
+        await using var server = new RedisServer();
+        await new StoreMutantRunner(output).RunAsync(server, RedisMutants.All);
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task Every_mutant_that_causes_a_hang_is_detected()
+    {
+        await using var server = new RedisServer();
+        await new StoreMutantRunner(output).RunAsync(server, RedisMutants.Hanging);
+    }
+}
+
+/// <summary>Verifies on a real server that the PostgreSQL tests detect every mutant.</summary>
+public sealed class PostgresMutantTests(ITestOutputHelper output)
+{
+    // Compiling saturates both cores and the thread pool, so tests running in parallel would miss their deadlines.
+    [Fact]
+    [FullTier]
+    public async Task Every_mutant_is_detected()
+    {
+        await using var server = new PostgresServer();
+        await new StoreMutantRunner(output).RunAsync(server, PostgresMutants.All);
+    }
+
+    [Fact]
+    [FullTier]
+    public async Task Every_mutant_that_causes_a_hang_is_detected()
+    {
+        await using var server = new PostgresServer();
+        await new StoreMutantRunner(output).RunAsync(server, PostgresMutants.Hanging);
+    }
+}
+
+/// <summary>Verifies on a real server that the etcd tests detect every mutant.</summary>
+public sealed class EtcdMutantTests(ITestOutputHelper output)
+{
+    // Compiling saturates both cores and the thread pool, so tests running in parallel would miss their deadlines.
+    [Fact]
+    [FullTier]
+    public async Task Every_mutant_is_detected()
+    {
+        await using var server = new EtcdServer();
+        await new StoreMutantRunner(output).RunAsync(server, EtcdMutants.All);
+    }
+}
+
+/// <summary>Checks without compiling that the source text which each mutant replaces still exists.</summary>
+[FullTier]
+public sealed class StoreMutantSourceTests
+{
+    [Fact]
+    public void Every_mutant_matches_the_library_source_exactly_once()
+    {
+        StoreMutant[] mutants =
+        [
+            .. RedisMutants.All, .. RedisMutants.Hanging, .. PostgresMutants.All, .. PostgresMutants.Hanging,
+            .. EtcdMutants.All,
+        ];
+        Assert.Empty(LibraryCompiler.FindStale(mutants.Select(m => m.Mutant)));
+    }
+}
