@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Mutants;
 /// <summary>
 /// Runs tests of this assembly in a mutant's load context, as xUnit would, against servers that are already running.
 /// </summary>
-internal sealed class DetectingTestRunner(MistakenWorld context, IReadOnlyList<RealServer> servers)
+internal sealed class DetectingTestRunner(MutantLoadContext context, IReadOnlyList<RealServer> servers)
 {
     /// <summary>Longer than every timeout in the tests themselves.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
