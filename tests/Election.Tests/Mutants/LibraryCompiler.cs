@@ -10,12 +10,12 @@ using Microsoft.CodeAnalysis.Text;
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>
-/// Compiles a project of the library again, in memory, by the command line of the build that these tests belong to:
-/// same compiler, sources, references, generated code and embedded scripts. Only the mistake is different.
+/// Recompiles a library project in memory with a mutant applied. It uses the compiler command line of the current
+/// build, so the sources, references, generated code and embedded scripts are otherwise identical.
 /// </summary>
 internal sealed class LibraryCompiler
 {
-    private const string Resource = "/resource:";
+    private const string ResourceOption = "/resource:";
 
     private static readonly string s_library = Path.Combine(SourceFolder.Root, "Election");
     private static readonly ConcurrentDictionary<string, Lazy<LibraryCompiler>> s_projects = new();
@@ -23,67 +23,65 @@ internal sealed class LibraryCompiler
     private readonly CSharpCommandLineArguments _arguments;
     private readonly Dictionary<string, SyntaxTree> _sources;
     private readonly List<(string File, string Name)> _resources = [];
-    private readonly CSharpCompilation _right;
+    private readonly CSharpCompilation _original;
 
     private LibraryCompiler(string project)
     {
         var lines = File.ReadAllLines(CommandLineFile(project));
         _arguments = CSharpCommandLineParser.Default.Parse(lines, Path.Combine(s_library, project), null);
-        foreach (var line in lines.Where(l => l.StartsWith(Resource, StringComparison.Ordinal)))
+        foreach (var line in lines.Where(l => l.StartsWith(ResourceOption, StringComparison.Ordinal)))
         {
-            var parts = line[Resource.Length..].Split(',');
-            _resources.Add((NameOf(Path.Combine(s_library, project, parts[0])), parts[1]));
+            var parts = line[ResourceOption.Length..].Split(',');
+            _resources.Add((RelativePath(Path.Combine(s_library, project, parts[0])), parts[1]));
         }
 
-        _sources =
-            _arguments.SourceFiles.ToDictionary(f => NameOf(f.Path), f => Parse(f.Path, File.ReadAllText(f.Path)));
+        _sources = _arguments.SourceFiles.ToDictionary(
+            f => RelativePath(f.Path), f => Parse(f.Path, File.ReadAllText(f.Path)));
         var compilation = CSharpCompilation.Create(
             Path.GetFileNameWithoutExtension(_arguments.OutputFileName),
             _sources.Values,
             _arguments.MetadataReferences.Select(r => MetadataReference.CreateFromFile(r.Reference, r.Properties)),
-            // Errors are errors; a warning about code that a mistake left without use is not.
+            // Suppress warnings, because a mutant may leave code unused or unreachable.
             _arguments.CompilationOptions.WithGeneralDiagnosticOption(ReportDiagnostic.Suppress));
-        CSharpGeneratorDriver.Create(Generators(), parseOptions: _arguments.ParseOptions)
+        CSharpGeneratorDriver.Create(LoadGenerators(), parseOptions: _arguments.ParseOptions)
             .RunGeneratorsAndUpdateCompilation(compilation, out var generated, out _);
-        _right = (CSharpCompilation)generated;
+        _original = (CSharpCompilation)generated;
     }
 
-    /// <summary>
-    /// Which mistakes have lost their place in the sources, all at once and before anything is compiled.
-    /// </summary>
-    public static IEnumerable<string> Misplaced(IEnumerable<Mistake> mistakes) =>
-        mistakes.Select(m => Of(m).WhyMisplaced(m)).OfType<string>();
+    /// <summary>Returns an error message for each mutant that no longer matches the source. Emits nothing.</summary>
+    public static IEnumerable<string> FindStale(IEnumerable<Mutant> mutants) =>
+        mutants.Select(m => For(m).FindStaleEdit(m)).OfType<string>();
 
-    /// <summary>The assembly that has the mistake in it, and its name.</summary>
-    public static (string Name, byte[] Assembly) Compile(Mistake mistake) =>
-        (Of(mistake)._right.AssemblyName!, Of(mistake).CompileWith(mistake));
+    /// <summary>Compiles the mutated assembly and returns its name and image.</summary>
+    public static (string Name, byte[] Assembly) Compile(Mutant mutant) =>
+        (For(mutant)._original.AssemblyName!, For(mutant).CompileWith(mutant));
 
-    /// <summary>That of the folder in which the mistake is.</summary>
-    private static LibraryCompiler Of(Mistake mistake) =>
-        s_projects.GetOrAdd(mistake.Edits is [var edit, ..] ? edit.File.Split('/')[0] : "Core", project =>
+    /// <summary>Returns the compiler for the project that the mutant edits.</summary>
+    private static LibraryCompiler For(Mutant mutant) =>
+        s_projects.GetOrAdd(mutant.Edits is [var edit, ..] ? edit.File.Split('/')[0] : "Core", project =>
             new(() => new LibraryCompiler(project))).Value;
 
-    private byte[] CompileWith(Mistake mistake)
+    private byte[] CompileWith(Mutant mutant)
     {
-        var wrong = _right;
+        var mutated = _original;
         var scripts = new Dictionary<string, string>();
-        foreach (var edit in mistake.Edits)
+        foreach (var edit in mutant.Edits)
         {
             if (_sources.TryGetValue(edit.File, out var before))
             {
-                var tree = wrong.SyntaxTrees.First(t => t.FilePath == before.FilePath);
-                wrong =
-                    wrong.ReplaceSyntaxTree(tree, Parse(tree.FilePath, edit.ApplyTo(tree.ToString(), mistake.Name)));
+                var tree = mutated.SyntaxTrees.First(t => t.FilePath == before.FilePath);
+                mutated =
+                    mutated.ReplaceSyntaxTree(tree, Parse(tree.FilePath, edit.ApplyTo(tree.ToString(), mutant.Name)));
             }
             else if (_resources.Any(r => r.File == edit.File))
             {
                 scripts[edit.File] =
-                    edit.ApplyTo(scripts.GetValueOrDefault(edit.File) ?? ReadScript(edit.File), mistake.Name);
+                    edit.ApplyTo(scripts.GetValueOrDefault(edit.File) ?? ReadScript(edit.File), mutant.Name);
             }
             else
             {
                 throw new InvalidOperationException(
-                    $"The mistake '{mistake.Name}' no longer applies: there is no Election/{edit.File}.");
+                    $"The mutant '{mutant.Name}' is stale: Election/{edit.File} is not part of the project.");
             }
         }
 
@@ -92,25 +90,25 @@ internal sealed class LibraryCompiler
             () => new MemoryStream(Encoding.UTF8.GetBytes(scripts.GetValueOrDefault(r.File) ?? ReadScript(r.File))),
             isPublic: true));
         using var assembly = new MemoryStream();
-        var result = wrong.Emit(assembly, manifestResources: resources);
+        var result = mutated.Emit(assembly, manifestResources: resources);
         if (!result.Success)
         {
             var errors = result.Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error);
             throw new InvalidOperationException(
-                $"The mistake '{mistake.Name}' does not compile:\n{string.Join('\n', errors)}");
+                $"The mutant '{mutant.Name}' does not compile:\n{string.Join('\n', errors)}");
         }
 
         return assembly.ToArray();
     }
 
-    private string? WhyMisplaced(Mistake mistake)
+    private string? FindStaleEdit(Mutant mutant)
     {
         try
         {
-            foreach (var edit in mistake.Edits)
+            foreach (var edit in mutant.Edits)
                 edit.ApplyTo(
                     _sources.TryGetValue(edit.File, out var source) ? source.ToString() : ReadScript(edit.File),
-                    mistake.Name);
+                    mutant.Name);
             return null;
         }
         catch (Exception exception) when (exception is InvalidOperationException or IOException)
@@ -122,22 +120,22 @@ internal sealed class LibraryCompiler
     private SyntaxTree Parse(string path, string text) =>
         CSharpSyntaxTree.ParseText(SourceText.From(text, Encoding.UTF8), _arguments.ParseOptions, path);
 
-    private static string NameOf(string path) => Path.GetRelativePath(s_library, path).Replace('\\', '/');
+    private static string RelativePath(string path) => Path.GetRelativePath(s_library, path).Replace('\\', '/');
 
     private static string ReadScript(string file) => File.ReadAllText(Path.Combine(s_library, file));
 
-    private ImmutableArray<ISourceGenerator> Generators()
+    private ImmutableArray<ISourceGenerator> LoadGenerators()
     {
-        var loading = new FromFile();
+        var loader = new AnalyzerLoader();
         return
         [
             .. _arguments.AnalyzerReferences
-                .SelectMany(a => new AnalyzerFileReference(a.FilePath, loading).GetGenerators(LanguageNames.CSharp)),
+                .SelectMany(a => new AnalyzerFileReference(a.FilePath, loader).GetGenerators(LanguageNames.CSharp)),
         ];
     }
 
     /// <summary>
-    /// The build leaves it beside the project's other intermediate files: see Election/Directory.Build.targets.
+    /// Returns the response file that Election/Directory.Build.targets writes to the project's intermediate folder.
     /// </summary>
     private static string CommandLineFile(string project)
     {
@@ -146,14 +144,14 @@ internal sealed class LibraryCompiler
         return File.Exists(file)
             ? file
             : throw new InvalidOperationException(
-                $"{file} is missing, which a build of the library leaves behind: build anew with --no-incremental.");
+                $"{file} is missing. Rebuild the library with --no-incremental to create it.");
     }
 
-    private sealed class FromFile : IAnalyzerAssemblyLoader
+    private sealed class AnalyzerLoader : IAnalyzerAssemblyLoader
     {
         public void AddDependencyLocation(string fullPath)
         {
-            // Generators lie beside what they need.
+            // A generator's dependencies are in its own folder, where LoadFrom finds them.
         }
 
         public Assembly LoadFromPath(string fullPath) => Assembly.LoadFrom(fullPath);

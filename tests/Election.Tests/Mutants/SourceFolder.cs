@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Mutants;
 
-/// <summary>Where the sources lie from which these tests were built.</summary>
+/// <summary>Locates the repository from which these tests were built.</summary>
 internal static class SourceFolder
 {
     public static string Root { get; } = Find();
@@ -13,6 +13,6 @@ internal static class SourceFolder
                 return folder.FullName;
         }
 
-        throw new InvalidOperationException("AspireElection.sln was not found above the tests.");
+        throw new InvalidOperationException("AspireElection.sln was not found in any parent folder of the tests.");
     }
 }

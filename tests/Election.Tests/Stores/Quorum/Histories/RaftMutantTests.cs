@@ -17,7 +17,8 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
     private const double SecondsPerMutant = 300;
 
     [Fact]
-    public void Every_mutant_of_the_protocol_is_detected() => MistakeHunt.Catch(output, RaftMistakes.All, Search);
+    public void Every_mutant_of_the_protocol_is_detected() =>
+        MutantRunner.AssertAllDetected(output, RaftMutants.All, Search);
 
     /// <summary>
     /// Runs inside the mutated assemblies. Returns the first failure as <c>checker|seed|message</c>, or null.
@@ -36,26 +37,26 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
     }
 
     /// <summary>Searches for a failure. The unmutated code must pass both the histories and all scenarios.</summary>
-    private static string? Search(MistakenWorld world, Mistake mutant)
+    private static string? Search(MutantLoadContext context, Mutant mutant)
     {
-        if (mutant == Mistake.None)
-            return TryHistories(world, 100)
-                ?? RaftMistakes.Scenarios.Values.Select(s => TryScenario(world, s)).FirstOrDefault(f => f is not null);
-        return RaftMistakes.Scenarios.TryGetValue(mutant.Name, out var scenario)
-            ? TryScenario(world, scenario)
-            : TryHistories(world, MaxHistories);
+        if (mutant == Mutant.None)
+            return TryHistories(context, 100)
+                ?? RaftMutants.Scenarios.Values.Select(s => TryScenario(context, s)).FirstOrDefault(f => f is not null);
+        return RaftMutants.Scenarios.TryGetValue(mutant.Name, out var scenario)
+            ? TryScenario(context, scenario)
+            : TryHistories(context, MaxHistories);
     }
 
-    private static string? TryHistories(MistakenWorld world, int histories)
+    private static string? TryHistories(MutantLoadContext context, int histories)
     {
-        var firstFailure = world.Copy(typeof(RaftMutantTests))
+        var firstFailure = context.Copy(typeof(RaftMutantTests))
             .GetMethod(nameof(FirstFailure), BindingFlags.Static | BindingFlags.Public)!;
         return (string?)firstFailure.Invoke(null, [histories, SecondsPerMutant]);
     }
 
-    private static string? TryScenario(MistakenWorld world, (Type Tests, string Fact) scenario)
+    private static string? TryScenario(MutantLoadContext context, (Type Tests, string Fact) scenario)
     {
-        var tests = world.Copy(scenario.Tests);
+        var tests = context.Copy(scenario.Tests);
         try
         {
             tests.GetMethod(scenario.Fact)!.Invoke(Activator.CreateInstance(tests), null);

@@ -1,0 +1,57 @@
+using System.Reflection;
+using AspireElection.Tests.Simulation;
+using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Stores.Quorum.Histories;
+
+namespace AspireElection.Tests.Mutants;
+
+/// <summary>Validates the simulation's checkers by mutation testing: each mutant must be detected.</summary>
+[FullTier]
+[Collection(ExclusiveCpuCollection.Name)]
+public sealed class CoreMutantTests(ITestOutputHelper output)
+{
+    /// <summary>The limit per mutant. The search stops at the first failure, usually within 100 histories.</summary>
+    private const int MaxHistories = 4000;
+
+    private const double SecondsPerMutant = 600;
+
+    /// <summary>
+    /// Compiling the mutants takes minutes; this reports within seconds which ones no longer match the source text.
+    /// </summary>
+    [Fact]
+    public void Every_mutant_matches_the_library_source() =>
+        Assert.Empty(
+            LibraryCompiler.FindStale(
+            [
+                .. CoreMutants.All, .. SharedSessionMutants.All, .. SimulatedStoreMutants.Redis,
+                .. SimulatedStoreMutants.Etcd, .. SimulatedStoreMutants.Files, .. RaftMutants.All,
+            ]));
+
+    [Fact]
+    public void Every_mutant_of_the_core_is_detected() => AssertDetected(CoreMutants.All, string.Empty);
+
+    [Fact]
+    public void Every_mutant_of_shared_sessions_is_detected() =>
+        AssertDetected(SharedSessionMutants.All, nameof(StoreKind.Session));
+
+    [Fact]
+    public void Every_mutant_of_the_Redis_store_is_detected() =>
+        AssertDetected(SimulatedStoreMutants.Redis, nameof(StoreKind.LeaseDuration));
+
+    [Fact]
+    public void Every_mutant_of_the_etcd_store_is_detected() =>
+        AssertDetected(SimulatedStoreMutants.Etcd, nameof(StoreKind.Queue));
+
+    [Fact]
+    public void Every_mutant_of_the_file_store_is_detected() =>
+        AssertDetected(SimulatedStoreMutants.Files, nameof(StoreKind.Folder));
+
+    private void AssertDetected(IReadOnlyList<Mutant> mutants, string store) =>
+        MutantRunner.AssertAllDetected(output, mutants, (context, mutant) =>
+        {
+            var firstFailure = context.Copy(typeof(MutationEntryPoint))
+                .GetMethod(nameof(MutationEntryPoint.FirstFailure), BindingFlags.Static | BindingFlags.Public)!;
+            return (string?)firstFailure.Invoke(
+                null, [1ul, mutant == Mutant.None ? 100 : MaxHistories, SecondsPerMutant, store, string.Empty]);
+        });
+}

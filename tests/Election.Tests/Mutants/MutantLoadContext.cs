@@ -1,0 +1,34 @@
+using System.Reflection;
+using System.Runtime.Loader;
+
+namespace AspireElection.Tests.Mutants;
+
+/// <summary>
+/// Loads the mutated assembly and a separate copy of every assembly that references the library, including the tests.
+/// All other assemblies are shared with the host.
+/// </summary>
+internal sealed class MutantLoadContext : AssemblyLoadContext, IDisposable
+{
+    private const string LibraryPrefix = "AspireElection.";
+
+    private readonly (string Name, byte[] Assembly) _mutated;
+
+    public MutantLoadContext(Mutant mutant)
+        : base(mutant.Name, isCollectible: true) => _mutated = LibraryCompiler.Compile(mutant);
+
+    /// <summary>Returns this context's copy of a type from a test assembly.</summary>
+    public Type Copy(Type type) =>
+        LoadFromAssemblyName(type.Assembly.GetName()).GetType(type.FullName!, throwOnError: true)!;
+
+    public void Dispose() => Unload();
+
+    protected override Assembly? Load(AssemblyName assemblyName)
+    {
+        if (assemblyName.Name == _mutated.Name)
+            return LoadFromStream(new MemoryStream(_mutated.Assembly));
+        var shared = GetLoadContext(typeof(MutantLoadContext).Assembly)!.LoadFromAssemblyName(assemblyName);
+        return shared.GetReferencedAssemblies().Any(a => a.Name!.StartsWith(LibraryPrefix, StringComparison.Ordinal))
+            ? LoadFromAssemblyPath(shared.Location)
+            : shared;
+    }
+}
