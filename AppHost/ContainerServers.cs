@@ -15,8 +15,8 @@ internal static class ContainerServers
     /// Adds the servers as containers and configures Aspire to use the first engine that can run them. If no engine
     /// can, adds nothing and returns the reason.
     /// </summary>
-    public static async Task<(IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Reason)> TryAddContainersAsync(
-        this IDistributedApplicationBuilder builder, string store)
+    public static async Task<(IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Reason)>
+        TryAddContainersAsync(this IDistributedApplicationBuilder builder, string store)
     {
         var before = builder.Resources.ToList();
         List<IResourceBuilder<IResourceWithConnectionString>> servers =

@@ -11,8 +11,8 @@ internal static class LocalServers
     /// Adds the servers that are installed, provided that the store's server is among them. Otherwise adds nothing and
     /// returns what is missing.
     /// </summary>
-    public static (IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Missing) TryAddLocalServers(
-        this IDistributedApplicationBuilder builder, string store, string reason)
+    public static (IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Missing)
+        TryAddLocalServers(this IDistributedApplicationBuilder builder, string store, string reason)
     {
         if (!OperatingSystem.IsLinux()) return (null, "local servers are supported only on Linux");
         List<(string Name, string Program, int Port, LocalServer? Found)> servers =

@@ -26,7 +26,8 @@ internal static class ServerAddress
             return null;
         // A loopback address is advertised only if there is no other.
         var best = bound.Find(b => !HostList.IsLoopback(b.Host)) ?? bound[0];
-        return $"{best.Scheme}://{host ?? (best.Host is "*" or "+" or "0.0.0.0" or "[::]" ? GetHostAddress() : best.Host)}:{port ?? best.Port}";
+        host ??= best.Host is "*" or "+" or "0.0.0.0" or "[::]" ? GetHostAddress() : best.Host;
+        return $"{best.Scheme}://{host}:{port ?? best.Port}";
     }
 
     /// <summary>

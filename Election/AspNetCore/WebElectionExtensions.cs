@@ -14,7 +14,8 @@ public static class WebElectionExtensions
     /// the address that its server listens on. If an Aspire AppHost has configured the project with
     /// <c>WithElection</c>, the AppHost can also query this node for the leader and make it resign.
     /// </summary>
-    /// <inheritdoc cref="ElectionHostExtensions.AddElection(IHostApplicationBuilder, string, Action{ElectionOptions}?)"/>
+    /// <inheritdoc
+    ///     cref="ElectionHostExtensions.AddElection(IHostApplicationBuilder, string, Action{ElectionOptions}?)"/>
     public static ElectionBuilder AddElection(
         this WebApplicationBuilder builder, string election, Action<ElectionOptions>? configure = null)
     {

@@ -16,8 +16,10 @@ internal sealed class HttpWarmUp(IServer server)
 
     // Raw requests avoid HttpClient, which would need JIT compilation as well.
     private static readonly byte[] s_requests =
-        "GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET /election HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"u8
-            .ToArray();
+    [
+        .. "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"u8,
+        .. "GET /election HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"u8,
+    ];
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {

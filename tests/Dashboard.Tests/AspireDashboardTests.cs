@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Dashboard.Tests.Browsing;
 
 namespace AspireElection.Dashboard.Tests;
 
@@ -32,7 +33,7 @@ public sealed class AspireDashboardTests(AspireRun run)
         // of the screenshot.
         await page.GotoAsync(run.AddressOf("/?resource=dashboard"));
         await AspireRun.Expect(page.GetByText("leader, term").First).ToBeVisibleAsync();
-        if (!Screenshot.IsWanted) return;
+        if (!Screenshot.IsRequested) return;
         await AspireRun.Expect(page.GetByRole(AriaRole.Columnheader, new() { Name = "Source" })).ToBeHiddenAsync();
         await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 674, height: 460);
     }

@@ -125,4 +125,4 @@ public sealed class AspireRun : IAsyncLifetime
 }
 
 [CollectionDefinition("aspire")]
-public sealed class AspireCollection : ICollectionFixture<AspireRun>;
+public sealed class AspireTestGroup : ICollectionFixture<AspireRun>;

@@ -142,10 +142,10 @@ public sealed class ShortLeaseRedisRun() : ElectionRun("redis", "2s");
 public sealed class PostgresRun() : ElectionRun("postgres", "2s");
 
 [CollectionDefinition("redis")]
-public sealed class RedisCollection : ICollectionFixture<RedisRun>;
+public sealed class RedisTestGroup : ICollectionFixture<RedisRun>;
 
 [CollectionDefinition("redis with a short lease")]
-public sealed class ShortLeaseRedisCollection : ICollectionFixture<ShortLeaseRedisRun>;
+public sealed class ShortLeaseRedisTestGroup : ICollectionFixture<ShortLeaseRedisRun>;
 
 [CollectionDefinition("postgres")]
-public sealed class PostgresCollection : ICollectionFixture<PostgresRun>;
+public sealed class PostgresTestGroup : ICollectionFixture<PostgresRun>;

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
@@ -73,7 +75,8 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
             var now = clock.GetTimestamp();
             if (now < timestamp)
                 throw new StoreUnavailableException(
-                    FormattableString.Invariant(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
                         $"a failover test has {effect} for another " +
                         $"{clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
         }

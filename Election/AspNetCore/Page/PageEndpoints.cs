@@ -38,9 +38,8 @@ internal static class PageEndpoints
     {
         // The page's links are relative and need the trailing slash. The redirect is relative too, because a reverse
         // proxy may have stripped a path prefix.
-        if (!http.Request.Path.Value!.EndsWith('/'))
-            return Results.Redirect(
-                $"{http.Request.Path.Value![(http.Request.Path.Value.LastIndexOf('/') + 1)..]}/{http.Request.QueryString}");
+        if (http.Request.Path.Value is { } path && !path.EndsWith('/'))
+            return Results.Redirect($"{path[(path.LastIndexOf('/') + 1)..]}/{http.Request.QueryString}");
         page.Get<ElectionMonitors>().Viewers.RecordView();
         var view =
             PageView.Read(http.Request.Query, page.Get<PageSettings>().Elections, page.Get<TimeProvider>().GetUtcNow());

@@ -38,12 +38,14 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
             return view;
         if (ParseTime(atText) is not { } at || at.Year < 2000)
             return view.WithError(
-                FormattableString.Invariant(
+                string.Create(
+                    CultureInfo.InvariantCulture,
                     $"at is '{Truncate(atText)}'; allowed: " +
                     $"a time such as {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'} (UTC unless it has an offset)"));
         if (at > now)
             return view.WithError(
-                FormattableString.Invariant(
+                string.Create(
+                    CultureInfo.InvariantCulture,
                     $"at is '{Truncate(atText)}', which is in the future; " +
                     $"the current time is {now.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss'Z'}"));
         return view with { At = at, Election = string.IsNullOrEmpty(election) ? null : election };

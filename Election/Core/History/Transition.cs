@@ -84,10 +84,13 @@ public sealed record Transition
 
     /// <summary>Describes the time without a leader, for the log.</summary>
     [JsonIgnore]
-    internal string GapDescription => LeaderlessMs is { } gap
-        ? FormattableString.Invariant(
-            $"{gap / 1000:0.00}{(IsAtLeast ? FormattableString.Invariant($" to {(gap + SilenceMs) / 1000:0.00}") : "")} s")
-        : "an unknown time";
+    internal string GapDescription => LeaderlessMs switch
+    {
+        null => "an unknown time",
+        { } gap when IsAtLeast =>
+            FormattableString.Invariant($"{gap / 1000:0.00} to {(gap + SilenceMs) / 1000:0.00} s"),
+        { } gap => FormattableString.Invariant($"{gap / 1000:0.00} s"),
+    };
 
     /// <summary>Reads the transitions of an election from the store, oldest first and one per term.</summary>
     public static async Task<IReadOnlyList<Transition>> ReadAllAsync(

@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
 namespace AspireElection;
 
 /// <summary>Starts the loops of a candidate once, and stops them once, in the order that safety requires.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle to free.")]
 internal sealed class CandidateLifetime(
     ElectionContext context,
     CandidateLoop loop,

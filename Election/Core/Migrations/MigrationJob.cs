@@ -79,7 +79,9 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
             : record.Steps.Count == 0 && record.Main.State?.DoneVersion == step.Version &&
                 steps.Count(other => other.Version == step.Version) == 1);
 
-    private string IdOf(IMigrationStep step) =>
-        FormattableString.Invariant(
-            $"{step.VersionedName}#{steps.TakeWhile(other => other != step).Count(other => other.VersionedName == step.VersionedName)}:{step.Version}");
+    private string IdOf(IMigrationStep step)
+    {
+        var index = steps.TakeWhile(other => other != step).Count(other => other.VersionedName == step.VersionedName);
+        return FormattableString.Invariant($"{step.VersionedName}#{index}:{step.Version}");
+    }
 }

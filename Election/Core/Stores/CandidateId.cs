@@ -29,7 +29,7 @@ public readonly record struct CandidateId(string NodeId, string Incarnation)
     /// <param name="instanceId">The hosting environment's name for the instance, or null.</param>
     /// <param name="random">Generates the nonce.</param>
     /// <param name="socketId">
-    /// Identifies the <see cref="Neighbours.LivenessSocket"/> through which other nodes detect that the process has
+    /// Identifies the <see cref="Failover.LivenessSocket"/> through which other nodes detect that the process has
     /// exited, or null if there is none.
     /// </param>
     internal static CandidateId Create(string nodeId, string? instanceId, Random random, string? socketId = null)

@@ -119,7 +119,8 @@ internal static class SharedFile
 
     private static bool IsBusy(Exception failure) => OperatingSystem.IsWindows() && IsBusyOnWindows(failure);
 
-#pragma warning disable RS0030 // File operations are synchronous, and the wait is for another process, which an injected clock does not control.
+    // File operations are synchronous, and the wait is for another process, which no injected clock controls.
+#pragma warning disable RS0030
     private static void Sleep(int milliseconds) => Thread.Sleep(milliseconds);
 #pragma warning restore RS0030
 }

@@ -146,7 +146,8 @@ internal sealed partial class NonTransactionalScript(
     private static partial Regex SetConfig();
 
     [GeneratedRegex(
-        """\ACREATE\s+(UNIQUE\s+)?INDEX\s+CONCURRENTLY\s+(IF\s+NOT\s+EXISTS\s+)?(?<index>"[^"]+"|[\w$]+)\s+ON\s+(ONLY\s+)?(?<table>("[^"]+"|[\w$.])+)""",
+        """\ACREATE\s+(UNIQUE\s+)?INDEX\s+CONCURRENTLY\s+(IF\s+NOT\s+EXISTS\s+)?""" +
+        """(?<index>"[^"]+"|[\w$]+)\s+ON\s+(ONLY\s+)?(?<table>("[^"]+"|[\w$.])+)""",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex ConcurrentIndex();
 }

@@ -16,7 +16,8 @@ namespace AspireElection.Stores.Redis;
 /// </remarks>
 internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, int replicas) : IConnectionListener
 {
-    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ConcurrentDictionary<int, ReplicaConfirmation>> Shared = [];
+    private static readonly ConditionalWeakTable<IConnectionMultiplexer, ConcurrentDictionary<int, ReplicaConfirmation>>
+        Shared = [];
 
     private readonly Lock _lock = new();
     private Round? _current;

@@ -18,7 +18,8 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
 
         {Names.Own} on the other stores:
 
-        {TextTable.Of(["measurement", .. s_otherStores.Select(s => $"{s}:")], s_otherStoreMeasurements.Select(OnOtherStores))}
+        {TextTable.Of(
+            ["measurement", .. s_otherStores.Select(s => $"{s}:")], s_otherStoreMeasurements.Select(OnOtherStores))}
 
         Reading `IsLeader` takes {Cell(rows.GetValueOrDefault(Names.IsLeader))} on every store.
         """;

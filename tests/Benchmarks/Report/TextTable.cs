@@ -10,11 +10,10 @@ internal static class TextTable
         var isRightAligned = headers.Select(h => h.EndsWith(':')).ToList();
         var all = rows.Prepend([.. headers.Select(h => h.TrimEnd(':'))]).ToList();
         var widths = headers.Select((_, column) => Math.Max(3, all.Max(r => r[column].Length))).ToList();
-        var lines = all.ConvertAll(row =>
-            $"| {string.Join(" | ", row.Select((cell, i) => isRightAligned[i] ? cell.PadLeft(widths[i]) : cell.PadRight(widths[i])))} |");
-        lines.Insert(
-            1,
-            $"|{string.Join('|', widths.Select((width, i) => isRightAligned[i] ? new string('-', width + 1) + ':' : new string('-', width + 2)))}|");
+        string Pad(string cell, int i) => isRightAligned[i] ? cell.PadLeft(widths[i]) : cell.PadRight(widths[i]);
+        string Rule(int width, int i) => new string('-', width + 1) + (isRightAligned[i] ? ':' : '-');
+        var lines = all.ConvertAll(row => $"| {string.Join(" | ", row.Select(Pad))} |");
+        lines.Insert(1, $"|{string.Join('|', widths.Select(Rule))}|");
         return string.Join('\n', lines);
     }
 }

@@ -27,7 +27,8 @@ internal static class ApiSurface
                     when IsRecord(type) &&
                         method.Name is "ToString" or "Equals" or "GetHashCode" or "<Clone>$" or "Deconstruct" => null,
                 MethodBase method =>
-                    $".{(method is ConstructorInfo ? "new" : method.Name)}({string.Join(", ", method.GetParameters().Select(p => Name(p.ParameterType)))})",
+                    $".{(method is ConstructorInfo ? "new" : method.Name)}" +
+                    $"({string.Join(", ", method.GetParameters().Select(p => Name(p.ParameterType)))})",
                 _ => "." + member.Name,
             };
             if (signature is not null && names.Add(signature)) yield return signature;

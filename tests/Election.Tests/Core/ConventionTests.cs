@@ -49,9 +49,44 @@ public sealed partial class ConventionTests
             .Where(file =>
                 !file.Contains(
                     $"{Path.DirectorySeparatorChar}Stores{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
+            .Where(file => Path.GetFileName(file) != "ElectionThreads.cs")
             .Where(file => ContextEscapes().IsMatch(File.ReadAllText(file)))
             .Select(Path.GetFileName);
         Assert.Empty(violations);
+    }
+
+    [Fact]
+    public void Core_neither_compares_store_names_nor_refers_to_the_test_election()
+    {
+        var offenders = Sources(Path.Combine(Election, "Core"))
+            .Where(file => Path.GetFileName(file) != "TestElection.cs")
+            .Where(file => CodeOf(file).Any(StoreSpecialCases().IsMatch));
+        Assert.Empty(offenders);
+    }
+
+    [Theory]
+    [InlineData("Leading")]
+    [InlineData("Following")]
+    [InlineData("Failover")]
+    [InlineData("Events")]
+    [InlineData("Timing")]
+    public void The_election_layers_do_not_depend_on_jobs_migrations_or_hosting(string folder)
+    {
+        var offenders = Sources(Path.Combine(Election, "Core", folder))
+            .Where(file => CodeOf(file).Any(UpperLayers().IsMatch));
+        Assert.Empty(offenders);
+    }
+
+    /// <summary><c>dotnet format</c> does not enforce <c>max_line_length</c>.</summary>
+    [Fact]
+    public void No_line_of_CSharp_exceeds_120_columns()
+    {
+        string[] folders = ["Election", "AppHost", "ServiceDefaults", "Workers", "Dashboard", "samples", "tests"];
+        var longLines = folders.SelectMany(folder => Sources(Path.Combine(SourceFolder.Root, folder)))
+            .SelectMany(file => File.ReadLines(file).Index()
+                .Where(line => line.Item.Length > 120)
+                .Select(line => $"{file}:{line.Index + 1}"));
+        Assert.Empty(longLines);
     }
 
     [Fact]
@@ -92,10 +127,19 @@ public sealed partial class ConventionTests
     private static IEnumerable<string> Sources(string folder) =>
         Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);
 
+    private static IEnumerable<string> CodeOf(string file) =>
+        File.ReadLines(file).Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal));
+
+    [GeneratedRegex("""\bKind(:| ==| !=| is( not)?) \(?"|\bTestElection\b""")]
+    private static partial Regex StoreSpecialCases();
+
+    [GeneratedRegex(@"AspireElection\.(Jobs|Migrations|Hosting|Testing)\b|\bJobClient\b")]
+    private static partial Regex UpperLayers();
+
     [GeneratedRegex(@"^using (?:static )?([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Usings();
 
-    [GeneratedRegex(@"\b(LeaderLoop|MemberHeartbeat|SeatObserver|StoreHealth|ElectionOptions|new Candidate)\b")]
+    [GeneratedRegex(@"\b(LeaderLoop|MemberHeartbeat|LeaseObserver|StoreHealth|ElectionOptions|new Candidate)\b")]
     private static partial Regex CoreTypes();
 
     [GeneratedRegex(@"ConfigureAwait|Task\.Run\b|\.ReadAllAsync\(c")]

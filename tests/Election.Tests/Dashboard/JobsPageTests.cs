@@ -45,7 +45,8 @@ public sealed class JobsPageTests : PageTestBase
         Assert.Contains("3 jobs run only on this node", page, StringComparison.Ordinal);
         Assert.Contains("1.2 s", page, StringComparison.Ordinal);
         Assert.Contains(
-            $"<pre>{error.Replace("<", "&lt;", StringComparison.Ordinal).Replace(">", "&gt;", StringComparison.Ordinal)}</pre>",
+            $"<pre>{error.Replace("<", "&lt;", StringComparison.Ordinal)
+                .Replace(">", "&gt;", StringComparison.Ordinal)}</pre>",
             page,
             StringComparison.Ordinal);
         Assert.Contains("<tr role=\"row\" id=\"job-leader-election-demo-migrations\">", page, StringComparison.Ordinal);

@@ -229,7 +229,8 @@ public sealed class LeadershipTimelineTests
 
     private static string[] Describe(LeadershipTimeline timeline) => [.. timeline.Segments.Select(s =>
         $"{s.Kind} " +
-        $"{(s.Node is null ? "" : s.Node + " ")}{(s.From == DateTimeOffset.MinValue ? "-" : $"{s.From:HH:mm:ss.fff}")} {s.To:HH:mm:ss.fff}")];
+        $"{(s.Node is null ? "" : s.Node + " ")}" +
+        $"{(s.From == DateTimeOffset.MinValue ? "-" : $"{s.From:HH:mm:ss.fff}")} {s.To:HH:mm:ss.fff}")];
 
     /// <summary>
     /// Asserts that the segments are contiguous from the minimum time to now, and that the transitions are ordered and

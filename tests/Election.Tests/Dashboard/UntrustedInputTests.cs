@@ -29,7 +29,8 @@ public sealed class UntrustedInputTests : PageTestBase
         await WriteAsync("empty", "{}");
         await WriteAsync(
             "odd",
-            """{"job":"odd","schedule":"on\u001b[2Jce\nnow","lastNode":"\u202Eevil","lastTerm":1,"state":"failed","lastError":"line\nnext\u202e"}""");
+            """{"job":"odd","schedule":"on\u001b[2Jce\nnow","lastNode":"\u202Eevil","lastTerm":""" +
+            """1,"state":"failed","lastError":"line\nnext\u202e"}""");
         await WriteAsync(
             "odd" + PastRun.KeySuffix,
             """[null,{"started":"2026-01-01T00:00:00Z","node":"n\u0007","term":1,"outcome":"done"}]""");

@@ -54,8 +54,10 @@ public sealed class InterruptedJobsTests
         var term = old.Leadership!.Term;
         var started = world.Clock.GetUtcNow();
         await nodes.Nodes.Store.WriteAsync(term, "jobs/job", $$"""
-            {"job":"job","schedule":"every 3600s","state":"{{storedState}}","lastRun":"{{started:O}}","lastDurationMs":1,"durationsMs":[1],
-             "nextRun":"{{started.AddHours(1):O}}","lastTerm":{{term.Token}},"lastNode":"old","lastError":null,"runs":7,"progress":null,"doneVersion":null}
+            {"job":"job","schedule":"every 3600s","state":"{{storedState}}","lastRun":"{{started:O}}",
+             "lastDurationMs":1,"durationsMs":[1],
+             "nextRun":"{{started.AddHours(1):O}}","lastTerm":{{term.Token}},"lastNode":"old",
+             "lastError":null,"runs":7,"progress":null,"doneVersion":null}
             """, default);
         await nodes.Nodes.Store.WriteAsync(
             term,

@@ -167,7 +167,10 @@ public sealed class JobsTests
     [InlineData("""{"job":"a","schedule":"once"}""", "waiting")]
     [InlineData("""{"job":"a","schedule":"once","state":null,"durationsMs":null}""", "waiting")]
     [InlineData(
-        """{"job":"a","schedule":"every 1s","state":"failed","lastRun":"9999-12-31T23:59:59Z","nextRun":"0001-01-01T00:00:00Z"}""",
+        """
+        {"job":"a","schedule":"every 1s","state":"failed",
+         "lastRun":"9999-12-31T23:59:59Z","nextRun":"0001-01-01T00:00:00Z"}
+        """,
         "failed")]
     [InlineData("""{"job":"a","schedule":null}""", null)]
     [InlineData("""{"job":"a"}""", null)]

@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Mutants;
 
 /// <summary>Validates the simulation's checkers by mutation testing: each mutant must be detected.</summary>
 [FullTier]
-[Collection(ExclusiveCpuCollection.Name)]
+[Collection(ExclusiveCpu.Name)]
 public sealed class CoreMutantTests(ITestOutputHelper output)
 {
     /// <summary>The limit per mutant. The search stops at the first failure, usually within 100 histories.</summary>
@@ -36,7 +36,7 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
 
     [Fact]
     public void Every_mutant_of_the_Redis_store_is_detected() =>
-        AssertDetected(SimulatedStoreMutants.Redis, nameof(StoreKind.LeaseDuration));
+        AssertDetected(SimulatedStoreMutants.Redis, nameof(StoreKind.Lease));
 
     [Fact]
     public void Every_mutant_of_the_etcd_store_is_detected() =>

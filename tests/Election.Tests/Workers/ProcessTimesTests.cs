@@ -9,7 +9,7 @@ namespace AspireElection.Workers;
 /// Measures the latency of a worker process. These tests run alone, because parallel tests would distort the timings.
 /// </summary>
 [FullTier]
-[Collection(ExclusiveCpuCollection.Name)]
+[Collection(ExclusiveCpu.Name)]
 public sealed class ProcessTimesTests
 {
     /// <summary>The time within which a new process must respond to its first request.</summary>

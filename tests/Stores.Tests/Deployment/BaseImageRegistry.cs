@@ -22,7 +22,8 @@ internal sealed class BaseImageRegistry : IDisposable
     {
         var layer = CreateLayer();
         var config = Encoding.UTF8.GetBytes($$"""
-            {"architecture":"amd64","os":"linux","rootfs":{"type":"layers","diff_ids":["{{Digest(layer)}}"]},"history":[{"created_by":"a test"}],
+            {"architecture":"amd64","os":"linux","rootfs":{"type":"layers","diff_ids":["{{Digest(layer)}}"]},
+             "history":[{"created_by":"a test"}],
              "config":{"Env":["PATH=/usr/bin","APP_UID=1654","ASPNETCORE_HTTP_PORTS=8080"] } }
             """);
         var compressed = Compress(layer);
@@ -30,8 +31,10 @@ internal sealed class BaseImageRegistry : IDisposable
         _blobs[Digest(compressed)] = compressed;
         _manifest = Encoding.UTF8.GetBytes($$"""
             {"schemaVersion":2,"mediaType":"{{ManifestMediaType}}",
-             "config":{"mediaType":"application/vnd.docker.container.image.v1+json","size":{{config.Length}},"digest":"{{Digest(config)}}"},
-             "layers":[{"mediaType":"application/vnd.docker.image.rootfs.diff.tar.gzip","size":{{compressed.Length}},"digest":"{{Digest(compressed)}}"}]}
+             "config":{"mediaType":"application/vnd.docker.container.image.v1+json",
+               "size":{{config.Length}},"digest":"{{Digest(config)}}"},
+             "layers":[{"mediaType":"application/vnd.docker.image.rootfs.diff.tar.gzip",
+               "size":{{compressed.Length}},"digest":"{{Digest(compressed)}}"}]}
             """);
         var port = LoopbackPort.Free();
         Image = $"localhost:{port}/base:latest";

@@ -14,7 +14,7 @@ public sealed class FaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluster clu
     public Task There_are_never_two_leaders(string fault) => RunAsync(fault);
 }
 
-[Collection(ExclusiveMachineCollection.Name), FullTier]
+[Collection(ExclusiveMachine.Name), FullTier]
 public sealed class TimedFaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluster cluster) : IClassFixture<StoreCluster>
 {
     public static TheoryData<string> Faults =>

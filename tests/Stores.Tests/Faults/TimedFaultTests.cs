@@ -5,7 +5,7 @@ namespace AspireElection.Faults;
 /// <summary>
 /// Every fault on every store that it can affect, within the recovery times that the documentation states.
 /// </summary>
-[Collection(ExclusiveMachineCollection.Name), FullTier]
+[Collection(ExclusiveMachine.Name), FullTier]
 public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreCluster>
 {
     public static TheoryData<string, string> Faults =>

@@ -14,12 +14,14 @@ public sealed class FaultToleranceTests(KubernetesServer server) : KubernetesFac
 {
     /// <summary>The event that a server sends when the version to watch from has expired.</summary>
     private const string VersionExpired =
-        """{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Failure","message":"too old resource version: 1 (200)","reason":"Expired","code":410}}""" +
+        """{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","metadata":""" +
+        """{},"status":"Failure","message":"too old resource version: 1 (200)","reason":"Expired","code":410}}""" +
         "\n";
 
     /// <summary>A progress event, which some servers and proxies send unrequested before a watch ends.</summary>
     private const string Bookmark =
-        """{"type":"BOOKMARK","object":{"kind":"Lease","apiVersion":"coordination.k8s.io/v1","metadata":{"resourceVersion":"999999999"},"spec":{}}}""" +
+        """{"type":"BOOKMARK","object":{"kind":"Lease","apiVersion":"coordination.k8s.io/v1","metadata":""" +
+        """{"resourceVersion":"999999999"},"spec":{}}}""" +
         "\n";
 
     [Theory]

@@ -23,7 +23,9 @@ internal sealed class RequestInterceptor(
     public static HttpResponseMessage CreateErrorResponse(HttpStatusCode status, string message) => new(status)
     {
         Content = new StringContent(
-            $$"""{"kind":"Status","apiVersion":"v1","status":"Failure","message":"{{message}}","code":{{(int)status}}}"""),
+            $$"""
+            {"kind":"Status","apiVersion":"v1","status":"Failure","message":"{{message}}","code":{{(int)status}}}
+            """),
     };
 
     protected override async Task<HttpResponseMessage> SendAsync(

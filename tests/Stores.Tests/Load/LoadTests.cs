@@ -9,7 +9,7 @@ namespace AspireElection.Load;
 /// <summary>
 /// Checks that many candidates and elections keep one leader each through handover and failover, with few requests.
 /// </summary>
-[Collection(ExclusiveMachineCollection.Name)]
+[Collection(ExclusiveMachine.Name)]
 public sealed class LoadTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);

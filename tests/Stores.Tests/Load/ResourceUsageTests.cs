@@ -7,7 +7,7 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Load;
 
 /// <summary>Measures the memory and CPU time that an idle process uses for each election that it leads.</summary>
-[Collection(ExclusiveMachineCollection.Name)]
+[Collection(ExclusiveMachine.Name)]
 public sealed class ResourceUsageTests(ITestOutputHelper output)
 {
     /// <summary>

@@ -181,7 +181,8 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         await RunAsOwnerAsync($"""
             CREATE SCHEMA aurora AUTHORIZATION {_name};
             CREATE FUNCTION aurora.pg_current_wal_lsn() RETURNS pg_lsn LANGUAGE plpgsql AS
-                $$ BEGIN RAISE feature_not_supported USING MESSAGE = 'Function pg_current_wal_lsn() is currently not supported in Aurora'; END $$;
+                $$ BEGIN RAISE feature_not_supported
+                    USING MESSAGE = 'Function pg_current_wal_lsn() is currently not supported in Aurora'; END $$;
             ALTER ROLE {_name} SET search_path = aurora, pg_catalog
             """);
         var store = CreateStore(AsRole());
@@ -199,7 +200,8 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         await RunAsOwnerAsync($"""
             CREATE SCHEMA full_queue AUTHORIZATION {_name};
             CREATE FUNCTION full_queue.pg_notify(text, text) RETURNS void LANGUAGE plpgsql AS
-                $$ BEGIN RAISE program_limit_exceeded USING MESSAGE = 'too many notifications in the NOTIFY queue'; END $$;
+                $$ BEGIN RAISE program_limit_exceeded
+                    USING MESSAGE = 'too many notifications in the NOTIFY queue'; END $$;
             ALTER ROLE {_name} SET search_path = full_queue, pg_catalog
             """);
         var (one, two) = (CreateStore(AsRole()), CreateStore(AsRole()));

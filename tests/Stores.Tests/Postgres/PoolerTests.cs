@@ -117,8 +117,9 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         await host.StartAsync();
         var node = host.GetElection(Election);
         await Until(() => node is { IsLeader: true, Members.Count: 1 }, "the node leads and is listed");
-        const string Rows =
-            """SELECT count(*) FROM "Behind Pooler".election_terms JOIN "Behind Pooler".node_records USING (election)""";
+        const string Rows = """
+            SELECT count(*) FROM "Behind Pooler".election_terms JOIN "Behind Pooler".node_records USING (election)
+            """;
         Assert.Equal(1, await QueryScalarAsync<long>(Rows));
         await host.StopAsync();
     }

@@ -23,7 +23,8 @@ public sealed class ClusterTests : IAsyncLifetime
     private readonly List<RedisServer> _servers = [];
 
     private string ConnectionString =>
-        $"{string.Join(",", _servers.Select(s => $"127.0.0.1:{s.Port}"))},password={_servers[0].Password},allowAdmin=true";
+        $"{string.Join(",", _servers.Select(s => $"127.0.0.1:{s.Port}"))}" +
+        $",password={_servers[0].Password},allowAdmin=true";
 
     public async ValueTask InitializeAsync()
     {

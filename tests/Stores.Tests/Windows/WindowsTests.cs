@@ -140,7 +140,8 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
                 <StaticWebAssetsEnabled>false</StaticWebAssetsEnabled>
               </PropertyGroup>
               <ItemGroup>
-                <Reference Include="{AppContext.BaseDirectory}AspireElection.Core.dll;{AppContext.BaseDirectory}Cronos.dll" />
+                <Reference Include="{AppContext.BaseDirectory}AspireElection.Core.dll" />
+                <Reference Include="{AppContext.BaseDirectory}Cronos.dll" />
               </ItemGroup>
             </Project>
             """);

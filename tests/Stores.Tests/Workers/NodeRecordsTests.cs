@@ -64,7 +64,8 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         get
         {
             var settings = new NpgsqlConnectionStringBuilder(postgres.ConnectionString);
-            return $"postgres://{Uri.EscapeDataString(settings.Username!)}:{Uri.EscapeDataString(settings.Password!)}@{settings.Host}:{settings.Port}/{settings.Database}";
+            return $"postgres://{Uri.EscapeDataString(settings.Username!)}:{Uri.EscapeDataString(settings.Password!)}" +
+                $"@{settings.Host}:{settings.Port}/{settings.Database}";
         }
     }
 

@@ -87,7 +87,8 @@ internal static class DrillEndpoints
                 StatusCodes.Status200OK,
                 (
                     nameof(AdminLinkPage.Address),
-                    $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}?token={session.CreateLinkToken()}"))
+                    $"{http.Request.Scheme}://{http.Request.Host}{http.Request.PathBase}{http.Request.Path}" +
+                    $"?token={session.CreateLinkToken()}"))
             : await RejectAsync(page, AccessDenied, StatusCodes.Status403Forbidden);
     }
 

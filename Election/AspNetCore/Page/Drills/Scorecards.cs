@@ -59,8 +59,9 @@ internal sealed class Scorecards(
         var store = Incidents.Markdown.Escape(snapshot.Store);
         var nodeCount = DisplayFormat.Count(snapshot.Members.Count, "node", "nodes");
         var leaseDuration = DisplayFormat.Duration(snapshot.LeaseDuration);
+        var at = DisplayFormat.Iso(card.At);
         return $"""
-            **{name}**: failover tests on {store}, {DisplayFormat.Iso(card.At)}, {nodeCount}, lease duration {leaseDuration}
+            **{name}**: failover tests on {store}, {at}, {nodeCount}, lease duration {leaseDuration}
 
             | Fault | Leaderless time | Two leaders | Result |
             |---|---:|---|---|

@@ -35,8 +35,8 @@ internal static class IncidentReport
         var steps = transition.Steps.Take(12)
             .Select(s => $"{Markdown.Escape(s.Name)} {DisplayFormat.Number(Math.Round(s.Ms, 1))} ms")
             .ToList();
-        return $"{length}; reason: " +
-            $"{Markdown.Escape(transition.Reason)}{(steps.Count == 0 ? "" : $"; phases measured by the new leader: {string.Join(", ", steps)}")}.";
+        var phases = steps.Count == 0 ? "" : $"; phases measured by the new leader: {string.Join(", ", steps)}";
+        return $"{length}; reason: {Markdown.Escape(transition.Reason)}{phases}.";
     }
 
     private static string CurrentStateLine(MonitorSnapshot snapshot, LeadershipTimeline timeline, DateTimeOffset now)
@@ -62,7 +62,7 @@ internal static class IncidentReport
         if (failed.Count == 0)
             return $"{jobs}, none failed";
         var named = failed.Take(MaxListedJobs).Select(j => Markdown.Escape(j.Job));
-        return $"{jobs}, failed: " +
-            $"{string.Join(", ", named)}{(failed.Count > MaxListedJobs ? $" and {failed.Count - MaxListedJobs} more" : "")}";
+        var more = failed.Count > MaxListedJobs ? $" and {failed.Count - MaxListedJobs} more" : "";
+        return $"{jobs}, failed: {string.Join(", ", named)}{more}";
     }
 }

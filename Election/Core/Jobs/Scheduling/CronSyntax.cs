@@ -51,7 +51,8 @@ internal static partial class CronSyntax
     private static partial Regex Hash();
 
     [GeneratedRegex(
-        "(Sun|Mon|Tues|Wednes|Thurs|Fri|Satur)day|January|February|March|April|June|July|August|September|October|November|December",
+        "(Sun|Mon|Tues|Wednes|Thurs|Fri|Satur)day|" +
+        "January|February|March|April|June|July|August|September|October|November|December",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex FullName();
 

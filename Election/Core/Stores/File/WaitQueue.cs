@@ -17,7 +17,8 @@ internal sealed class WaitQueue(ILeaseFolder folder)
     {
         var invertedPriority = (long)int.MaxValue - candidacy.Priority;
         var rank = string.Create(CultureInfo.InvariantCulture,
-            $"{invertedPriority:D10}~{StoreFolder.ValidateName(candidacy.Id.NodeId)}~{StoreFolder.Digest(candidacy.Id.Incarnation, 16)}");
+            $"{invertedPriority:D10}~{StoreFolder.ValidateName(candidacy.Id.NodeId)}~" +
+            $"{StoreFolder.Digest(candidacy.Id.Incarnation, 16)}");
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             if (await folder.CreateAsync($"{rank}~{StoreFolder.UniqueName()}{Extension}", locked: true) is { } file)

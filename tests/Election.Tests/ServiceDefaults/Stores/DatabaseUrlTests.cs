@@ -44,7 +44,8 @@ public sealed class DatabaseUrlTests
     // Hosting providers and libpq tools add these parameters to connection strings.
     [Theory]
     [InlineData(
-        "postgres://u@h/db?sslmode=require&channel_binding=require&gssencmode=disable&sslnegotiation=direct&keepalives=1&keepalives_idle=30")]
+        "postgres://u@h/db?sslmode=require&channel_binding=require&gssencmode=disable" +
+        "&sslnegotiation=direct&keepalives=1&keepalives_idle=30")]
     [InlineData(
         "keepalives=1 keepalives_interval=10 keepalives_count=3 tcp_user_timeout=5000 host=h user=u dbname=db " +
         "sslmode=require channel_binding=require gssencmode=disable sslnegotiation=direct")]

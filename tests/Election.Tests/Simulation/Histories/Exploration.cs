@@ -14,7 +14,7 @@ internal static class Exploration
     /// </summary>
     private static readonly StoreKind[] s_kinds =
     [
-        StoreKind.LeaseDuration, StoreKind.Session, StoreKind.LeaseDuration, StoreKind.Session, StoreKind.Folder,
+        StoreKind.Lease, StoreKind.Session, StoreKind.Lease, StoreKind.Session, StoreKind.Folder,
         StoreKind.Queue,
     ];
 
@@ -107,7 +107,8 @@ internal sealed class ExplorationResult
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
         $"""
-        {Histories} histories in {Elapsed.TotalSeconds:0.0} s ({string.Join(", ", _stores.Select(s => $"{s.Key} {s.Value}"))}), {Leaderships} leaderships, {Steps} steps
+        {Histories} histories in {Elapsed.TotalSeconds:0.0} s, {Leaderships} leaderships, {Steps} steps
+        stores: {string.Join(", ", _stores.Select(s => $"{s.Key} {s.Value}"))}
         faults: {string.Join(", ", _faults.Select(f => $"{f.Key} {f.Value}"))}
         """);
 }

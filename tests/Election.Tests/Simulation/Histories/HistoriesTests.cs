@@ -21,14 +21,14 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         Explore(output, TimingBounds.Enforced ? DefaultCount : FromEnvironment("HISTORIES", DefaultCount));
 
     [Theory]
-    [InlineData(39090, StoreKind.LeaseDuration)]
+    [InlineData(39090, StoreKind.Lease)]
     [InlineData(63634, StoreKind.Folder)]
     [InlineData(3160, StoreKind.Folder)]
-    [InlineData(14300, StoreKind.LeaseDuration)]
+    [InlineData(14300, StoreKind.Lease)]
     [InlineData(233, StoreKind.Session)]
     [InlineData(447, StoreKind.Session)]
     [InlineData(863, StoreKind.Session)]
-    [InlineData(642630, StoreKind.LeaseDuration)]
+    [InlineData(642630, StoreKind.Lease)]
     [InlineData(963940, StoreKind.Folder)]
     [InlineData(1005569, StoreKind.Folder)]
     [InlineData(401075, StoreKind.Folder)]
@@ -98,11 +98,14 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         }
 
         var seed = failure.Plan.Seed;
+        var variables = $"HISTORIES=1 FIRST_SEED={seed} ONLY_STORE={failure.Plan.Kind}";
+        var others = result.Failures.Skip(1)
+            .Select(f => $"also seed {f.Plan.Seed} ({f.Plan.Kind}): {f.Checker}: {f.Message}");
         Assert.Fail(
             $"""
             seed {seed} violates {failure.Checker}; to replay it:
-            HISTORIES=1 FIRST_SEED={seed} ONLY_STORE={failure.Plan.Kind} dotnet test tests/Election.Tests --filter Random_histories
-            {string.Join(Environment.NewLine, result.Failures.Skip(1).Select(f => $"also seed {f.Plan.Seed} ({f.Plan.Kind}): {f.Checker}: {f.Message}"))}
+            {variables} dotnet test tests/Election.Tests --filter Random_histories
+            {string.Join(Environment.NewLine, others)}
             {Shrinker.Shrink(failure).Text()}
             """);
     }

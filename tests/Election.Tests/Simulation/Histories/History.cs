@@ -34,7 +34,7 @@ internal sealed class History
         _order = random.Fork(1);
         Server = plan.Kind switch
         {
-            StoreKind.LeaseDuration => new SimulatedRedis(this, plan.ServerRate),
+            StoreKind.Lease => new SimulatedRedis(this, plan.ServerRate),
             StoreKind.Session => new SessionServer(this, plan.ServerRate),
             StoreKind.Folder => new FolderServer(this, plan.ServerRate),
             StoreKind.Queue => new SimulatedEtcd(this, plan.ServerRate),

@@ -2,7 +2,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>Runs <see cref="HistoriesTests"/> with many more seeds.</summary>
 [FullTier]
-[Collection(ExclusiveCpuCollection.Name)]
+[Collection(ExclusiveCpu.Name)]
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
     [Fact]

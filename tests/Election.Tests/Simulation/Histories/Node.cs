@@ -88,7 +88,7 @@ internal sealed class Node
             host,
             _history.Server,
             new NetworkConditions(
-                random.Fork(2), _plan.BaseLatency, retransmits: _plan.Kind != StoreKind.LeaseDuration));
+                random.Fork(2), _plan.BaseLatency, retransmits: _plan.Kind != StoreKind.Lease));
         RegisterConnection = new Connection(
             _history,
             host,

@@ -2,7 +2,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>Verifies that the checkers can fail: they must detect each mutant of the simulated environment.</summary>
 [FullTier]
-[Collection(ExclusiveCpuCollection.Name)]
+[Collection(ExclusiveCpu.Name)]
 public sealed class WorldMutantTests(ITestOutputHelper output)
 {
     private const int MaxHistories = 12_000;
@@ -39,5 +39,5 @@ public sealed class WorldMutantTests(ITestOutputHelper output)
 
     /// <summary>Returns the store to which the mutant applies, or null if it is independent of the store.</summary>
     private static StoreKind? StoreOf(WorldMutant mutant) =>
-        mutant == WorldMutant.ReplyOfAnEarlierRequest ? StoreKind.LeaseDuration : null;
+        mutant == WorldMutant.ReplyOfAnEarlierRequest ? StoreKind.Lease : null;
 }

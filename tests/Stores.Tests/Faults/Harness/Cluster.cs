@@ -186,8 +186,9 @@ internal sealed class Cluster : IAsyncDisposable
 
     /// <summary>Describes the state of each node, for failure messages.</summary>
     public string Describe() => string.Join("; ", _nodes.Select(n =>
-        $"{n.Label}: " +
-        $"{(n.IsRunning ? n.Process.IsFrozen ? "frozen" : n.Process.LastStatus?.ToString() ?? "no response" : "not running")}"));
+        !n.IsRunning ? $"{n.Label}: not running"
+        : n.Process.IsFrozen ? $"{n.Label}: frozen"
+        : $"{n.Label}: {n.Process.LastStatus?.ToString() ?? "no response"}"));
 
     private void Add(string nodeId, string label)
     {

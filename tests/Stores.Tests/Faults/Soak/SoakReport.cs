@@ -13,11 +13,9 @@ internal static class SoakReport
         var text = new StringBuilder();
         Line(text, $"# Soak test of {DateTime.UtcNow:yyyy-MM-dd HH:mm} UTC");
         Line(text, $"");
-        Line(
-            text,
-            $"{soak.Duration.TotalSeconds:0} s on {string.Join(", ", soak.Stores)}, lease duration " +
-            $"{StoreCluster.TimedLease.TotalSeconds:0.#} s, four workers, seed {soak.Seed}; " +
-            $"{RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
+        var (stores, lease) = (string.Join(", ", soak.Stores), StoreCluster.TimedLease.TotalSeconds);
+        Line(text, $"{soak.Duration.TotalSeconds:0} s on {stores}, lease duration {lease:0.#} s, four workers,");
+        Line(text, $"seed {soak.Seed}; {RuntimeInformation.OSDescription}, {Environment.ProcessorCount} cores.");
         Line(text, $"");
         Line(text, $"- leader changes: {soak.LeaderChanges}");
         Line(text, $"- faults: {soak.Injections}");
@@ -39,10 +37,8 @@ internal static class SoakReport
         foreach (var f in soak.Statistics.OrderBy(f => f.Store).ThenByDescending(f => f.Injections))
         {
             var bound = f.Fault.BoundOn(f.Store, StoreCluster.TimedLease).TotalMilliseconds;
-            Line(
-                text,
-                $"| {f.Store} | {f.Fault.Name} | {f.Injections} | {Median(f.Gaps)} | {Worst(f.Gaps)} | " +
-                $"{Median(f.Recoveries)} | {Worst(f.Recoveries)} | {bound:0} |");
+            var times = $"{Median(f.Gaps)} | {Worst(f.Gaps)} | {Median(f.Recoveries)} | {Worst(f.Recoveries)}";
+            Line(text, $"| {f.Store} | {f.Fault.Name} | {f.Injections} | {times} | {bound:0} |");
         }
 
         Line(text, $"");

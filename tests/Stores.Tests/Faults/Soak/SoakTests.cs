@@ -3,7 +3,7 @@ using AspireElection.Tests.Mutants;
 namespace AspireElection.Faults.Soaks;
 
 /// <summary>The one-minute soak test that <c>./test all</c> runs.</summary>
-[Collection(ExclusiveMachineCollection.Name)]
+[Collection(ExclusiveMachine.Name)]
 public sealed class SoakTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(60);

@@ -30,7 +30,7 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task The_leader_service_runs_through_an_update_a_failed_rollout_and_a_rollback_except_for_its_handovers()
+    public async Task The_leader_service_keeps_running_through_an_update_a_failed_rollout_and_a_rollback()
     {
         await using var store = new PostgresStore(ConnectionString, Timing.BootClock.Instance);
         var first = await StartAndWaitUntilReadyAsync("v1", "first");

@@ -73,7 +73,7 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
         var grace = isQueue
             ? (long)(LeaseDuration / MinClockRate) + s_etcdExpiryDelay
             : (long)(Math.Min(LeaseDuration / 4, s_maxGrace) * 1.25);
-        var attemptTime = (History.Plan.Kind == StoreKind.LeaseDuration ? 20 : 60) * History.Plan.BaseLatency + s_slack;
+        var attemptTime = (History.Plan.Kind == StoreKind.Lease ? 20 : 60) * History.Plan.BaseLatency + s_slack;
         var deadline = Math.Max(
             Math.Max(_leaderlessSince, _extendedAt + (long)(LeaseDuration / MinClockRate)),
             Math.Max(ready, faultFreeSince == 0 ? 0 : faultFreeSince + RejoinTime))

@@ -17,7 +17,7 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
         var retryWindow = period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks * 5 / 12) +
             4 * History.Plan.BaseLatency + s_slack;
         // On connections that retransmit, a lost message delays the later ones (head-of-line blocking).
-        var blockingDelay = History.Plan.Kind == StoreKind.LeaseDuration ? 0 : History.Plan.LeaseDuration.Ticks;
+        var blockingDelay = History.Plan.Kind == StoreKind.Lease ? 0 : History.Plan.LeaseDuration.Ticks;
         var since = Now - retryWindow;
         if (connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since - blockingDelay &&
             connection.ConnectedSince <= since - blockingDelay && period.Host.RunningSince <= since &&

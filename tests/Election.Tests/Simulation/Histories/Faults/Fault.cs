@@ -84,5 +84,8 @@ internal sealed record Fault(
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
         $"{At / 1e7:0.000}s " +
-        $"{Kind}{(Duration > 0 ? $" for {Duration / 1e4:0}ms" : "")}{(Nodes != 0 ? $" nodes {Convert.ToString(Nodes, 2)}" : "")}{(Amount != 0 ? $" amount {Amount}" : "")}{(Probability > 0 ? $" chance {Probability:0.00}" : "")}{(BuffersMessages ? " buffered" : "")}");
+        $"{Kind}{(Duration > 0 ? $" for {Duration / 1e4:0}ms" : "")}" +
+        $"{(Nodes != 0 ? $" nodes {Convert.ToString(Nodes, 2)}" : "")}" +
+        $"{(Amount != 0 ? $" amount {Amount}" : "")}" +
+        $"{(Probability > 0 ? $" chance {Probability:0.00}" : "")}{(BuffersMessages ? " buffered" : "")}");
 }

@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 internal enum StoreKind
 {
     /// <summary>Redis: a lease with an expiry.</summary>
-    LeaseDuration,
+    Lease,
 
     /// <summary>PostgreSQL: locks held by a session that the server ends after an idle timeout.</summary>
     Session,

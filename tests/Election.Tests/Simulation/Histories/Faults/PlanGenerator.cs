@@ -36,7 +36,7 @@ internal static class PlanGenerator
         var until = leases * leaseDuration.Ticks;
         var faults = FaultGenerator.Generate(random.Fork(99), kind, leaseDuration.Ticks, nodes.Count, until)
             .Where(f => !wallClocksAgree || f.Kind != FaultKind.WallStep).ToList();
-        if (kind == StoreKind.LeaseDuration)
+        if (kind == StoreKind.Lease)
             faults =
             [
                 .. faults.Concat(

@@ -4,7 +4,7 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 
 /// <summary>Runs <see cref="RaftHistoriesTests"/> with many more seeds.</summary>
 [FullTier]
-[Collection(ExclusiveCpuCollection.Name)]
+[Collection(ExclusiveCpu.Name)]
 public sealed class LongRaftHistoriesTests(ITestOutputHelper output)
 {
     [Fact]

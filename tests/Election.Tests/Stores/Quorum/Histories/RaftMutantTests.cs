@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 
 /// <summary>Validates the history checkers by mutation testing: each mutant of the protocol must be detected.</summary>
 [FullTier]
-[Collection(ExclusiveCpuCollection.Name)]
+[Collection(ExclusiveCpu.Name)]
 public sealed class RaftMutantTests(ITestOutputHelper output)
 {
     /// <summary>The maximum number of histories per mutant. The search stops at the first failure.</summary>
@@ -30,7 +30,8 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
         {
             var failure = RaftHistoriesTests.RunAndCatch(new RaftHistory(new RaftPlan(seed)));
             if (failure is not null)
-                return $"{(failure as RaftFailure)?.Checker ?? failure.GetType().Name}|{seed}|{failure.Message.ReplaceLineEndings(" ")}";
+                return $"{(failure as RaftFailure)?.Checker ?? failure.GetType().Name}|{seed}|" +
+                    $"{failure.Message.ReplaceLineEndings(" ")}";
         }
 
         return null;
@@ -64,7 +65,8 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
         }
         catch (TargetInvocationException exception)
         {
-            return $"{scenario.Tests.Name}.{scenario.Fact}|-|{exception.InnerException!.Message.ReplaceLineEndings(" ")}";
+            return $"{scenario.Tests.Name}.{scenario.Fact}|-|" +
+                $"{exception.InnerException!.Message.ReplaceLineEndings(" ")}";
         }
     }
 }

@@ -4,7 +4,7 @@ namespace AspireElection.Tests.Simulation;
 /// Third-tier tests that saturate the cores or measure time, and therefore must not run beside other tests.
 /// </summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class ExclusiveCpuCollection
+public sealed class ExclusiveCpu
 {
     public const string Name = "exclusive CPU";
 }
