@@ -199,7 +199,7 @@ public sealed class Candidate : IAsyncDisposable
     /// </summary>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     public IAsyncEnumerable<ElectionChange> ObserveAsync(CancellationToken cancellationToken = default) =>
-        CallerContext.Leave(_events.ReadAllAsync(cancellationToken));
+        CallerContext.Leave(_events.ReadChangesAsync(cancellationToken));
 
     /// <summary>
     /// Starts a job regardless of its schedule, and returns without waiting for it. If the job is running, it runs

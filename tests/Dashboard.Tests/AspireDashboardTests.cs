@@ -31,11 +31,12 @@ public sealed class AspireDashboardTests(AspireRun run)
 
         // Opening the details pane hides the column of source paths. The pane contains paths too, so it is cropped out
         // of the screenshot.
-        await page.GotoAsync(run.AddressOf("/?resource=dashboard"));
+        await page.GotoAsync(run.AddressOf("/?resource=worker-1"));
         await AspireRun.Expect(page.GetByText("leader, term").First).ToBeVisibleAsync();
         if (!Screenshot.IsRequested) return;
-        await AspireRun.Expect(page.GetByRole(AriaRole.Columnheader, new() { Name = "Source" })).ToBeHiddenAsync();
-        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 674, height: 460);
+        var sourceColumn = page.GetByRole(AriaRole.Columnheader, new() { Name = "Source", Exact = true });
+        await AspireRun.Expect(sourceColumn).ToBeHiddenAsync();
+        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 674, height: 490);
     }
 
     [Fact]

@@ -32,8 +32,9 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         var leader = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenAsync();
 
+        // After another test has restarted the store, the page can show the leader while it still reports the outage.
         var shown = await page.WaitForCurrentStateAsync("the leader and its term", s =>
-            s.Leader == leader.NodeId && s.Term == leader.Term);
+            s.Leader == leader.NodeId && s.Term == leader.Term && s.Condition != "unreachable");
         Assert.Contains(leader.NodeId, shown.Sentence, StringComparison.Ordinal);
         Assert.Contains(leader.NodeId, await page.Page.TitleAsync(), StringComparison.Ordinal);
         page.AssertNoBrowserErrors();

@@ -89,11 +89,13 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
         await injectFault(leader);
         if (duringFault is not null) await duringFault(page, leader);
         var measured = await recorder.WaitForGapAfterAsync(leader.Term);
+        // The entry of the previous term also names the old leader, and can still be first after the new term is shown.
         var shown = await page.WaitForCurrentStateAsync(
             "the gap in the history",
             s =>
                 s.Term >= measured.Term && GapInTransition().IsMatch(s.Transition) &&
-                s.Transition.Contains(leader.NodeId, StringComparison.Ordinal));
+                s.Transition.Contains(leader.NodeId, StringComparison.Ordinal) &&
+                s.Transition.Contains($"term …{measured.Term % 10_000:0000}", StringComparison.Ordinal));
         using var http = new HttpClient();
         var incident = await http.GetStringAsync(new Uri(run.Page, $"/incident.md?term={measured.Term}"));
         output.WriteLine(

@@ -56,7 +56,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
 
     public Subscription<ElectionChange> Subscribe() => Changes.Subscribe();
 
-    public async IAsyncEnumerable<ElectionChange> ReadAllAsync(
+    public async IAsyncEnumerable<ElectionChange> ReadChangesAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var changes = Subscribe();

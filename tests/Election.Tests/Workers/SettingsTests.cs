@@ -337,7 +337,7 @@ public sealed class SettingsTests
         var problem = Assert.Single(Read("--store kubernetes --kubeconfig /no/such/file").Problems);
         Assert.StartsWith("--kubeconfig is '/no/such/file': no usable Kubernetes configuration was found (", problem);
         Assert.EndsWith(
-            "); run in a pod with a service account, or name a kubeconfig (KUBECONFIG, or ~/.kube/config)", problem);
+            "); run in a pod with a service account, or provide a kubeconfig (KUBECONFIG, or ~/.kube/config)", problem);
     }
 
     [Theory]
