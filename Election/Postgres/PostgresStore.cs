@@ -31,6 +31,10 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     private readonly PostgresObservation _observation;
     private readonly Observations _observers;
 
+    static PostgresStore() =>
+        StoreCapabilities.Declare(
+            "postgres", new() { LeaseEndsWithProcess = true, DisconnectFailover = DisconnectFailover.OptOut });
+
     /// <summary>
     /// Creates a store in the database of an existing data source. The store does not dispose the data source.
     /// </summary>
@@ -100,7 +104,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     public string Kind => "postgres";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= new() { Clock = _clock, LeaseEndsWithProcess = true, DisconnectFailover = DisconnectFailover.OptOut };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = _clock };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

@@ -23,6 +23,8 @@ public sealed class QuorumClient : IAsyncDisposable
     private readonly PeerConnections _connections;
     private readonly PeerRequests _requests;
 
+    static QuorumClient() => QuorumStore.DeclareCapabilities();
+
     /// <summary>Connects to all peers, and reconnects when a connection fails.</summary>
     /// <param name="peers">The peer ids and addresses, as configured on every peer.</param>
     /// <param name="initialLeaders">The initial voters, as configured on every peer; empty means all peers.</param>

@@ -39,6 +39,8 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     private readonly ConcurrentDictionary<string, MemberTable> _members = new(StringComparer.Ordinal);
     private int _disposed;
 
+    static QuorumStore() => DeclareCapabilities();
+
     /// <summary>
     /// Creates a peer and starts connecting to the others, which connect to it through <see cref="ServeAsync"/>.
     /// </summary>
@@ -81,12 +83,15 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     public string Kind => "quorum";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= new() { Clock = _clock, NeedsListener = _peers.Others.Count > 0, LedgerReadsNeedLeader = true };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = _clock, NeedsListener = _peers.Others.Count > 0 };
 
     /// <inheritdoc/>
     public string Promise =>
         "one leader at a time, even if a minority of peers fails, unless a data folder is lost or rolled back; " +
         "stale writes are always rejected";
+
+    internal static void DeclareCapabilities() =>
+        StoreCapabilities.Declare("quorum", new() { LedgerReadsNeedLeader = true });
 
     /// <summary>This peer's id.</summary>
     public string NodeId => _peers.Self;

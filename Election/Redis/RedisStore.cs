@@ -37,6 +37,9 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     private readonly HeldTerms<HeldLease> _held = new();
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisQueueEntry> _queueEntries = new();
 
+    static RedisStore() =>
+        StoreCapabilities.Declare("redis", new() { DisconnectFailover = DisconnectFailover.OptIn });
+
     /// <summary>
     /// Creates a store in the default database of an existing client. The store does not dispose the client.
     /// </summary>
@@ -94,7 +97,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     public string Kind => "redis";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= new() { Clock = _clock, DisconnectFailover = DisconnectFailover.OptIn };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = _clock };
 
     /// <inheritdoc/>
     public string Promise => GetGuarantee(ConfirmByReplicas);

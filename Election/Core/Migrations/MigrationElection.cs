@@ -47,7 +47,7 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             // Only the stricter choice carries over: a Redis connection reset should not interrupt a migration.
             FailoverOnDisconnect = options.FailoverOnDisconnect == false ? false : null,
         };
-        return new Candidate(
+        var candidate = new Candidate(
             name,
             context.Store,
             migrationOptions,
@@ -56,6 +56,8 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             context.Threads,
             context.Random,
             CandidatePurpose.Migrations);
+        candidate.Context.OnCampaignEnded = context.OnCampaignEnded;
+        return candidate;
     }
 
     /// <summary>

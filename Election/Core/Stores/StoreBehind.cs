@@ -18,7 +18,7 @@ public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilit
 
     StoreCapabilities IStoreCapabilities.Capabilities => Capabilities;
 
-    internal virtual StoreCapabilities Capabilities => StoreCapabilities.Unknown;
+    internal virtual StoreCapabilities Capabilities => StoreCapabilities.OfKind(kind);
 
     /// <inheritdoc/>
     public abstract string Promise { get; }

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace AspireElection.Stores;
 
 /// <summary>A store that declares its <see cref="StoreCapabilities"/>.</summary>
@@ -22,10 +24,8 @@ internal enum DisconnectFailover
 /// <summary>The differences between stores that the layers above have to take into account.</summary>
 internal sealed record StoreCapabilities
 {
-    /// <summary>
-    /// Assumed for an application's own store or decorator. Every value is safe with any store behind it.
-    /// </summary>
-    public static StoreCapabilities Unknown { get; } = new() { LedgerReadsNeedLeader = true };
+    private static readonly StoreCapabilities None = new();
+    private static readonly ConcurrentDictionary<string, StoreCapabilities> Declared = new(StringComparer.Ordinal);
 
     /// <summary>The clock of the store's timestamps. If null, they must be those of the caller's clock.</summary>
     public TimeProvider? Clock { get; init; }
@@ -47,7 +47,21 @@ internal sealed record StoreCapabilities
     public bool LedgerReadsNeedLeader { get; init; }
 
     /// <summary>Returns the capabilities of a store, or of a part of one such as its ledger.</summary>
-    public static StoreCapabilities Of(object store) => (store as IStoreCapabilities)?.Capabilities ?? Unknown;
+    public static StoreCapabilities Of(object store) => store switch
+    {
+        IStoreCapabilities declaring => declaring.Capabilities,
+        ILeaseStore other => OfKind(other.Kind),
+        _ => None,
+    };
+
+    /// <summary>Returns what all stores of a kind have in common.</summary>
+    public static StoreCapabilities OfKind(string kind) => Declared.GetValueOrDefault(kind, None);
+
+    /// <summary>
+    /// Records what all stores of a kind have in common. An application's decorator forwards only the public members of
+    /// the store that it wraps, so it inherits these capabilities through <see cref="ILeaseStore.Kind"/>.
+    /// </summary>
+    public static void Declare(string kind, StoreCapabilities capabilities) => Declared[kind] = capabilities;
 
     /// <param name="option">The application's choice, or null for the store's default.</param>
     public bool FailsOverOnDisconnect(bool? option) => DisconnectFailover != DisconnectFailover.Unsupported &&

@@ -58,7 +58,7 @@ internal sealed class StoreConnections : IDisposable
             settings.TcpKeepAliveTime = Sql.Seconds(leaseDuration);
             settings.TcpKeepAliveInterval = Sql.Seconds(leaseDuration / 3);
             settings.CommandTimeout = Sql.Seconds(timeout);
-            // A cancelled statement ends its session without waiting for a server that may hang.
+            // A canceled statement ends its session without waiting for a server that may hang.
             settings.CancellationTimeout = -1;
             settings.MaxAutoPrepare = 0;
             // Npgsql 10 reports which statement of a batch failed only on request.

@@ -28,26 +28,26 @@ internal sealed class AcquireStatement(
                     now() - greatest(pg_postmaster_start_time(), coalesce(made, now())))) AS age_ms,
                 {Sql.AsynchronousCommit}
             FROM (SELECT) AS once LEFT JOIN election_marker ON one WHERE pg_backend_pid() = $18),
-        seat AS MATERIALIZED (
-            SELECT wish.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder,
+        attempt AS MATERIALIZED (
+            SELECT request.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder,
                 CASE WHEN server_epoch <> epoch AND lease_ms > age_ms
                     THEN lease_ms - age_ms ELSE lease_ms END AS left_ms,
                 -- Older versions update the row late, and signal the release through application_name until then.
                 CASE WHEN last.mark = server.mark
                     THEN released OR (lock_key = old_key AND concat('{SessionSettings.Name} released ', last.token)
                     IS NOT DISTINCT FROM (SELECT (pg_stat_get_activity(backend_pid)).application_name))
-                END AS given_back,
+                END AS was_released,
                 CASE
                     WHEN NOT released AND NOT pg_try_advisory_xact_lock_shared(lock_key)
-                        AND (lock_key = old_key OR NOT pg_try_advisory_xact_lock_shared(seat_key)) THEN 'held'
+                        AND (lock_key = old_key OR NOT pg_try_advisory_xact_lock_shared(lease_key)) THEN 'held'
                     -- A restart dropped the locks, but a leader may still trust its lease. After a crash, a recorded
                     -- release is not trusted either.
                     WHEN server_epoch <> epoch AND lease_ms > age_ms AND outlasted <> concat(last.token, ' ', epoch)
-                        AND (last.mark <> server.mark OR (NOT released AND last.incarnation <> wish.incarnation))
+                        AND (last.mark <> server.mark OR (NOT released AND last.incarnation <> request.incarnation))
                             THEN 'outlast'
                     -- The session has ended, but a partitioned leader may not have noticed. Its last renewal was no
                     -- later than now.
-                    WHEN waits_for_expiry AND NOT released AND last.incarnation <> wish.incarnation
+                    WHEN waits_for_expiry AND NOT released AND last.incarnation <> request.incarnation
                         AND outlasted <> concat(last.token, ' ', epoch) THEN 'unexpired'
                     WHEN alive > coalesce(last.token, 0) OR (alive > 0 AND alive < born) THEN 'forgotten'
                     WHEN better > CASE WHEN coalesce(last.token, 0) = freed THEN patience ELSE 0 END THEN 'better'
@@ -55,39 +55,40 @@ internal sealed class AcquireStatement(
                     WHEN last.token IS NOT NULL AND NOT EXISTS (
                         SELECT FROM election_terms t WHERE t.ctid = last.ctid AND t.token = last.token
                             AND (t.token = t.released_token) = released FOR UPDATE SKIP LOCKED) THEN 'busy'
-                    WHEN NOT pg_try_advisory_lock(seat_key) THEN 'busy'
+                    WHEN NOT pg_try_advisory_lock(lease_key) THEN 'busy'
                     -- Older versions lock this key exclusively. A shared lock excludes them, but not an election with
                     -- the same name in another schema.
                     WHEN pg_try_advisory_lock_shared(old_key) THEN 'taken'
-                    WHEN pg_advisory_unlock(seat_key) THEN 'busy'
+                    WHEN pg_advisory_unlock(lease_key) THEN 'busy'
                 END AS answer
             FROM server
             CROSS JOIN unnest($1::text[], $2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::int[],
                 $8::bigint[], $9::bigint[], $10::text[], $11::bigint[], $12::int[], $17::bool[])
-                WITH ORDINALITY AS wish (election, seat_key, old_key, node_id, incarnation, address, priority, seen,
+                WITH ORDINALITY AS request (election, lease_key, old_key, node_id, incarnation, address, priority, seen,
                     alive, outlasted, freed, patience, waits_for_expiry, n)
             LEFT JOIN LATERAL (
                 SELECT ctid, token, incarnation, lease_ms, lock_key, backend_pid, server_epoch,
                     token = released_token AS released, split_part(server_epoch, '/', 3) AS mark
-                FROM election_terms WHERE election = wish.election LIMIT 1) AS last ON true
+                FROM election_terms WHERE election = request.election LIMIT 1) AS last ON true
             CROSS JOIN LATERAL (
                 SELECT count(*) AS better FROM election_waiters w
-                WHERE w.election = wish.election
-                    AND (wish.priority, w.node_id, w.incarnation) < (w.priority, wish.node_id, wish.incarnation)
-                    AND NOT pg_try_advisory_xact_lock_shared({WaiterRegistry.LockClass}, presence)) AS line),
+                WHERE w.election = request.election
+                    AND (request.priority, w.node_id, w.incarnation)
+                        < (w.priority, request.node_id, request.incarnation)
+                    AND NOT pg_try_advisory_xact_lock_shared({WaiterRegistry.LockClass}, presence)) AS queue),
         taken AS (
             INSERT INTO election_terms AS t (election, lock_key, node_id, incarnation, address, priority, lease_ms,
                 backend_pid, server_epoch, since, token)
             SELECT election, $13, node_id, incarnation, address, priority, $14, pg_backend_pid(), epoch, now(),
                 greatest(before + 1, seen + 1, (date_part('epoch', clock_timestamp()) * 1e6)::bigint)
-            FROM seat WHERE answer = 'taken'
+            FROM attempt WHERE answer = 'taken'
             ON CONFLICT (election) DO UPDATE
                 SET token = greatest(t.token + 1, excluded.token), lock_key = $13, node_id = excluded.node_id,
                 incarnation = excluded.incarnation, address = excluded.address, priority = excluded.priority,
                 lease_ms = $14, backend_pid = excluded.backend_pid, server_epoch = excluded.server_epoch,
                 since = excluded.since
             RETURNING election, token)
-        SELECT n, answer, coalesce(token, before, 0), given_back, holder, better, left_ms, epoch,
+        SELECT n, answer, coalesce(token, before, 0), was_released, holder, better, left_ms, epoch,
             -- From now on, the server ends this session if it is idle for one lease duration.
             CASE WHEN token IS NOT NULL THEN (SELECT set_config('idle_session_timeout', $16, false)
                 || set_config('statement_timeout', ($14 / 2 + 1)::text, false)) END,
@@ -96,7 +97,7 @@ internal sealed class AcquireStatement(
             CASE WHEN token IS NOT NULL AND (token > greatest(before, seen) + 1 AND lease_before >= $14) IS NOT TRUE
                 THEN set_config('synchronous_commit', 'local', true) END
         -- A FULL JOIN is never planned as a nested loop, which would be too slow for thousands of leases.
-        FROM seat FULL JOIN taken USING (election)
+        FROM attempt FULL JOIN taken USING (election)
         """;
 
     private readonly NpgsqlBatch _batch = connection.Batch([new(Text)]);

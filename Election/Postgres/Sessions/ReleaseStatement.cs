@@ -25,11 +25,12 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
     // The holder lock is kept until the commit, so the sessions that it wakes see the mark. Unlocking a lock that is
     // not held only raises a warning.
     private const string Unlock = $"""
-        SELECT count(pg_advisory_unlock(seat)), count(pg_advisory_unlock_shared(old)), {Sql.AsynchronousCommit},
+        SELECT count(pg_advisory_unlock(lease_key)), count(pg_advisory_unlock_shared(old_key)),
+            {Sql.AsynchronousCommit},
             CASE WHEN $4 AND pg_backend_pid() = $5
                 THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
                 set_config('idle_session_timeout', '0', false), set_config('statement_timeout', '0', false)) END
-        FROM unnest($1::bigint[], $2::bigint[]) AS s (seat, old) WHERE pg_backend_pid() = $5
+        FROM unnest($1::bigint[], $2::bigint[]) AS s (lease_key, old_key) WHERE pg_backend_pid() = $5
         """;
 
     private readonly NpgsqlBatch _batch = connection.Batch([new(MarkReleased), new(Unlock)]);

@@ -1,5 +1,5 @@
 -- Only the first waiter monitors the leader's connection. Dead waiters are removed from the head of the queue, and the
--- message of this renewal tells the next waiter that it is now first.
+-- message of this renewal notifies the next waiter that it is now first.
 local function has_subscriber(channel)
   -- Without permission for PUBSUB, assume that every waiter is subscribed, so that the renewal does not fail.
   local count = redis.pcall('PUBSUB', 'NUMSUB', channel)[2]

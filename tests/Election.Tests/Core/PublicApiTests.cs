@@ -1,4 +1,5 @@
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 
 namespace AspireElection.Tests.Core;
 
@@ -15,5 +16,18 @@ public sealed class PublicApiTests
         var surface = ApiSurface.Of(LibraryAssemblies.All.Append(typeof(WebElectionExtensions).Assembly)).ToHashSet();
         Assert.All(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "public-api.txt")), released =>
             Assert.Contains(released, surface));
+    }
+
+    [Fact]
+    public void Setting_an_option_by_its_previous_name_sets_the_current_one()
+    {
+        var options = new ElectionOptions { Rehearses = false, ReplacesDeadAtOnce = false };
+        Assert.Equal((false, false), (options.WarmUp, options.FailoverOnProcessExit));
+
+        var (initial, max) = (TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(7));
+        Assert.Equal(
+            new JobRetry { MaxRetries = 2, InitialDelay = initial, MaxDelay = max },
+            new JobRetry { MostTimes = 2, FirstPause = initial, LongestPause = max });
+        Assert.True(new StoreUnavailableException("denied") { RightIsMissing = true }.IsPermissionDenied);
     }
 }

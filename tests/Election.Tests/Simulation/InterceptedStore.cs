@@ -1,9 +1,7 @@
-using AspireElection.Stores;
-
 namespace AspireElection.Tests.Simulation;
 
 /// <summary>Wraps a real store with hooks through which a test can observe calls and inject faults.</summary>
-internal sealed class InterceptedStore(IElectionStore store) : IElectionStore, IStoreCapabilities
+internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 {
     public Func<Func<ValueTask<RenewAnswer>>, CancellationToken, ValueTask<RenewAnswer>>? OnRenew { get; set; }
 

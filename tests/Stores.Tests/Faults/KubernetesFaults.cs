@@ -11,7 +11,7 @@ internal static class KubernetesFaults
     public static IEnumerable<Fault> All =>
     [
         new(
-            "etcd behind the API server away for two leases",
+            "etcd behind the API server down for two lease durations",
             ["kubernetes"],
             (_, lease) => RecoveryBounds.ServerRecovery(lease),
             EtcdUnavailableAsync),

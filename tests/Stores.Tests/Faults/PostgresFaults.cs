@@ -37,7 +37,7 @@ internal static class PostgresFaults
             (_, _) => RecoveryBounds.DeadWaiters,
             WaitersDeadAsync) { KillsLeader = true },
         new(
-            "heartbeats blocked by a row lock of somebody else",
+            "heartbeats blocked by another session's row lock",
             ["postgres"],
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             RowLockAsync),

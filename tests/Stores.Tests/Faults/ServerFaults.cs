@@ -14,7 +14,7 @@ internal static class ServerFaults
             (_, lease) => RecoveryBounds.ServerRecovery(lease),
             KilledAsync),
         new(
-            "server away for two leases",
+            "server down for two lease durations",
             Fault.ServerStores,
             (_, lease) => RecoveryBounds.ServerRecovery(lease),
             UnavailableAsync),

@@ -51,7 +51,7 @@ internal static class PostgresMutants
             new(
                 "no advisory lock is acquired",
                 "only the row protects the lease, so every candidate that finds no row becomes the leader",
-                new Edit(Acquire, "WHEN NOT pg_try_advisory_lock(seat_key) THEN 'busy'", "")),
+                new Edit(Acquire, "WHEN NOT pg_try_advisory_lock(lease_key) THEN 'busy'", "")),
             ConformanceTest("Exactly_one_of_twenty_racing_candidates_acquires_the_lease")),
         new(
             new(

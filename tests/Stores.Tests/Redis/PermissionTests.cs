@@ -16,30 +16,30 @@ public sealed class PermissionTests(RedisServer server) : RedisTests(server)
         await using var store = await StoreForUserAsync("sufficient", RedisErrors.Permissions);
         var id = new CandidateId("node-1", "1");
         var grant = await store.AcquireAsync(
-            new Candidacy("rights", id, WaitTimeout) { FailoverOnDisconnect = true }, CancellationToken.None)
+            new Candidacy("permissions", id, WaitTimeout) { FailoverOnDisconnect = true }, CancellationToken.None)
             .AsTask()
             .WaitAsync(WaitTimeout);
-        var leaderChannel = RedisKeys.LeaderChannel("election:0:rights:", grant.Term.Token);
+        var leaderChannel = RedisKeys.LeaderChannel("election:0:permissions:", grant.Term.Token);
         await Until(
             async () => (long)((RedisResult[])(await Admin.ExecuteAsync("PUBSUB", "NUMSUB", leaderChannel))!)[1] == 1,
             "the leader subscribes on its dedicated connection");
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, WaitTimeout, CancellationToken.None));
         Assert.Single(
-            await store.HeartbeatAsync(new Member("rights", id, Role.Leader, 0, null, 0), CancellationToken.None));
-        Assert.Single(await store.ListAsync("rights", CancellationToken.None));
-        Assert.Equal(0, await store.RemoveStaleAsync("rights", WaitTimeout, CancellationToken.None));
+            await store.HeartbeatAsync(new Member("permissions", id, Role.Leader, 0, null, 0), CancellationToken.None));
+        Assert.Single(await store.ListAsync("permissions", CancellationToken.None));
+        Assert.Equal(0, await store.RemoveStaleAsync("permissions", WaitTimeout, CancellationToken.None));
         await store.WriteAsync(grant.Term, "key", "value", CancellationToken.None);
         await store.AppendAsync(grant.Term, "log", "entry", 5, CancellationToken.None);
-        Assert.Equal("value", (await store.ReadAsync("rights", "", CancellationToken.None))["key"]);
-        Assert.Equal(["entry"], await store.ReadLogAsync("rights", "log", CancellationToken.None));
-        await using (var sightings = store.ObserveAsync("rights", CancellationToken.None).GetAsyncEnumerator())
+        Assert.Equal("value", (await store.ReadAsync("permissions", "", CancellationToken.None))["key"]);
+        Assert.Equal(["entry"], await store.ReadLogAsync("permissions", "log", CancellationToken.None));
+        await using (var sightings = store.ObserveAsync("permissions", CancellationToken.None).GetAsyncEnumerator())
         {
             Assert.True(await sightings.MoveNextAsync());
             Assert.Equal(grant.Term.Token, sightings.Current.Leader?.Term);
         }
 
         await store.ReleaseAsync(grant.Term, CancellationToken.None);
-        await store.LeaveAsync("rights", id, CancellationToken.None);
+        await store.LeaveAsync("permissions", id, CancellationToken.None);
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class PermissionTests(RedisServer server) : RedisTests(server)
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
             () =>
                 store.AcquireAsync(
-                    new Candidacy("rights", new CandidateId("node-1", "1"), WaitTimeout), CancellationToken.None)
+                    new Candidacy("permissions", new CandidateId("node-1", "1"), WaitTimeout), CancellationToken.None)
                     .AsTask()
                     .WaitAsync(WaitTimeout));
         Assert.EndsWith($"ACL SETUSER <user> {RedisErrors.Permissions}", error.Message, StringComparison.Ordinal);

@@ -20,6 +20,9 @@ namespace AspireElection.Stores.InProcess;
 public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped = null)
     : IElectionStore, IStoreCapabilities
 {
+    static InProcessStore() =>
+        StoreCapabilities.Declare("memory", new() { LeaseEndsWithProcess = true });
+
     /// <summary>Initializes a new instance that uses the system's boot clock.</summary>
     public InProcessStore()
         : this(BootClock.Instance)
@@ -33,7 +36,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     public string Kind => "memory";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= new() { Clock = clock, LeaseEndsWithProcess = true };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = clock };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

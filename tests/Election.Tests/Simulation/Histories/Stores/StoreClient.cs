@@ -1,3 +1,5 @@
+using AspireElection.Stores;
+
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
@@ -5,11 +7,14 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal abstract class StoreClient(
     Connection connection, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime)
-    : IElectionStore
+    : IElectionStore, IStoreCapabilities
 {
     protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     public abstract string Kind { get; }
+
+    /// <summary>Fixed, so that a history does not depend on which real stores the process has used.</summary>
+    public StoreCapabilities Capabilities { get; } = new();
 
     protected Connection Connection => connection;
 
