@@ -8,7 +8,10 @@ namespace AspireElection.Dashboard.Tests;
 /// <summary>Injects faults and compares the gap that the page reports with an independent measurement.</summary>
 public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelper output)
 {
+    private const string Gap = "(?:at least |(?<upTo>up to ))?(?<value>[0-9.]+) (?<unit>m?s)";
+
     private static readonly TimeSpan s_tolerance = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan s_maxUnprobedGap = TimeSpan.FromSeconds(1.5);
     private static readonly TimeSpan s_stablePeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_outageDuration = TimeSpan.FromSeconds(7);
 
@@ -102,20 +105,28 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
             $"{run.Store}: no leader for {measured.Length.TotalSeconds:0.000} s; the page: {shown.Transition}; " +
             $"{incident.Split('\n')[1]}");
 
-        Assert.InRange(
-            ParseDuration(GapInTransition().Match(shown.Transition)) - measured.Length, -s_tolerance, s_tolerance);
-        Assert.InRange(ParseDuration(GapInIncident().Match(incident)) - measured.Length, -s_tolerance, s_tolerance);
+        AssertAgrees(GapInTransition().Match(shown.Transition), measured.Length);
+        AssertAgrees(GapInIncident().Match(incident), measured.Length);
     }
 
-    private static TimeSpan ParseDuration(Match gap) =>
-        TimeSpan.FromSeconds(
-            double.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture) / (gap.Groups[2].Value == "ms" ? 1000 : 1));
+    /// <summary>
+    /// The page shows only an upper bound if the failover was over before one of its probes of the leader could fail.
+    /// </summary>
+    private static void AssertAgrees(Match gap, TimeSpan measured)
+    {
+        var value = double.Parse(gap.Groups["value"].Value, CultureInfo.InvariantCulture);
+        var shown = TimeSpan.FromSeconds(gap.Groups["unit"].Value == "ms" ? value / 1000 : value);
+        if (gap.Groups["upTo"].Success)
+            Assert.InRange(measured, TimeSpan.Zero, shown < s_maxUnprobedGap ? shown : s_maxUnprobedGap);
+        else
+            Assert.InRange(shown - measured, -s_tolerance, s_tolerance);
+    }
 
     /// <summary>Matches text such as "worker-2 took over after at least 7.3 s".</summary>
-    [GeneratedRegex(@" (?:took over|became leader again) after (?:at least )?([0-9.]+) (m?s)")]
+    [GeneratedRegex(@" (?:took over|became leader again) after " + Gap)]
     private static partial Regex GapInTransition();
 
-    [GeneratedRegex(@"No leader for \*\*(?:at least )?([0-9.]+) (m?s)\*\*")]
+    [GeneratedRegex(@"No leader for \*\*" + Gap + @"\*\*")]
     private static partial Regex GapInIncident();
 }
 
