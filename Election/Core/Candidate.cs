@@ -25,7 +25,8 @@ public sealed class Candidate : IAsyncDisposable
     /// <param name="election">The election's name: 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>.</param>
     /// <param name="store">The store that holds the election. The candidate does not dispose it.</param>
     /// <param name="options">
-    /// The options. Callbacks and leader work are read when the candidate starts, and all others immediately.
+    /// The election options. Callbacks and leader work are read when the candidate starts, and all other options
+    /// immediately.
     /// </param>
     /// <param name="logger">The logger. By default, nothing is logged.</param>
     /// <exception cref="ArgumentException">One or more options are invalid. The message lists them all.</exception>
@@ -153,7 +154,7 @@ public sealed class Candidate : IAsyncDisposable
     public Task StartAsync() => _lifetime.StartAsync(CancellationToken.None);
 
     /// <inheritdoc cref="StartAsync()"/>
-    /// <param name="cancellationToken">If it is already canceled, the candidate does not start.</param>
+    /// <param name="cancellationToken">If the token is already canceled, the candidate does not start.</param>
     public Task StartAsync(CancellationToken cancellationToken) => _lifetime.StartAsync(cancellationToken);
 
     /// <summary>

@@ -62,8 +62,8 @@ public sealed partial class ElectionOptionsValidator : IValidateOptions<Election
         var outOfRange = Durations(options).Where(d => d.Value > MaxDuration || d.Value < -MaxDuration).ToList();
         foreach (var (setting, value) in outOfRange)
             Check(false, setting, Format(value!.Value), "at most 24h, and not below 0");
-        // Skip the remaining checks: values derived from an out-of-range duration could overflow and would only repeat
-        // the problem.
+        // Skip the remaining option checks: values derived from an out-of-range duration could overflow and would only
+        // repeat the problem.
         if (outOfRange.Count > 0)
             return problems;
 

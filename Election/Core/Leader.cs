@@ -27,8 +27,8 @@ public sealed record Leader(string NodeId, string Incarnation, string? Address, 
     internal bool Matches(CandidateId id) => NodeId == id.NodeId && Incarnation == id.Incarnation;
 
     /// <summary>
-    /// Returns whether both describe the same term. The token alone is not enough, because a store without a clock can
-    /// reuse it after losing its data.
+    /// Returns whether both leaders describe the same term. The fencing token alone is not enough, because a store
+    /// without a clock can reuse it after losing its data.
     /// </summary>
     internal bool IsSameTerm(Leader? other) =>
         other is not null && Term == other.Term && NodeId == other.NodeId && Incarnation == other.Incarnation;

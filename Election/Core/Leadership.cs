@@ -4,8 +4,8 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// Represents this node's leadership for one term: its fencing token, its trust window and the tokens that signal its
-/// end. Dispose it to resign.
+/// Represents this node's leadership for one term: its fencing token, its trust window and the cancellation tokens that
+/// signal its end. Dispose it to resign.
 /// </summary>
 public sealed class Leadership : IAsyncDisposable, IDeadline
 {
@@ -97,7 +97,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     public ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
-        // A caller that did not get this instance from a campaign has no hold to release.
+        // A caller that did not get this leadership from CampaignAsync was never counted as a holder.
         if (Interlocked.Decrement(ref _holders) < 0)
             Interlocked.Increment(ref _holders);
         return new ValueTask(_owner.ResignAsync(this));
@@ -144,7 +144,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     internal Succession Succession { get; init; } = Succession.None;
 
     /// <summary>
-    /// Why the work was signaled to stop, or null if it was not. The leadership may still end for a different reason.
+    /// Why the leader work was signaled to stop, or null if it was not. The leadership may still end for a different
+    /// reason.
     /// </summary>
     internal LossReason? StopReason =>
         Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;
@@ -158,8 +159,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// <summary>Ends the leadership. Only the first call has an effect and returns true.</summary>
     internal bool End(LossReason reason)
     {
-        // Set the reason first, because a deadline that finds the window closed without a reason would record it as
-        // expired.
+        // Set the loss reason first, because the deadline thread would record the leadership as expired if it found the
+        // trust window closed without a reason.
         var first = Interlocked.CompareExchange(ref _lossReason, (int)reason, -1) == -1;
         _window.Close();
         if (!first)

@@ -4,7 +4,7 @@ namespace AspireElection;
 
 /// <summary>Invokes the application's callbacks one at a time, outside the election's loops.</summary>
 /// <param name="context">The candidate's context.</param>
-/// <param name="changes">The changes to report.</param>
+/// <param name="changes">The election changes to report to the callbacks.</param>
 /// <param name="callbacks">The application's callbacks.</param>
 /// <param name="isContending">Whether the node still campaigns. If it does not, it never becomes a follower.</param>
 internal sealed class CallbackLoop(
@@ -15,11 +15,12 @@ internal sealed class CallbackLoop(
     private Task _running = Task.CompletedTask;
     private bool _isFollower;
 
-    /// <summary>Starts the loop, which ends after it has reported the last change.</summary>
+    /// <summary>Starts the callback loop, which ends after it has reported the last election change.</summary>
     public void Start() => _running = context.Threads.Start(RunAsync);
 
     /// <summary>
-    /// Waits briefly for the loop. A callback that blocks, perhaps on this very stop, must not block shutdown.
+    /// Waits briefly for the callback loop to end. A callback that blocks, perhaps by waiting for the candidate to
+    /// stop, must not block shutdown.
     /// </summary>
     public async Task StopAsync()
     {

@@ -29,7 +29,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
             var created = new Announcements(context.Election);
             if (Interlocked.CompareExchange(ref _announcements, created, null) is { } winner)
                 return winner;
-            // A term that started before the channel existed has not been announced yet.
+            // A term that started before the announcement channel existed has not been announced yet.
             if (Node.Leadership is { } held)
             {
                 created.PublishLeader(Node.AsLeader(held));

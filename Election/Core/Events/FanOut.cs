@@ -54,7 +54,7 @@ internal sealed class FanOut<T>(int capacity, Action? dropped = null)
     private Subscription<T> Join(Subscription<T> subscription)
     {
         Replace(all => [.. all, subscription]);
-        // Check after joining, so that a subscriber that races with Complete does not wait forever.
+        // Check for completion after adding the subscriber, so that one that races with Complete does not wait forever.
         if (_completed)
             subscription.Complete(_error);
         return subscription;

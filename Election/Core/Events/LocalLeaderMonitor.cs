@@ -6,7 +6,7 @@ namespace AspireElection;
 /// <param name="announcements">The announcements to listen to.</param>
 /// <param name="self">The follower.</param>
 /// <param name="heartbeatTimeout">The time without a heartbeat after which the leader must have stepped down.</param>
-/// <param name="clock">The clock that measures the trust window.</param>
+/// <param name="clock">The clock that measures the time since the leader's last announcement.</param>
 internal sealed class LocalLeaderMonitor(
     Announcements announcements, CandidateId self, TimeSpan heartbeatTimeout, TimeProvider clock)
 {

@@ -9,7 +9,9 @@ namespace AspireElection;
 /// <param name="OnDisconnect">Whether a closed connection ends a term. Null leaves it to the store's default.</param>
 internal readonly record struct FailoverMode(bool OnProcessExit, bool? OnDisconnect)
 {
-    /// <summary>The name by which other nodes watch this process, or null if they do not.</summary>
+    /// <summary>
+    /// The name of the liveness socket through which other nodes watch this process, or null if they do not.
+    /// </summary>
     public string? LivenessSocketName => OnProcessExit ? LivenessSocket.Name : null;
 
     public static FailoverMode Of(

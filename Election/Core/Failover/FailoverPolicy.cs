@@ -22,13 +22,16 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
 
     public FailoverMode Mode => mode;
 
-    /// <summary>The store's guarantee, with the exception that failover on disconnect makes to it.</summary>
+    /// <summary>
+    /// Describes the store's safety guarantee, and adds that two leaders are possible if failover on disconnect is
+    /// enabled.
+    /// </summary>
     public string Guarantee => StoreCapabilities.Of(context.Store).FailsOverOnDisconnect(mode.OnDisconnect)
         ? $"{context.Store.Promise}; two leaders are possible if the server sees a leader's connection close and the " +
             "leader does not (set FailoverOnDisconnect to false to prevent this)"
         : context.Store.Promise;
 
-    /// <summary>A candidate that stops does not replace other leaders.</summary>
+    /// <summary>Disables early failover, because a candidate that is stopping must not replace other leaders.</summary>
     public void Disable() => _isDisabled = true;
 
     /// <summary>Watches this leader's process instead of the previous one, if it runs on this machine.</summary>
@@ -55,7 +58,8 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         if (_isDisabled || observer.Last?.Leader is not { } leader ||
             LivenessSocket.NameIn(leader.Incarnation) != socketName)
             return;
-        // The cause is recorded even if another follower releases the lease, because this node may be the successor.
+        // The leader's exit is recorded even if another follower releases the lease, because this node may be the
+        // successor.
         observer.RecordFailure(leader.Term, "died");
         if (TryStartFailover())
             _ = DetachedTask.Start(() => ReleaseTermOfAsync(leader));
@@ -63,8 +67,9 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
 
     /// <summary>Describes how the previous term ended, for the history and for telemetry.</summary>
     /// <remarks>
-    /// Another follower may have seen the exit first and released the lease, which must not be recorded as a planned
-    /// handover. The check happens at the grant, because a leader that did hand over may exit a moment later.
+    /// Another follower may have seen the leader's process exit first and released the lease, which must not be
+    /// recorded as a planned handover. The process is checked when the lease is granted, because a leader that did hand
+    /// over may exit a moment later.
     /// </remarks>
     public Succession SuccessionAt(Grant grant)
     {
@@ -119,7 +124,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         }
         catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
         {
-            // The term then ends when its lease expires.
+            // The release failed, so the exited leader's term ends when its lease expires.
         }
     }
 }

@@ -15,15 +15,21 @@ namespace AspireElection.Failover;
 /// </remarks>
 internal static class LivenessSocket
 {
-    /// <summary>The length of a socket name, and of a nonce without that prefix.</summary>
+    /// <summary>
+    /// The length of a liveness socket's name, and of the rest of the incarnation nonce that it prefixes.
+    /// </summary>
     public const int Length = 12;
 
     private const int Backlog = 4096;
 
-    /// <summary>The files of exited processes are evidence of their exit, so only the oldest are deleted.</summary>
+    /// <summary>
+    /// The liveness files of exited processes are evidence of their exit, so only the oldest are deleted.
+    /// </summary>
     private const int MaxRetainedProcesses = 500;
 
-    /// <summary>Never closed. The static reference keeps it from being finalized.</summary>
+    /// <summary>
+    /// This process's liveness socket, which is never closed. The static reference keeps it from being finalized.
+    /// </summary>
     private static readonly Lazy<(string Name, Socket Socket)?> Own = new(Open);
 
     /// <summary>
@@ -40,7 +46,9 @@ internal static class LivenessSocket
 
     public static UnixDomainSocketEndPoint EndPointOf(string name) => new(Path.Combine(Folder, name));
 
-    /// <summary>Reads the socket's owner file. Null if the owner is not visible from this process.</summary>
+    /// <summary>
+    /// Reads the liveness socket's owner file. Null if the owning process is not visible from this one.
+    /// </summary>
     public static ProcessIdentity? OwnerOf(string name)
     {
         try
@@ -79,14 +87,16 @@ internal static class LivenessSocket
             when (exception is SocketException or IOException or UnauthorizedAccessException
                 or StoreUnavailableException or ArgumentException)
         {
-            // The folder is unusable, or its path is too long for a socket. Failover then waits for the lease.
+            // The socket folder is unusable, or its path is too long for a Unix socket. Failover then waits for the
+            // lease to expire.
             socket.Dispose();
             return null;
         }
     }
 
     /// <summary>
-    /// Deletes the oldest files. If one belongs to a live process, its followers merely wait for the lease instead.
+    /// Deletes the oldest liveness files. If one belongs to a live process, its followers merely wait for its lease to
+    /// expire instead of detecting its exit.
     /// </summary>
     private static void DeleteOldFiles()
     {

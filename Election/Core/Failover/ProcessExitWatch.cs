@@ -11,7 +11,8 @@ namespace AspireElection.Failover;
 internal sealed class ProcessExitWatch
 {
     /// <summary>
-    /// How long to wait for the exit after the socket has closed, which the kernel does slightly earlier.
+    /// How long to wait for a process to exit after its liveness socket has closed, which the kernel does slightly
+    /// earlier.
     /// </summary>
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(1);
 
@@ -25,7 +26,8 @@ internal sealed class ProcessExitWatch
     private bool _isCompleted;
 
     /// <summary>
-    /// Notifies the follower when the socket's owner exits. Does nothing if the exit cannot be observed.
+    /// Notifies the follower when the process that owns the liveness socket exits. Does nothing if the exit cannot be
+    /// observed.
     /// </summary>
     public static void Subscribe(string socketName, FailoverPolicy follower)
     {
@@ -33,7 +35,8 @@ internal sealed class ProcessExitWatch
             return;
         while (!Watches.GetOrAdd(socketName, static _ => new ProcessExitWatch()).TryJoin(socketName, follower))
         {
-            // That watch has just completed and left the dictionary, so the next iteration creates a new one.
+            // The existing exit watch has just completed and left the dictionary, so the next iteration creates a new
+            // one.
         }
     }
 
@@ -47,8 +50,8 @@ internal sealed class ProcessExitWatch
     }
 
     /// <summary>
-    /// Whether the socket's owner has exited; false if unknown. Only for the history, because a child of it may still
-    /// be working.
+    /// Whether the process that owns the liveness socket has exited; false if unknown. Use it only for the election
+    /// history, because a child process may still be working.
     /// </summary>
     public static bool HasExited(string socketName) =>
         socketName != LivenessSocket.Name && LivenessSocket.OwnerOf(socketName)?.HasExited() == true;
@@ -83,13 +86,15 @@ internal sealed class ProcessExitWatch
     }
 
     /// <summary>
-    /// Waits for the socket's owner to exit. Returns false if that cannot be observed from this process.
+    /// Waits for the process that owns the liveness socket to exit. Returns false if the exit cannot be observed from
+    /// this process.
     /// </summary>
     internal static async Task<bool> WaitForExitAsync(string socketName)
     {
         try
         {
-            // The process runs on another machine, in another container or as another user.
+            // Without a usable owner file, the leader's process runs on another machine, in another container or as
+            // another user.
             if (LivenessSocket.OwnerOf(socketName) is not { } process)
                 return false;
             await WaitForCloseAsync(socketName);
@@ -116,13 +121,13 @@ internal sealed class ProcessExitWatch
         try
         {
             await socket.ConnectAsync(LivenessSocket.EndPointOf(socketName));
-            // No data is ever sent, so this completes when the socket closes.
+            // No data is ever sent on the liveness socket, so the receive completes only when the socket closes.
             await socket.ReceiveAsync(new byte[1]);
         }
         catch (SocketException exception)
             when (exception.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
         {
-            // The socket closed before or during the connection.
+            // The liveness socket closed before or during the connection.
         }
     }
 }

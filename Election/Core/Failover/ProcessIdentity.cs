@@ -18,8 +18,8 @@ internal sealed record ProcessIdentity(int Id, string StartedAt, string Scope)
         new(id, Stat(id)?[Start] ?? throw new IOException($"/proc does not show the process {id}"), OwnScope.Value);
 
     /// <summary>
-    /// Returns null if the text is malformed or belongs to another machine, boot or container, whose process ids are
-    /// meaningless here.
+    /// Parses a process identity. Returns null if the text is malformed or belongs to another machine, boot or
+    /// container, whose process ids are meaningless here.
     /// </summary>
     public static ProcessIdentity? Parse(string? text) =>
         text?.Split(' ', 3) is [var id, var startedAt, var scope] &&
@@ -38,7 +38,7 @@ internal sealed record ProcessIdentity(int Id, string StartedAt, string Scope)
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // This happens, for example, if the process exits during the read.
+            // Reading /proc fails, for example, if the process exits during the read.
             return false;
         }
     }
@@ -46,7 +46,9 @@ internal sealed record ProcessIdentity(int Id, string StartedAt, string Scope)
     /// <summary>Returns the format that <see cref="Parse"/> reads.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Id} {StartedAt} {Scope}");
 
-    /// <summary>The main thread may be a zombie while other threads still run.</summary>
+    /// <summary>
+    /// Whether the process has more than one thread. Its main thread may be a zombie while others still run.
+    /// </summary>
     private bool HasOtherThreads()
     {
         try
@@ -62,7 +64,8 @@ internal sealed record ProcessIdentity(int Id, string StartedAt, string Scope)
     }
 
     /// <summary>
-    /// Returns null if the process does not exist. Any other read error proves nothing, and is thrown.
+    /// Reads the process's fields from <c>/proc/PID/stat</c>, or returns null if it does not exist. Any other read
+    /// error does not prove an exit, and is thrown.
     /// </summary>
     private static string[]? Stat(int id)
     {
@@ -76,7 +79,7 @@ internal sealed record ProcessIdentity(int Id, string StartedAt, string Scope)
             return null;
         }
 
-        // The name is in parentheses, and may itself contain some.
+        // The process name is in parentheses, and may itself contain parentheses.
         var fields = text[(text.LastIndexOf(')') + 2)..].Split(' ');
         return fields.Length > Start ? fields : throw new IOException($"/proc/{id}/stat has an unknown form");
     }

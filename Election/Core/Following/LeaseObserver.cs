@@ -21,7 +21,7 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     private Leader? _own;
     private int _transitions;
 
-    /// <summary>The last observed state, or null before the first.</summary>
+    /// <summary>The last observed state of the lease, or null before the first observation.</summary>
     public Sighting? Last => Volatile.Read(ref _last);
 
     /// <summary>
@@ -33,14 +33,14 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     /// The leader, if it is another node. Null if the lease is free, or expired more than a lease duration ago.
     /// </summary>
     /// <remarks>
-    /// Never this node: its trust window opens after its term is observed and closes before the end is observed, so in
-    /// between it would appear to follow itself.
+    /// This node is never returned as the other leader: its trust window opens after its term is observed and closes
+    /// before the term's end is observed, so in between it would appear to follow itself.
     /// </remarks>
     public Leader? OtherLeader => OtherLease.Leader;
 
     /// <summary>
-    /// A consistent view of the other leader, its lease's expiry, the last term that started, and the number of leader
-    /// changes.
+    /// A consistent view of the leader (if it is another node), its lease's expiry, the last term that started, and the
+    /// number of leader changes.
     /// </summary>
     public (Leader? Other, long EndsAt, long Term, int Transitions) View
     {
@@ -100,7 +100,7 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
         }
     }
 
-    /// <summary>Records this node's grant, without waiting for the store's notification.</summary>
+    /// <summary>Records that this node acquired the lease, without waiting for the store's notification.</summary>
     public void OnAcquired(Leader own)
     {
         lock (this)
@@ -111,8 +111,8 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     /// <summary>
     /// Records the end of this node's term. Notifications of it that are still in flight are then ignored.
     /// </summary>
-    /// <param name="term">The term.</param>
-    /// <param name="endedAt">The timestamp at which its trust window closed.</param>
+    /// <param name="term">The fencing token of the term that ended.</param>
+    /// <param name="endedAt">The timestamp at which the term's trust window closed.</param>
     public void OnOwnTermEnded(long term, long endedAt)
     {
         lock (this)
@@ -129,7 +129,7 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
         }
     }
 
-    /// <summary>Observes until the token is canceled. Call <see cref="Stop"/> after canceling it.</summary>
+    /// <summary>Observes the lease until it is canceled. Call <see cref="Stop"/> after canceling.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await context.Threads.YieldAsync();
@@ -159,7 +159,7 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
         }
     }
 
-    /// <summary>Ends the delay between retries.</summary>
+    /// <summary>Ends the delay between attempts to observe the lease.</summary>
     public void Stop() => _pause.Stop();
 
     private ElectionDurations Times => context.Times;
@@ -209,8 +209,8 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
             }
             else if (_own is not null)
             {
-                // This is a late notification from before this node's grant. Only a renewal decides whether its term
-                // holds.
+                // This notification of a free lease is late: it predates this node's acquisition. Only a renewal
+                // decides whether this node still leads.
                 return;
             }
             else
@@ -231,8 +231,9 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     }
 
     /// <summary>
-    /// Renews immediately if another term is observed during this node's, instead of leading beside another node for a
-    /// renew period. Lower tokens count too, because a store without a clock issues them after it has lost its data.
+    /// Renews immediately if another term is observed during this node's term, instead of leading beside another node
+    /// for a renew period. Lower fencing tokens count too, because a store without a clock issues them after it has
+    /// lost its data.
     /// </summary>
     private void DoubtIfContradicted(Sighting sighting)
     {
@@ -254,8 +255,9 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     }
 
     /// <summary>
-    /// Whether a notification was overtaken by that of a later term. Once the later term's lease has expired, a lower
-    /// token is accepted: the store has then lost its data, along with every candidate that remembered it.
+    /// Whether a lease notification was overtaken by that of a later term. Once the later term's lease has expired, a
+    /// lower fencing token is accepted: the store has then lost its data, along with every candidate that remembered
+    /// it.
     /// </summary>
     private bool IsStale(long term) =>
         _last is { } last && term < _highestTerm &&

@@ -24,10 +24,14 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
 
     public IReadOnlyList<Member> Members => _members.All;
 
-    /// <summary>The members whose heartbeat advanced within the last two periods, including this node.</summary>
+    /// <summary>
+    /// The members whose heartbeat advanced within the last two heartbeat periods, including this node.
+    /// </summary>
     public IReadOnlyList<Member> Alive => _members.Alive;
 
-    /// <summary>The <see cref="Alive"/> members, plus those that appeared within the last two periods.</summary>
+    /// <summary>
+    /// The <see cref="Alive"/> members, plus those that appeared within the last two heartbeat periods.
+    /// </summary>
     public IReadOnlyList<Member> Recent => _members.Recent;
 
     /// <summary>The duration of the last heartbeat that reached the server, or null before the first.</summary>
@@ -54,9 +58,9 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
     /// Sends a heartbeat within a retry period, if this node's state then differs from what it last sent.
     /// </summary>
     /// <remarks>
-    /// The delay is random, because a notification reaches all followers at the same instant. It is at least half a
-    /// retry period, because every follower is briefly a candidate during a handover, which is not worth two heartbeats
-    /// each.
+    /// The heartbeat's delay is random, because a lease notification reaches all followers at the same instant. It is
+    /// at least half a retry period, because every follower is briefly a candidate during a handover, which is not
+    /// worth two heartbeats each.
     /// </remarks>
     public void RefreshSoon() => SendChangesAfter(Times.RetryPeriod * (1 + context.Random.NextDouble()) / 2);
 
@@ -68,7 +72,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
     {
         try
         {
-            // Read before the query, because a concurrent heartbeat may add the newcomer to the list.
+            // Read the known members before the query, because a concurrent heartbeat may add the new candidate to
+            // them.
             var before = Members;
             var now = await context.Store.ListAsync(context.Election, CancellationToken.None)
                 .WithTimeout(Times.RetryPeriod, Clock);
@@ -91,7 +96,7 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
             if (IsDue(woken ? next : next - _wake.Slack))
                 next = await SendAsync();
             var removalAt = RemovesStaleMembers ? _removal.DueAt : long.MaxValue;
-            // Stop sets the signal, so this wait cannot miss it.
+            // Stop sets the wake signal, so this wait cannot miss a stop.
             woken = await _wake.WaitUntilAsync(
                 Math.Min(Math.Min(next, removalAt), Interlocked.Read(ref _checkForChangeAt)));
         }
@@ -111,7 +116,7 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
         try
         {
             var self = source.Describe();
-            // Leaving is best effort: an unavailable store must not delay shutdown.
+            // Leaving the member list is best effort: an unavailable store must not delay shutdown.
             using var timeout = new CancellationTokenSource(RequestTimeout.Cleanup, Clock);
             await context.Store.LeaveAsync(self.Election, self.Id, timeout.Token)
                 .WithTimeout(RequestTimeout.Cleanup, Clock);
@@ -126,17 +131,19 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
     /// <summary>Sends a heartbeat, and returns the timestamp at which the next one is due.</summary>
     private async Task<long> SendAsync()
     {
-        // The first period is random. Otherwise nodes that start together would send their heartbeats at the same
-        // instant, and delay the leader's renewal.
+        // The first heartbeat period is random. Otherwise nodes that start together would send their heartbeats at the
+        // same instant, and delay the leader's renewal.
         var next = Clock.After(_lastSent is null ? Period * context.Random.NextDouble() : Period);
         Volatile.Write(ref _lastIterationAt, Clock.GetTimestamp());
-        // Not disposed, because another thread may cancel it just as the request completes. It is reused until a
-        // heartbeat succeeds: one that timed out may still be queued, and must not be sent after the node has left.
+        // The cancellation source is not disposed, because another thread may cancel it just as the request completes.
+        // It is reused until a heartbeat succeeds: one that timed out may still be queued, and must not be sent after
+        // the node has left.
         var request = _request ?? new CancellationTokenSource();
         Interlocked.Exchange(ref _request, request);
         try
         {
-            // Checked after the source is published, so that a concurrent Stop is never missed.
+            // The stop flag is checked after the cancellation source is published, so that a concurrent Stop is never
+            // missed.
             if (_isStopped)
                 return next;
             _isRefreshRequested = false;
@@ -157,7 +164,8 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
             source.OnMembersUpdated();
             var removed = RemovesStaleMembers ? await _removal.RunAsync(isDue, _lastIterationAt, request.Token) : 0;
             _request = null;
-            // Refresh this node's list immediately. Other nodes see the removal with their next heartbeat.
+            // Refresh this node's member list immediately. Other nodes see the removal of stale members with their next
+            // heartbeat.
             if (removed > 0)
                 return Clock.GetTimestamp();
             _removal.Schedule(_members, self.Id);

@@ -11,13 +11,13 @@ internal sealed class MemberLiveness(TimeProvider clock)
     /// <summary>Up to this many members, a linear search is cheaper than building a dictionary.</summary>
     private const int MaxLinearSearch = 8;
 
-    // One entry for each current member, in the same order.
+    // One heartbeat entry for each current member, in the order of the member list.
     private Beat[] _beats = [];
     private volatile IReadOnlyList<Member> _all = [];
     private volatile IReadOnlyList<Member> _alive = [];
     private volatile IReadOnlyList<Member> _recent = [];
 
-    /// <summary>The list that the store last returned.</summary>
+    /// <summary>The member list that the store last returned.</summary>
     public IReadOnlyList<Member> All => _all;
 
     /// <summary>The members whose heartbeat advanced recently.</summary>
@@ -62,7 +62,9 @@ internal sealed class MemberLiveness(TimeProvider clock)
         return id => indexes.GetValueOrDefault(id, -1);
     }
 
-    /// <summary>Filters the list. Usually all members match, and the list is reused.</summary>
+    /// <summary>
+    /// Filters the members by their heartbeats. Usually all match, and the list is returned without a copy.
+    /// </summary>
     private IReadOnlyList<Member> Filter(IReadOnlyList<Member> members, Func<Beat, bool> predicate) =>
         _beats.All(predicate) ? members : [.. members.Where((_, at) => predicate(_beats[at]))];
 

@@ -19,8 +19,8 @@ internal sealed class MemberRemoval(ElectionContext context)
     private TimeProvider Clock => context.Clock;
 
     /// <summary>
-    /// Returns whether a removal is due, and clears the schedule until the next member list arrives. That keeps an
-    /// unavailable store from being retried in a tight loop.
+    /// Returns whether a removal of stale members is due, and clears the schedule until the next member list arrives.
+    /// That keeps an unavailable store from being retried in a tight loop.
     /// </summary>
     public bool TakeDue()
     {
@@ -30,8 +30,8 @@ internal sealed class MemberRemoval(ElectionContext context)
     }
 
     /// <summary>
-    /// Removes stale members if that is due, and otherwise once per node timeout, for records that the list does not
-    /// show. Returns how many were removed.
+    /// Removes stale members if a removal is due, and otherwise once per node timeout, for member records that the
+    /// member list does not show. Returns how many were removed.
     /// </summary>
     public async ValueTask<int> RunAsync(bool isDue, long heartbeatStartedAt, CancellationToken stopping)
     {
@@ -44,10 +44,13 @@ internal sealed class MemberRemoval(ElectionContext context)
         return removed;
     }
 
-    /// <summary>Schedules the removal for when the first other member reaches the node timeout.</summary>
+    /// <summary>
+    /// Schedules the removal of stale members for when the first other member reaches the node timeout.
+    /// </summary>
     /// <remarks>
-    /// The stored timestamps may come from each member's clock, so this node's own measurement counts if it is longer.
-    /// If the last removal found no stale member, the next one waits for a full heartbeat period.
+    /// The stored heartbeat timestamps may come from each member's clock, so this node's own measurement of a
+    /// heartbeat's age counts if it is longer. If the last removal found no stale member, the next one waits for a full
+    /// heartbeat period.
     /// </remarks>
     public void Schedule(MemberLiveness members, CandidateId self)
     {

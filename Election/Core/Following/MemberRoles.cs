@@ -14,7 +14,8 @@ internal static class MemberRoles
     public static IReadOnlyList<Member> Reconcile(
         IReadOnlyList<Member> members, CandidateId self, Role role, long term, Leader? leader)
     {
-        // Metrics call this for every election of the process, so avoid a copy if nothing needs correcting.
+        // Metrics reconcile the member roles of every election in the process, so avoid copying the list if no role
+        // needs correcting.
         return members.All(m => ReferenceEquals(Corrected(m), m)) ? members : [.. members.Select(Corrected)];
 
         Member Corrected(Member member) =>

@@ -8,13 +8,14 @@ namespace AspireElection;
 internal static class ObservedTerms
 {
     /// <summary>
-    /// Far more terms than can be trusted at the same time. Beyond it, the first to expire is dropped.
+    /// Far more terms than can be trusted at the same time. Beyond this limit, the observed term that expires first is
+    /// dropped.
     /// </summary>
     private const int MaxTerms = 16;
 
     /// <summary>Adds a term, or updates its expiry. Thread-safe.</summary>
-    /// <param name="seen">The array, which is replaced and never modified.</param>
-    /// <param name="held">A state in which the lease is held.</param>
+    /// <param name="seen">The array of observed terms, which is replaced and never modified.</param>
+    /// <param name="held">An observation of the lease while a leader holds it.</param>
     /// <param name="mayBeStale">
     /// Whether a later renewal may already be recorded. If so, the later expiry is kept.
     /// </param>

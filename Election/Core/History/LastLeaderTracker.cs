@@ -53,8 +53,8 @@ internal sealed class LastLeaderTracker(ElectionContext context)
     {
         var now = Clock.GetTimestamp();
         _released |= released;
-        // After a store outage the observation is late, and the lease may have been released after its trust window
-        // ended.
+        // After a store outage the free lease is observed late, and it may have been released after the leader's trust
+        // window ended.
         var isFresh = context.Health.FailedAt < _lastAliveAt;
         if (now < _trustEndsAt || (isFresh && released))
             _endedAt ??= now;

@@ -23,8 +23,8 @@ internal sealed record Succession
     public string? EndReason { get; init; }
 
     /// <summary>
-    /// How much longer than <see cref="Leaderless"/> the gap may have been: the time from the previous leader's last
-    /// sign of life to the end of its trust window. Null if the end of its term was observed.
+    /// How much longer than <see cref="Leaderless"/> the time without a leader may have been: the time from the
+    /// previous leader's last sign of life to the end of its trust window. Null if the end of its term was observed.
     /// </summary>
     public TimeSpan? Uncertainty { get; init; }
 
@@ -42,7 +42,7 @@ internal sealed record Succession
     /// <inheritdoc cref="Grant.SinceSessionEnded"/>
     public TimeSpan SinceSessionEnded { get; init; }
 
-    /// <summary>The time from sending the request that the store granted until leadership started.</summary>
+    /// <summary>The time from sending the successful acquire request until leadership started.</summary>
     public TimeSpan GrantDuration { get; init; }
 
     /// <summary>The timestamp at which this node became the leader.</summary>

@@ -29,14 +29,14 @@ internal sealed class TermRecorder(
         _firstJobStarted.TrySetResult(clock.GetElapsedTime(leadership.Succession.LeadingSince));
 
     /// <summary>
-    /// Starts recording. If <paramref name="awaitsJobs"/> is true, the transition includes the time until the first job
-    /// starts.
+    /// Starts recording the term's history. If <paramref name="awaitsJobs"/> is true, the recorded transition includes
+    /// the time until the first job starts.
     /// </summary>
     public void Start(bool awaitsJobs, ElectionThreads threads)
     {
         leadership.Resigning.UnsafeRegister(_ => OnResigning(threads), null);
         leadership.Lost.UnsafeRegister(_ => OnEnded(threads), null);
-        // Serialize a note now so that JIT compilation does not delay the real one during a handover.
+        // Serialize a handover note now, so that JIT compilation does not delay the real one during a handover.
         _ = CreateNote(LossReason.Resigned, null).ToJson();
         _ = threads.Start(() => RecordAsync(awaitsJobs));
     }
@@ -53,7 +53,7 @@ internal sealed class TermRecorder(
             if (!awaitsJobs)
                 return;
             var firstJob = await _firstJobStarted.Task;
-            // The previous leader's note may have arrived while the jobs were starting.
+            // The previous leader's handover note may have arrived while the jobs were starting.
             if (facts.Succession.Previous is { } previous &&
                 (facts.HandoverNote?.Term != previous.Term || facts.HandoverNote.DrainMs is null))
                 facts = facts with { HandoverNote = await ReadNoteAsync() };
@@ -61,7 +61,7 @@ internal sealed class TermRecorder(
         }
         catch (StaleTermException)
         {
-            // A newer term has written, so this term is over. Its successor records what it observed.
+            // A newer term has written to the ledger, so this term is over. The next leader records what it observed.
         }
         catch (OperationCanceledException) when (leadership.Lost.IsCancellationRequested)
         {
@@ -75,8 +75,8 @@ internal sealed class TermRecorder(
 
     private void LogFailover(Transition transition)
     {
-        // The end of a session does not show whether the leader crashed or had been frozen, so the gap is measured from
-        // the end of the session.
+        // The end of a database session does not show whether the leader crashed or had been frozen, so the time
+        // without a leader is measured from the end of the session.
         var (ending, gap) = leadership.Succession.SinceSessionEnded is { Ticks: > 0 } since
             ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
             : (transition.EndingDescription, transition.GapDescription);
@@ -116,7 +116,7 @@ internal sealed class TermRecorder(
     });
 
     /// <summary>
-    /// Calls the store with retries while the term lasts. A lost response can duplicate an entry, which readers
+    /// Calls the store with retries while the term lasts. A lost response can duplicate a history entry, which readers
     /// tolerate.
     /// </summary>
     private async Task<T> CallWithRetryAsync<T>(Func<CancellationToken, ValueTask<T>> operation)
@@ -154,14 +154,14 @@ internal sealed class TermRecorder(
     }
 
     /// <summary>
-    /// Writes the first note on another thread, so that the synchronous part of the store call does not delay other
-    /// cancellation callbacks.
+    /// Writes the term's first handover note on another thread, so that the synchronous part of the store call does not
+    /// delay other cancellation callbacks.
     /// </summary>
     private void OnResigning(ElectionThreads threads)
     {
         lock (_gate)
         {
-            // If the term has already ended, possibly on another thread, the final note covers everything.
+            // If the term has already ended, possibly on another thread, only the final handover note is needed.
             if (_ended || leadership.EndedBecause is not null)
                 return;
             _drainStart = (clock.GetUtcNow(), clock.GetTimestamp());
@@ -192,8 +192,8 @@ internal sealed class TermRecorder(
     private async Task WriteNoteAsync(string key, LossReason? reason, double? drained)
     {
         var note = CreateNote(reason, drained);
-        // A leader whose trust window expired has usually lost its store connection, but only it knows exactly when it
-        // stepped down, so it retries.
+        // A leader whose trust window expired has usually lost its store connection, but no other node knows exactly
+        // when it stepped down, so it retries writing the handover note.
         for (var attemptsLeft = reason == LossReason.Expired ? MaxAttempts : 1; attemptsLeft > 0; attemptsLeft--)
         {
             try
@@ -209,7 +209,8 @@ internal sealed class TermRecorder(
             }
             catch (StaleTermException)
             {
-                // The next term has already written and recorded its own observation.
+                // The next leader has already written to the ledger, and records its own observation of how this term
+                // ended.
                 return;
             }
             catch (Exception exception)

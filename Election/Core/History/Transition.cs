@@ -17,8 +17,8 @@ public sealed record Transition
     public const string Log = "history";
 
     /// <summary>
-    /// The number of entries that the log retains. A term may write two entries, and the later one supersedes the
-    /// earlier.
+    /// The number of entries that the history log retains. A term may write two entries, and the later one supersedes
+    /// the earlier.
     /// </summary>
     public const int Kept = 400;
 
@@ -55,16 +55,19 @@ public sealed record Transition
 
     /// <summary>
     /// Gets a value indicating whether <see cref="LeaderlessMs"/> is only a lower bound. This is the case if the
-    /// previous leader became unresponsive, because the gap is then measured from the end of its trust window.
+    /// previous leader became unresponsive, because the time is then measured from the end of its trust window.
     /// </summary>
     public bool IsAtLeast { get; init; }
 
-    /// <summary>Gets the steps of the transition in order. The list is empty if nothing was measured.</summary>
+    /// <summary>
+    /// Gets the timed steps of the leadership transition in order. The list is empty if nothing was measured.
+    /// </summary>
     [AllowNull]
     public IReadOnlyList<TransitionStep> Steps { get; init => field = value ?? []; } = [];
 
     /// <summary>
-    /// How much longer than <see cref="LeaderlessMs"/> the gap may have been, if that is only a lower bound.
+    /// How much longer than <see cref="LeaderlessMs"/> the time without a leader may have been, if that value is only a
+    /// lower bound.
     /// </summary>
     [JsonIgnore]
     internal double SilenceMs => IsAtLeast ? Steps.Where(s => s.Name == "silence").Sum(s => s.Ms) : 0;
@@ -106,7 +109,7 @@ public sealed record Transition
     internal string ToJson() => JsonSerializer.Serialize(this, TransitionJson.Default.Transition);
 
     /// <summary>
-    /// Parses an entry, or returns null if it is invalid, so that one corrupt entry does not hide the others.
+    /// Parses a history entry, or returns null if it is invalid, so that one corrupt entry does not hide the others.
     /// </summary>
     internal static Transition? FromJson(string json)
     {
@@ -130,11 +133,12 @@ public sealed record Transition
 /// <c>drain</c> (from the stop signal until the old leader's work finished), <c>release</c>, <c>grant</c> or <c>first
 /// job</c>.
 /// </param>
-/// <param name="Ms">The duration of the step in milliseconds.</param>
+/// <param name="Ms">The duration of the transition step in milliseconds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransitionStep(string Name, double Ms);
 
-// Other applications can write to the ledger, so reject null in non-nullable properties before it reaches the page.
+// Other applications can write to the ledger, so reject null in non-nullable properties before it reaches the election
+// page.
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(Transition))]
 internal sealed partial class TransitionJson : JsonSerializerContext;

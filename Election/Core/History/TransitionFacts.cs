@@ -3,7 +3,9 @@ namespace AspireElection.History;
 /// <summary>The inputs from which a new leader builds its <see cref="Transition"/>.</summary>
 /// <param name="Term">The new term.</param>
 /// <param name="Since">When the term started, by the new leader's wall clock.</param>
-/// <param name="LeaseDuration">The lease duration, which bounds any step between two running nodes.</param>
+/// <param name="LeaseDuration">
+/// The lease duration, which bounds any step of a handover between two running nodes.
+/// </param>
 /// <param name="Succession">What the new leader observed about the previous term.</param>
 /// <param name="HandoverNote">The latest handover note, or null if there is none.</param>
 /// <param name="LastRecorded">The last recorded transition, read only if this node has observed no leader.</param>
@@ -20,7 +22,7 @@ internal sealed record TransitionFacts(
     public Transition ToTransition()
     {
         var (previous, node) = Previous();
-        // A note from an older term says nothing about a later leader that was killed.
+        // A handover note from an older term says nothing about a later leader that was killed.
         var note = HandoverNote is { } latest && latest.Term == previous && previous > 0 ? latest : null;
         var transition = new Transition
         {
@@ -53,7 +55,7 @@ internal sealed record TransitionFacts(
         var reason = note?.Reason ?? Succession.EndReason
             ?? (Succession.Released ? "released"
                 : Succession.CutOff || Succession.Leaderless is not null ? "expired" : "unknown");
-        // A node that never observed a leader found the lease free and cannot know for how long it had been.
+        // A node that never observed a leader found the lease free and cannot know how long it had been free.
         if (Succession.Previous is null)
             return transition with
             {
@@ -72,8 +74,8 @@ internal sealed record TransitionFacts(
     }
 
     /// <summary>
-    /// Computes the gap from the note of an unresponsive leader, which knows exactly when it stepped down. This
-    /// compares two wall clocks, so it returns null if the result is implausible.
+    /// Computes the time without a leader from the handover note of an unresponsive leader, which knows exactly when it
+    /// stepped down. This compares two wall clocks, so it returns null if the result is implausible.
     /// </summary>
     private TimeSpan? GetReportedGap(HandoverNote? note) =>
         note is not null && Succession.IsLowerBound &&

@@ -27,7 +27,8 @@ internal sealed class TransitionRecorder(
     public bool HasWork { get; init; }
 
     /// <summary>
-    /// Starts recording in the background and returns a completed task, so that a drain never waits for the recording.
+    /// Starts recording the term's history in the background and returns a completed task, so that a drain never waits
+    /// for the recording.
     /// </summary>
     public Task StartAsync(Leadership leadership)
     {

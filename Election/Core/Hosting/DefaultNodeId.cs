@@ -35,7 +35,7 @@ internal static class DefaultNodeId
     public static string FromMachineName(string name)
     {
         var allowed = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' ? c : '_'));
-        // The hash distinguishes names that differ only in replaced characters.
+        // The hash distinguishes machine names that differ only in replaced characters.
         return allowed == name
             ? name
             : $"{allowed}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)), 0, 3)}";

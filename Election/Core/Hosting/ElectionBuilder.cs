@@ -147,8 +147,8 @@ public sealed class ElectionBuilder
     /// Applies the migrations. Must be idempotent: it is called on every start and must apply only what is pending.
     /// </param>
     /// <param name="version">
-    /// An optional version. If set, the step is skipped once this version has succeeded, even if the database is
-    /// replaced.
+    /// An optional version of the migration step. If set, the step is skipped once this version has succeeded, even if
+    /// the database is replaced.
     /// </param>
     /// <typeparam name="TService">
     /// The service that is passed to <paramref name="migrate"/>, resolved from a separate scope.

@@ -64,7 +64,8 @@ public static class ElectionHostExtensions
         services.AddOptions<HostOptions>().PostConfigure<IOptionsMonitor<ElectionOptions>>((host, elections) =>
             ExtendShutdownTimeout(host, elections, election));
         services.TryAddSingleton<Elections>();
-        // Registered as an instance so that the host does not dispose it while a handover note is still being written.
+        // The semaphore is registered as an instance, so that the host does not dispose it while a handover note is
+        // still being written.
         services.TryAddKeyedSingleton<SemaphoreSlim>(
             nameof(TransitionRecorder), new SemaphoreSlim(MaxConcurrentHistoryRequests));
         services.TryAddSingleton(static _ => new WarmUp(BootClock.Instance, ElectionThreads.Default));

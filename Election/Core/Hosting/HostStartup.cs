@@ -22,7 +22,7 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
 
     public void OnStarted() => _started.TrySetResult();
 
-    /// <summary>Runs a wait, and stops the candidate if the application is asked to exit meanwhile.</summary>
+    /// <summary>Runs a wait for a job, and stops the candidate if the application is asked to exit meanwhile.</summary>
     public async Task SuperviseAsync(
         Candidate candidate, Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
@@ -62,7 +62,8 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
     }
 
     /// <summary>
-    /// Gives the host time to start listening, because the application may be starting it concurrently with the wait.
+    /// Gives the host time to start listening, because the application may be starting the host while it waits for a
+    /// job.
     /// </summary>
     private async Task<bool> ListensInTimeAsync(Task waiting)
     {
@@ -73,7 +74,7 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
 
     private void OnSignal(Candidate candidate)
     {
-        // Once the host is starting, it handles the signals itself.
+        // Once the host is starting, it handles SIGTERM and SIGINT itself.
         if (_isStarting)
             return;
         _wasSignaled = true;

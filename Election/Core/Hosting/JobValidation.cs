@@ -7,10 +7,12 @@ namespace AspireElection.Hosting;
 /// </summary>
 internal static class JobValidation
 {
-    /// <exception cref="InvalidOperationException">The message names every problem.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// A job or service is invalid. The message names every problem.
+    /// </exception>
     public static void ThrowIfInvalid(string election, IReadOnlyList<ILeaderJob> jobs)
     {
-        // State is stored by name, so a second job with the same name would inherit the success of the first.
+        // Job state is stored by name, so a second job with the same name would inherit the success of the first.
         var problems = jobs.Where(job => !ElectionOptionsValidator.IsName(job.Name))
             .Select(job =>
                 $"{ClassOf(job)}.{nameof(job.Name)} is '{job.Name}'; allowed: {ElectionOptionsValidator.NameRule}")
@@ -26,7 +28,7 @@ internal static class JobValidation
             throw new InvalidOperationException($"Jobs of election '{election}': {string.Join("; ", problems)}");
     }
 
-    /// <summary>Returns the name of the application's class, even if the library wraps it.</summary>
+    /// <summary>Returns the name of the application's job or service class, even if the library wraps it.</summary>
     private static string ClassOf(ILeaderJob job) =>
         job is ServiceJob service ? service.Registration.Type.Name
         : job is IReloadableJob ? job.GetType().GenericTypeArguments[0].Name

@@ -11,7 +11,7 @@ internal static class LeaderWork
     /// <param name="candidate">A candidate that has not started.</param>
     /// <param name="jobs">The jobs, in the order in which they were added.</param>
     /// <param name="options">The candidate's options.</param>
-    /// <param name="throttle">Limits concurrent bookkeeping requests across the host's elections.</param>
+    /// <param name="throttle">Limits concurrent history and job catalog requests across the host's elections.</param>
     /// <param name="clock">The clock by which jobs are due.</param>
     public static void AddTo(
         Candidate candidate,

@@ -18,14 +18,14 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
     private const string Name = "rehearsal";
     private const int TermCount = 2;
 
-    /// <summary>Lets the real candidates join their queues first.</summary>
+    /// <summary>Delays the warm-up, so that the real candidates join their queues first.</summary>
     private static readonly TimeSpan StartDelay = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
     private ElectionOptions? _template;
 
-    /// <summary>The number of terms completed so far.</summary>
+    /// <summary>The number of warm-up terms completed so far.</summary>
     public int CompletedTerms { get; private set; }
 
     /// <summary>Completes when the warm-up ends. Never faults.</summary>
@@ -86,7 +86,7 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
         {
             await candidate.UntilLeadingAsync(stopping).WaitAsync(StepTimeout, clock, stopping);
             await job.Ran.WaitAsync(StepTimeout, clock, stopping);
-            // Force a renewal before resigning, so that the leader loop runs both code paths.
+            // Force a renewal before resigning, so that the warm-up compiles both the renewal and the resignation code.
             candidate.Context.Node.Doubt();
             await candidate.ResignAsync(CancellationToken.None).WaitAsync(StepTimeout, clock, stopping);
             CompletedTerms++;

@@ -13,13 +13,13 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
 {
     private JobAdmission? _admission;
 
-    /// <summary>Null if the election has no jobs.</summary>
+    /// <summary>The election's leader jobs, or null if it has none.</summary>
     public LeaderJobs? Jobs { get; set; }
 
-    /// <summary>Null if the election has no migrations to run.</summary>
+    /// <summary>Runs the election's migrations. Null if there are none to run.</summary>
     public Migrator? Migrator { get; set; }
 
-    /// <summary>Null if the candidate does not belong to a host.</summary>
+    /// <summary>Tracks the host's startup. Null if the candidate does not belong to a host.</summary>
     public HostStartup? Startup { get; set; }
 
     public JobRun? Find(string job) =>
@@ -64,7 +64,9 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
         }
     }
 
-    /// <summary>Logs the reason, and lets another node lead for at most the duration.</summary>
+    /// <summary>
+    /// Logs why this node yields leadership, and lets another node lead for at most the given duration.
+    /// </summary>
     public Task YieldLeadershipAsync(string reason, TimeSpan duration, CancellationToken cancellationToken)
     {
         JobLog.Yielding(candidate.Context.Logger, candidate.Id.NodeId, candidate.Election, reason);
@@ -97,7 +99,8 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
 
     private async Task WaitAsync(JobRun run, CancellationToken cancellationToken)
     {
-        // This suspends the campaign. It comes before the start, so that the node never appears as a candidate.
+        // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
+        // node never appears to campaign.
         var migrated = Migrator?.WaitAsync(mustCheckDatabase: run == Migrator.Job, cancellationToken);
         candidate.Lifetime.TryStart(prepare: () =>
         {

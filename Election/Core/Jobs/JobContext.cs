@@ -16,7 +16,7 @@ public sealed class JobContext
     /// <c>InProcessStore</c>.
     /// </param>
     /// <param name="ledger">The ledger of the election.</param>
-    /// <param name="report">Receives progress reports, or null to discard them.</param>
+    /// <param name="report">Receives the job's progress reports, or null to discard them.</param>
     public JobContext(Leadership leadership, ILedger ledger, Func<double, Task>? report = null)
     {
         ArgumentNullException.ThrowIfNull(leadership);

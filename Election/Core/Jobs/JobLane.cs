@@ -9,7 +9,8 @@ internal sealed class JobLane(
     private readonly WakeSignal _wake = new(clock, slice);
 
     /// <summary>
-    /// Runs until the leader stops its work, and then returns normally, because throwing would delay every handover.
+    /// Runs the lane's jobs until the leader stops its work, and then returns normally, because throwing would delay
+    /// every handover.
     /// </summary>
     public async Task RunAsync(CancellationToken stopping)
     {
@@ -41,10 +42,10 @@ internal sealed class JobLane(
             await plan.ApplyScheduleChangeAsync(stopping);
     }
 
-    /// <summary>Ends the current or the next wait.</summary>
+    /// <summary>Ends the current or the next wait for a job to become due.</summary>
     public void Interrupt() => _wake.Set();
 
-    /// <summary>Requests a run. Returns false if the job is not in this lane.</summary>
+    /// <summary>Requests an immediate run of a job. Returns false if the job is not in this lane.</summary>
     public bool TryRun(string job)
     {
         if (plans.FirstOrDefault(p => p.Name == job) is not { } plan)

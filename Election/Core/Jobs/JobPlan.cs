@@ -75,7 +75,7 @@ internal sealed class JobPlan
     /// <summary>Whether a run was requested regardless of the schedule.</summary>
     public bool IsRunRequested => _isRunRequested;
 
-    /// <summary>When to check the schedule for a change, as a timestamp.</summary>
+    /// <summary>The timestamp at which to check the job's schedule for a change.</summary>
     public long PollAt => _run.Settings.PollAt;
 
     /// <summary>
@@ -110,9 +110,9 @@ internal sealed class JobPlan
     }
 
     /// <summary>
-    /// Persists the state if no run is about to do so. It records the next cron occurrence, so that a later leader
-    /// catches up if there is no leader at that time, and any correction, such as that an interrupted run is no longer
-    /// running.
+    /// Persists the job's state if no run is about to do so. The state records the next cron occurrence, so that a
+    /// later leader catches up if there is no leader at that time, and any correction, such as that an interrupted run
+    /// is no longer running.
     /// </summary>
     public async Task PersistPlanAsync(CancellationToken stopping)
     {
@@ -167,7 +167,8 @@ internal sealed class JobPlan
                 AddPastRun(running, end);
             if (end.Outcome == JobRun.Done && schedule.Version is { } succeeded)
                 _versions = JobRecord.Recent([.. _versions, succeeded]);
-            // The state itself records a single version.
+            // The job's state already records one succeeded version, so the version list is written only if there are
+            // more.
             await _writer.WriteResultAsync(
                 _state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, DueAt, stopping);
             _run.NotifyRunRecorded(_state with { LastRuns = [.. _runs] });
@@ -179,7 +180,7 @@ internal sealed class JobPlan
         }
     }
 
-    /// <summary>Returns the state after a run. <see cref="DueAt"/> must already refer to the next run.</summary>
+    /// <summary>Returns the job's state after a run. <see cref="DueAt"/> must already refer to the next run.</summary>
     private JobState GetStateAfterRun(JobState running, JobResult end, JobSchedule schedule)
     {
         var next = _occurrence ?? ToWallClock(DueAt);
@@ -221,7 +222,7 @@ internal sealed class JobPlan
     {
         (DueAt, _occurrence) = next;
         _regularAt = next.At;
-        // A service should not return while its node leads, so a return backs off like a failure.
+        // A hosted service should not return while its node leads, so a return backs off like a failure.
         if (outcome != JobRun.Failed && !(outcome == JobRun.Done && _schedule.IsWhileLeading))
             _failures = 0;
         else
@@ -261,7 +262,8 @@ internal sealed class JobPlan
         Policy.GetDelay(failures) is { } pause ? _clock.After(pause) : long.MaxValue;
 
     /// <summary>
-    /// Computes the next regular run from the schedule and the previous leader's state, ignoring retries.
+    /// Computes the job's next regular run from its schedule and the state that the previous leader recorded, ignoring
+    /// retries.
     /// </summary>
     private (long At, DateTimeOffset? Occurrence) GetRegularRun(JobSchedule schedule)
     {
@@ -287,9 +289,9 @@ internal sealed class JobPlan
     }
 
     /// <summary>
-    /// Computes the next run. A period is measured from when the run was due, so delays do not accumulate. If a run
-    /// started more than half a period late, it is measured from that start, so runs are never less than half a period
-    /// apart.
+    /// Computes the job's next run. Its period is measured from when the previous run was due, so delays do not
+    /// accumulate. If that run started more than half a period late, the period is measured from its start, so runs are
+    /// never less than half a period apart.
     /// </summary>
     private (long At, DateTimeOffset? Occurrence) NextAfter(JobSchedule schedule, long startedAt, DateTimeOffset now)
     {
@@ -320,8 +322,9 @@ internal sealed class JobPlan
             TimeSpan.FromSeconds((timestamp - _clock.GetTimestamp()) / (double)_clock.TimestampFrequency);
 
     /// <summary>
-    /// Marks a run as interrupted because its leader stopped before recording the result. The count restarts for a
-    /// service that ran for a long time, which is unlikely to have caused the crash.
+    /// Marks a job's run as interrupted because its leader stopped before recording the result. The count of
+    /// interruptions restarts for a hosted service that ran for a long time, which is unlikely to have caused the
+    /// crash.
     /// </summary>
     private void MarkInterrupted()
     {

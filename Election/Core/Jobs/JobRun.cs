@@ -18,7 +18,8 @@ internal sealed class JobRun(
     public const string Stopped = "stopped";
     public const string Failed = "failed";
 
-    // Work that ignores its tokens may outlive its term, and the same job must never run concurrently in this process.
+    // A job that ignores its cancellation tokens may outlive its term, and it must never run twice concurrently in this
+    // process.
     private readonly SemaphoreSlim _runLock = new(1);
 
     public ILeaderJob Job => job;
@@ -29,10 +30,13 @@ internal sealed class JobRun(
 
     public bool IsRunning => _runLock.CurrentCount == 0;
 
-    /// <summary>The number of runs that have started on this node.</summary>
+    /// <summary>The number of runs of the job that have started on this node.</summary>
     public int StartedRuns { get; private set; }
 
-    /// <summary>Raised with the number of a run and its resulting state, after that state is written.</summary>
+    /// <summary>
+    /// Raised with the sequence number of a job's run and the resulting job state, after that state is written to the
+    /// ledger.
+    /// </summary>
     public event Action<int, JobState>? RunRecorded;
 
     public void NotifyRunRecorded(JobState state) => RunRecorded?.Invoke(StartedRuns, state);
@@ -40,7 +44,8 @@ internal sealed class JobRun(
     public void Dispose() => _runLock.Dispose();
 
     /// <summary>
-    /// Waits until no run from an earlier term is active, and blocks other runs until the returned action is invoked.
+    /// Waits until no run of the job from an earlier term is active, and blocks other runs until the returned action is
+    /// invoked.
     /// </summary>
     public async Task<Action> EnterAsync(CancellationToken stopping)
     {
@@ -54,7 +59,7 @@ internal sealed class JobRun(
     {
         var startedAt = clock.GetTimestamp();
         telemetry.JobStarted(Name);
-        // A service gets no span, because all of its work would end up in one trace that lasts for days.
+        // A hosted service gets no span, because all of its work would end up in one trace that lasts for days.
         using var span = Settings.Schedule.IsWhileLeading ? null : telemetry.StartJob(Name, leadership.Token);
         var limit = Settings.Retry.TimeLimit;
         using var timeout = limit is { } timeLimit ? new CancellationTokenSource(timeLimit.ForTimer(), clock) : null;
@@ -67,7 +72,8 @@ internal sealed class JobRun(
             var outcome = JobOutcome.Done;
             await threads.StartLongRunning(async () =>
             {
-                // Check again, because writing the state and starting the thread may have taken a long time.
+                // Check the leadership again, because writing the job's state and starting the thread may have taken a
+                // long time.
                 if (stopping.IsCancellationRequested || !leadership.IsTrusted)
                     throw new OperationCanceledException(stopping);
                 outcome = await job.RunAsync(new JobContext(leadership, ledger, report), runToken);
@@ -106,6 +112,6 @@ internal sealed class JobRun(
 }
 
 /// <param name="Outcome">One of the outcome constants of <see cref="JobRun"/>.</param>
-/// <param name="Duration">The duration of the run.</param>
+/// <param name="Duration">The duration of the job's run.</param>
 /// <param name="Text">The skip reason or error message.</param>
 internal readonly record struct JobResult(string Outcome, TimeSpan Duration, string? Text);

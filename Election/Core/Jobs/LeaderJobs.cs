@@ -12,10 +12,12 @@ internal sealed class LeaderJobs(
     private volatile IReadOnlyList<JobLane> _lanes = [];
     private volatile Leadership? _leadership;
 
-    /// <summary>Called when a run starts, or when all jobs are scheduled and none is due. Must not block.</summary>
+    /// <summary>
+    /// Called when a job starts to run, or when all jobs are scheduled and none is due. Must not block.
+    /// </summary>
     public Action<Leadership> OnJobsStarted { get; init; } = static _ => { };
 
-    /// <summary>Restricts the jobs until the host has started. Null admits all.</summary>
+    /// <summary>Restricts which jobs may run until the host has started. Null allows all.</summary>
     public JobAdmission? Admission { get; set; }
 
     /// <summary>All jobs in registration order.</summary>
@@ -25,8 +27,8 @@ internal sealed class LeaderJobs(
     public TimeProvider Clock => clock;
 
     /// <summary>
-    /// Requests a run, which follows the current one if the job is running. Returns false if this node does not lead,
-    /// is resigning or has no such job.
+    /// Requests a run of a job, which follows the current run if there is one. Returns false if this node does not
+    /// lead, is resigning or has no such job.
     /// </summary>
     public bool TryRun(string job) => _leadership is { StopReason: null } && _lanes.Any(lane => lane.TryRun(job));
 
@@ -51,7 +53,8 @@ internal sealed class LeaderJobs(
         using var subscription = Admission?.OnChange(once.Interrupt);
         while (true)
         {
-            // Read the admission before the run-once jobs catch up, so that no other job starts ahead of them.
+            // Read which jobs are admitted before the run-once jobs catch up, so that no other job starts ahead of
+            // them.
             var admitsAll = Admission?.AdmitsAll != false;
             var admitted = waiting.FindAll(w => Admission?.Admits(w.Name) != false);
             await once.CatchUpAsync(stopping);
@@ -88,7 +91,7 @@ internal sealed class LeaderJobs(
             }
             catch (Exception) when (!stopping.IsCancellationRequested)
             {
-                // The candidate logs the outage, and the term ends if the outage persists.
+                // The candidate logs the store outage, and the term ends if the outage persists.
                 await Task.Delay(retryPeriod, clock, stopping);
             }
         }

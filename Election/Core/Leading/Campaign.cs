@@ -27,24 +27,28 @@ internal sealed class Campaign
     }
 
     /// <summary>
-    /// Waits for a grant. Returns null if the attempt was canceled, or after the backoff if it failed.
+    /// Waits until the store grants the lease. Returns null if the attempt was canceled, or after the backoff if it
+    /// failed.
     /// </summary>
     public async Task<Grant?> TryAcquireAsync()
     {
         var startedAt = _context.Clock.GetTimestamp();
         using var span = _context.Telemetry.StartUntracedWait();
-        // Not disposed, because another thread may cancel it just as the request completes.
+        // The cancellation source is not disposed, because another thread may cancel it just as the acquire request
+        // completes.
         var attempt = new CancellationTokenSource();
         Interlocked.Exchange(ref _attempt, attempt);
         try
         {
-            // Checked after the source is published, so that a concurrent Stop is never missed.
+            // The stop flag is checked after the cancellation source is published, so that a concurrent Stop is never
+            // missed.
             if (IsStopped)
                 return null;
             using var accepted = _context.Health.IsUnsuitable ? AcceptUnlessRefused() : null;
             if (IsSuspended)
                 await Task.Delay(Timeout.InfiniteTimeSpan, _context.Clock, attempt.Token);
-            // The priority is also read after that, so a concurrent change is either seen here or restarts the attempt.
+            // The priority is read after the cancellation source is published, so a concurrent priority change is
+            // either seen here or restarts the attempt.
             var candidacy = CreateCandidacy();
             var requested = _context.StoreTime.Now;
             var grant =
@@ -79,8 +83,8 @@ internal sealed class Campaign
     }
 
     /// <summary>
-    /// Cancels the current attempt after a change of priority, because a store ranks a waiter by the priority with
-    /// which it joined the queue.
+    /// Cancels the current attempt to acquire the lease after a change of priority, because a store ranks a waiter by
+    /// the priority with which it joined the queue.
     /// </summary>
     public void Restart()
     {
@@ -98,7 +102,7 @@ internal sealed class Campaign
         Restart();
     }
 
-    /// <summary>Passes an observed state of the lease to the current attempt.</summary>
+    /// <summary>Passes an observed state of the lease to the current attempt to acquire it.</summary>
     public void Observe(Sighting sighting) => Volatile.Read(ref _candidacy)?.Saw(_context.StoreTime.ToStore(sighting));
 
     /// <summary>Waits until the time has passed or the campaign is stopped.</summary>
@@ -106,14 +110,19 @@ internal sealed class Campaign
 
     public bool IsStopped => _pause.IsStopped;
 
-    /// <summary>Cancels the current attempt or delay, and prevents further ones.</summary>
+    /// <summary>
+    /// Cancels the current attempt to acquire the lease or the retry delay, and prevents further ones.
+    /// </summary>
     public void Stop()
     {
         _pause.Stop();
         Volatile.Read(ref _attempt)?.Cancel();
     }
 
-    /// <summary>A follower's campaign has no result while it waits, so one that lasts counts as accepted.</summary>
+    /// <summary>
+    /// Clears the store's unsuitable flag if the campaign is not refused within the request timeout. A follower's
+    /// campaign has no other result while it waits.
+    /// </summary>
     private ITimer AcceptUnlessRefused() => _context.Clock.CreateTimer(
         static health => ((StoreHealth)health!).IsUnsuitable = false,
         _context.Health,
@@ -122,14 +131,17 @@ internal sealed class Campaign
 
     /// <summary>
     /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that
-    /// starts in the future or long before the campaign shows that it uses a different one.
+    /// starts in the future or long before the campaign shows that the store's clock differs from the candidate's.
     /// </summary>
     private bool UsesAnotherClock(Grant grant, long requestedAt) =>
         StoreCapabilities.Of(_context.Store).Clock is null &&
         (grant.AnchoredAt > _context.Clock.GetTimestamp() ||
             _context.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _context.Times.LeaseDuration);
 
-    /// <summary>Releases the lease, so that other nodes do not wait for it, and throws.</summary>
+    /// <summary>
+    /// Releases a lease that the store dated with a different clock, so that other nodes do not wait for it, and
+    /// throws.
+    /// </summary>
     private async Task RefuseAsync(Grant grant)
     {
         var (clock, leaseDuration) = (_context.Clock, _context.Times.LeaseDuration);
@@ -146,7 +158,8 @@ internal sealed class Campaign
     }
 
     /// <summary>
-    /// Creates the request for an attempt, with this node's current priority and all terms that it knows.
+    /// Creates the request for an attempt to acquire the lease, with this node's current priority and all terms that it
+    /// knows.
     /// </summary>
     private Candidacy CreateCandidacy()
     {
@@ -161,11 +174,12 @@ internal sealed class Campaign
             IsForMigrations = node.Purpose == CandidatePurpose.Migrations,
         };
         var before = Interlocked.Exchange(ref _candidacy, candidacy);
-        // Copied after the candidacy is published, so that no observation is missed in between.
+        // The observed terms are copied after the candidacy is published, so that no observation of the lease is missed
+        // in between.
         candidacy.SawToken(_observer.HighestTerm);
         if (_observer.LastHeld is { } held)
             candidacy.Saw(_context.StoreTime.ToStore(held));
-        // The previous attempt may have learned of renewals while the observer was disconnected.
+        // The previous acquire attempt may have learned of renewals while the lease observer was disconnected.
         candidacy.Remember([.. _observer.KnownTerms.Select(_context.StoreTime.ToStore), .. before?.KnownTerms ?? []]);
         return candidacy;
     }

@@ -16,10 +16,11 @@ internal sealed class CandidateLifetime(
     /// <summary>A successor is elected within this many retry periods.</summary>
     private const int SuccessionPeriods = 2;
 
-    // Also the lock for starting and stopping.
+    // This cancellation source is also the lock for starting and stopping the candidate.
     private readonly CancellationTokenSource _stopping = new();
 
-    // Kept only until the start, because callbacks and work may be added to the options until then.
+    // The options are kept only until the candidate starts, because callbacks and leader work may be added to them
+    // until then.
     private ElectionOptions? _options = options;
     private Task _observing = Task.CompletedTask;
     private Task _heartbeats = Task.CompletedTask;
@@ -37,7 +38,9 @@ internal sealed class CandidateLifetime(
             $"The candidate {context.Node.Id} of election '{context.Election}' was already started or stopped. " +
             "Create a new candidate.");
 
-    /// <summary>Starts the candidate and admits all work. Returns false if it was already started or stopped.</summary>
+    /// <summary>
+    /// Starts the candidate and allows all leader work to run. Returns false if it was already started or stopped.
+    /// </summary>
     public bool TryStart()
     {
         lock (_stopping)
@@ -106,7 +109,8 @@ internal sealed class CandidateLifetime(
 
     public Task StopAsync()
     {
-        // All callers share one stop. Otherwise a second caller could dispose the store while the first one releases.
+        // All callers share one stop operation. Otherwise a second caller could dispose the store while the first is
+        // still releasing the lease.
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_stopping)
         {
@@ -162,7 +166,10 @@ internal sealed class CandidateLifetime(
         }
     }
 
-    /// <summary>The wait is bounded, so that a store that ignores cancellation cannot block shutdown.</summary>
+    /// <summary>
+    /// Waits for the candidate's loops for at most one lease duration, so that a store that ignores cancellation cannot
+    /// block shutdown.
+    /// </summary>
     private async Task WaitForLoopsAsync()
     {
         var limit = context.Times.LeaseDuration;

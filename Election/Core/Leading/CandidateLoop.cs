@@ -61,7 +61,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     /// <summary>Adds work that runs in each term. Must be called before the candidate starts.</summary>
     public void AddWork(Func<Leadership, Task> work) => (_addedWork ??= []).Add(work);
 
-    /// <summary>Runs until <see cref="StopAsync"/> is called.</summary>
+    /// <summary>Campaigns and leads until <see cref="StopAsync"/> is called.</summary>
     /// <param name="applicationWork">The application's <see cref="ElectionOptions.WhileLeading"/> functions.</param>
     /// <param name="workload">Describes work that overruns the drain limit.</param>
     public async Task RunAsync(IReadOnlyList<Func<Leadership, Task>> applicationWork, ICandidateWorkload workload)
@@ -136,7 +136,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
     void ILeadershipOwner.OnEnded(Leadership leadership, LossReason reason, DateTimeOffset at)
     {
-        // A grant that arrived too late was never published, so neither is its end.
+        // If the lease was granted too late, the leadership was never published, so neither is its end.
         if (LoopOf(leadership) is not { } term)
             return;
         Observer.OnOwnTermEnded(leadership.Token, leadership.EndedAtTimestamp);
@@ -176,7 +176,8 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         {
             StartedAt = succession.LeadingSince,
             LeaderlessBefore = succession.Leaderless,
-            // Only leader work reads this, and a process may have thousands of elections without any.
+            // Only leader work reads the details of the previous term, and a process may have thousands of elections
+            // without any.
             Succession = hasWork ? succession : Succession.None,
         };
         var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat, workload);
@@ -187,11 +188,13 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             return null;
         }
 
-        // StopAsync sets its flag and then reads the term. With a barrier on both sides, one of them sees the other.
+        // StopAsync sets the stop flag and then reads the current term, and this method does the reverse. With a memory
+        // barrier on both sides, at least one sees the other's write.
         Node.SetLeaderLoop(term);
         if (_campaign.IsStopped)
             term.Resign(LossReason.Stopped);
-        // The connection may have closed while the grant was in flight, when there was no term to notify yet.
+        // The store connection may have closed while the lease grant was in flight, when there was no term to notify
+        // yet.
         if (Node.IsTermInDoubt)
             term.Doubt();
         _events.BecameLeader(leadership);
@@ -225,7 +228,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         }
         catch (Exception)
         {
-            // The same application code threw again, and there is no other way to report it.
+            // The application's logger or listener threw as well, so the campaign failure cannot be reported.
         }
 
         Node.SetLeaderLoop(null);

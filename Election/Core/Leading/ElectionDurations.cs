@@ -14,7 +14,7 @@ internal sealed record ElectionDurations(
     /// <summary>The length of the trust window, counted from when a confirmed request was sent.</summary>
     public TimeSpan TrustDuration => LeaseDuration - Margin;
 
-    /// <summary>The maximum time that a wait goes without reading the clock.</summary>
+    /// <summary>The maximum time that a waiting loop goes without reading the clock.</summary>
     public TimeSpan ClockCheckInterval => LeaseDuration / 10;
 
     /// <summary>How early a renewal or a heartbeat may be sent, to batch it with those of other elections.</summary>
@@ -27,7 +27,8 @@ internal sealed record ElectionDurations(
         LeaseDuration < TimeSpan.FromSeconds(1) ? TimeSpan.FromSeconds(1) : LeaseDuration;
 
     /// <summary>
-    /// Reuses the previous instance if it is equal, because the elections of a process usually share their durations.
+    /// Computes the durations, and reuses the previously returned instance if it is equal, because the elections of a
+    /// process usually share their durations.
     /// </summary>
     public static ElectionDurations From(ElectionOptions options)
     {

@@ -1,6 +1,8 @@
 namespace AspireElection;
 
-/// <summary>Lets the work layer take part in a candidate's lifetime, without the election knowing about jobs.</summary>
+/// <summary>
+/// Lets jobs and migrations take part in a candidate's lifetime, without the election code depending on them.
+/// </summary>
 internal interface ICandidateWorkload
 {
     /// <summary>Wraps application work, so that it waits for whatever must finish first in a term.</summary>

@@ -7,7 +7,7 @@ internal interface ILeadershipOwner
     Task ResignAsync(Leadership leadership);
 
     /// <summary>
-    /// Called once, after the trust window has closed and before the leadership's tokens are canceled.
+    /// Called once, after the trust window has closed and before the leadership's cancellation tokens are canceled.
     /// </summary>
     void OnEnded(Leadership leadership, LossReason reason, DateTimeOffset at);
 }

@@ -51,8 +51,8 @@ internal sealed class LeaderLoop : IClockJumpListener
     public Leadership Leadership { get; }
 
     /// <summary>
-    /// Whether a release follows the end of the leadership. The heartbeat that reports the end is then deferred until
-    /// after it.
+    /// Whether the lease is released after the leadership ends. The heartbeat that reports the end is then deferred
+    /// until after the release.
     /// </summary>
     public bool IsReleasing => _isReleasing;
 
@@ -62,7 +62,7 @@ internal sealed class LeaderLoop : IClockJumpListener
     /// <summary>The timestamp at which the term started.</summary>
     public long StartedAt { get; }
 
-    /// <summary>The timestamp of the loop's last iteration.</summary>
+    /// <summary>The timestamp of the leader loop's last iteration.</summary>
     public long LastIterationAt => Volatile.Read(ref _lastIterationAt);
 
     /// <summary>Renews immediately, because the store or the clock suggests that the lease may be lost.</summary>
@@ -76,7 +76,7 @@ internal sealed class LeaderLoop : IClockJumpListener
     public void Resign(LossReason reason)
     {
         Interlocked.CompareExchange(ref _resignReason, (int)reason, -1);
-        // Wake the loop even if it is already draining, because it may be waiting for this caller to dispose the
+        // Wake the leader loop even if it is already draining, because it may be waiting for this caller to dispose the
         // leadership.
         _wake.Set();
     }
@@ -129,7 +129,7 @@ internal sealed class LeaderLoop : IClockJumpListener
                 await RenewIfDueAsync(isDue: !wasWoken);
             }
 
-            // This loop may notice the expiry before the deadline thread does.
+            // The leader loop may notice that the trust window has expired before the deadline thread does.
             if (!Leadership.IsTrusted)
                 Leadership.End(LossReason.Expired);
             else if (ResignReason is { } reason)
@@ -149,7 +149,8 @@ internal sealed class LeaderLoop : IClockJumpListener
     }
 
     /// <summary>
-    /// Signals the work to stop, renews until it has finished or the drain limit has passed, and releases.
+    /// Signals the leader work to stop, renews until it has finished or the drain limit has passed, and releases the
+    /// lease.
     /// </summary>
     private async Task DrainAndReleaseAsync(LossReason reason)
     {
@@ -200,7 +201,7 @@ internal sealed class LeaderLoop : IClockJumpListener
         try
         {
             using var limit = new CancellationTokenSource(Times.RenewPeriod, Clock);
-            // The timeout applies even if the store ignores its token, so that the loop can retry.
+            // The timeout applies even if the store ignores its cancellation token, so that the renewal can be retried.
             var result = await _context.Store.RenewAsync(Leadership.Term, Times.LeaseDuration, limit.Token)
                 .WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
             _context.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), null);
@@ -240,7 +241,7 @@ internal sealed class LeaderLoop : IClockJumpListener
     {
         try
         {
-            // Shutdown waits only briefly. If the store hangs, the lease expires anyway.
+            // Shutdown waits only briefly for the release. If the store hangs, the lease expires anyway.
             await ReleaseWithinAsync(
                 ResignReason == LossReason.Stopped && Times.LeaseDuration > ShortReleaseTimeout
                     ? ShortReleaseTimeout
@@ -255,9 +256,9 @@ internal sealed class LeaderLoop : IClockJumpListener
     }
 
     /// <summary>
-    /// Releases after the term has expired or was lost. The store may still hold the lease, if a renewal was applied
-    /// and its response lost, and other nodes should not wait for that. The timeout is short, because the store is
-    /// probably unavailable and the next campaign waits for this.
+    /// Releases the lease after the term has expired or was lost. The store may still hold the lease, if a renewal was
+    /// applied and its response lost, and other nodes should not wait for it to expire. The timeout is short, because
+    /// the store is probably unavailable and the next campaign waits for this release.
     /// </summary>
     private async Task ReleaseEndedTermAsync()
     {
@@ -281,8 +282,8 @@ internal sealed class LeaderLoop : IClockJumpListener
         _context.Threads.Start(() => RunWorkAsync(whileLeading));
 
     /// <summary>
-    /// Starts each function separately. Otherwise one that throws or blocks before its first await would prevent the
-    /// others from starting, or let the lease be released while they still run.
+    /// Starts each leader work function separately. Otherwise one that throws or blocks before its first await would
+    /// prevent the others from starting, or let the lease be released while they still run.
     /// </summary>
     private Task RunWorkAsync(IReadOnlyList<Func<Leadership, Task>> whileLeading) =>
         Task.WhenAll(whileLeading.Select(work => _context.Threads.Start(() => RunAsync(work))));
@@ -304,8 +305,8 @@ internal sealed class LeaderLoop : IClockJumpListener
     }
 
     /// <summary>
-    /// Waits for the work, because a new term could otherwise run the same job twice on this node. The wait is bounded,
-    /// so that work that ignores its token cannot keep the node out of the election forever.
+    /// Waits for the leader work, because a new term could otherwise run the same job twice on this node. The wait is
+    /// bounded, so that work that ignores its cancellation token cannot keep the node out of the election forever.
     /// </summary>
     private async Task AwaitWorkAsync()
     {
@@ -316,7 +317,7 @@ internal sealed class LeaderLoop : IClockJumpListener
         var limit = Clock.After(Times.DrainLimit + Times.LeaseDuration);
         while (!_work.IsCompleted && Clock.GetTimestamp() < limit)
         {
-            // Report progress, so that the health check does not mistake this wait for a hang.
+            // Record a loop iteration, so that the health check does not mistake the wait for leader work for a hang.
             Volatile.Write(ref _lastIterationAt, Clock.GetTimestamp());
             await _wake.WaitUntilAsync(
                 Math.Min(_reportedOverrun ? limit : drainEndsAt, Clock.After(Times.LeaseDuration)));
@@ -342,7 +343,8 @@ internal sealed class LeaderLoop : IClockJumpListener
         TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     /// <summary>
-    /// Renews immediately, because the pause that made the clocks diverge may have outlasted the lease.
+    /// Renews immediately after a clock jump, because the pause that made the clocks diverge may have outlasted the
+    /// lease.
     /// </summary>
     void IClockJumpListener.OnClockJumped(TimeSpan offset)
     {

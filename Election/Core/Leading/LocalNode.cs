@@ -52,7 +52,10 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
 
     public Leader AsLeader(Leadership own) => new(id.NodeId, id.Incarnation, AddressOrNull(), own.Token, own.Since);
 
-    /// <summary>The next heartbeat reports an address function that throws; reading the status must not fail.</summary>
+    /// <summary>
+    /// Returns null if the application's address function throws, because reading the status must not fail. The next
+    /// heartbeat reports the exception.
+    /// </summary>
     private string? AddressOrNull()
     {
         try

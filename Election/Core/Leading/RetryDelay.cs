@@ -5,7 +5,8 @@ namespace AspireElection;
 /// <summary>The backoff of a loop after a failure, which grows from one retry period to one lease duration.</summary>
 internal sealed class RetryDelay(ElectionContext context)
 {
-    // Created on first use, because a process may have thousands of elections that never fail.
+    // The backoff and the wake signal are created on first use, because a process may have thousands of elections that
+    // never fail.
     private Backoff? _backoff;
     private WakeSignal? _wake;
     private volatile bool _isStopped;

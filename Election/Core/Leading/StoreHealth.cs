@@ -17,7 +17,10 @@ internal sealed class StoreHealth(ElectionContext context)
     private volatile bool _refusesHeartbeats;
     private volatile bool _isUnsuitable;
 
-    /// <summary>Whether the last campaign was refused. Successful heartbeats do not end that outage.</summary>
+    /// <summary>
+    /// Whether the last campaign was refused because the store cannot host leases safely. Successful heartbeats do not
+    /// end that outage.
+    /// </summary>
     public bool IsUnsuitable { get => _isUnsuitable; set => _isUnsuitable = value; }
 
     /// <summary>A one-line description of the current error, or null while the store is available.</summary>
@@ -40,12 +43,12 @@ internal sealed class StoreHealth(ElectionContext context)
         }
     }
 
-    /// <summary>The timestamp of the last failure, or <see cref="long.MinValue"/> if there was none.</summary>
+    /// <summary>The timestamp of the last store failure, or <see cref="long.MinValue"/> if there was none.</summary>
     public long FailedAt => Interlocked.Read(ref _failedAt);
 
     /// <summary>
-    /// Whether a response is overdue, given that a heartbeat is sent at least once per lease duration. Without this
-    /// check, a frozen server would appear available until that heartbeat timed out.
+    /// Whether a response from the store is overdue, given that a heartbeat is sent at least once per lease duration.
+    /// Without this check, a frozen server would appear available until that heartbeat timed out.
     /// </summary>
     private bool IsOverdue =>
         context.Clock.GetElapsedTime(_lastSuccessAt) > context.Times.LeaseDuration + context.Times.RetryPeriod;
@@ -68,8 +71,8 @@ internal sealed class StoreHealth(ElectionContext context)
     }
 
     /// <summary>
-    /// Counts a read as a success, unless heartbeats are refused: a replica or a server with a full disk still serves
-    /// reads.
+    /// Counts a successful read as proof that the store is available, unless it refuses heartbeats: a replica or a
+    /// server with a full disk still serves reads.
     /// </summary>
     public void RecordRead()
     {

@@ -6,18 +6,21 @@ namespace AspireElection;
 /// </summary>
 internal sealed class TrustWindow(TimeProvider clock, long until)
 {
-    // Once closed, this holds the bitwise complement of the closing time, which is negative, unlike any timestamp.
+    // Once the trust window is closed, this field holds the bitwise complement of the closing time, which is negative,
+    // unlike any timestamp.
     private long _until = until;
 
-    /// <summary>The timestamp at which the window ends, or <see cref="long.MinValue"/> once it is closed.</summary>
+    /// <summary>
+    /// The timestamp at which the trust window ends, or <see cref="long.MinValue"/> once it is closed.
+    /// </summary>
     public long Until => Volatile.Read(ref _until) is >= 0 and var until ? until : long.MinValue;
 
     /// <summary>
-    /// The timestamp at which the window was closed or expired, or null until a caller has closed it.
+    /// The timestamp at which the trust window was closed or expired, or null until a caller has closed it.
     /// </summary>
     public long? EndedAt => Volatile.Read(ref _until) is < 0 and var ended ? ~ended : null;
 
-    /// <summary>Whether the window is open at this instant. Reads the clock once and does not allocate.</summary>
+    /// <summary>Whether the trust window is open at this instant. Reads the clock once and does not allocate.</summary>
     public bool IsOpen
     {
         get
@@ -28,15 +31,15 @@ internal sealed class TrustWindow(TimeProvider clock, long until)
                 var until = Volatile.Read(ref _until);
                 if (now < until)
                     return true;
-                // The first caller that sees the expiry closes the window. Otherwise a concurrent renewal could make a
-                // later check return true again.
+                // The first caller that sees the expiry closes the trust window. Otherwise a concurrent renewal could
+                // make a later check return true again.
                 if (until < 0 || Interlocked.CompareExchange(ref _until, ~until, until) == until)
                     return false;
             }
         }
     }
 
-    /// <summary>Extends the window. Returns false if it closed before the confirmation arrived.</summary>
+    /// <summary>Extends the trust window. Returns false if it closed before the renewal was confirmed.</summary>
     public bool Extend(long newUntil)
     {
         while (IsOpen)
@@ -51,13 +54,13 @@ internal sealed class TrustWindow(TimeProvider clock, long until)
         return false;
     }
 
-    /// <summary>Closes the window immediately.</summary>
+    /// <summary>Closes the trust window immediately.</summary>
     public void Close()
     {
         while (IsOpen)
         {
             var until = Volatile.Read(ref _until);
-            // If it is already closed, keep the earlier closing time.
+            // If the trust window is already closed, keep the earlier closing time.
             if (until < 0 || Interlocked.CompareExchange(ref _until, ~clock.GetTimestamp(), until) == until)
                 return;
         }

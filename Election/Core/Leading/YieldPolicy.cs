@@ -10,8 +10,8 @@ internal sealed class YieldPolicy(
 {
     /// <summary>Whether a live candidate has a strictly higher priority.</summary>
     /// <remarks>
-    /// Always false during the first lease duration of a term. That candidate may have just resigned and not be
-    /// campaigning yet, and leadership would then move back and forth.
+    /// Always false during the first lease duration of a term. The higher-priority candidate may have just resigned and
+    /// not be campaigning yet, and leadership would then move back and forth.
     /// </remarks>
     public bool HasPreferredCandidate(LeaderLoop leaderLoop, int priority) =>
         clock.GetElapsedTime(leaderLoop.StartedAt) > times.LeaseDuration + times.RetryPeriod &&

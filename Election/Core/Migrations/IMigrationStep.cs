@@ -2,26 +2,30 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Migrations;
 
-/// <summary>One call of <c>AddMigrations</c> or <c>AddSqlMigrations</c>.</summary>
+/// <summary>The migration step that one call of <c>AddMigrations</c> or <c>AddSqlMigrations</c> adds.</summary>
 internal interface IMigrationStep
 {
-    /// <summary>Identifies what this build would apply.</summary>
+    /// <summary>Identifies the migrations that this build would apply.</summary>
     string Version { get; }
 
     /// <summary>
-    /// The step's name if it is skipped after its version has succeeded. Null if the database decides.
+    /// The migration step's name, if it is skipped after its version has succeeded. Null if the database decides what
+    /// is pending.
     /// </summary>
     string? VersionedName { get; }
 
-    /// <summary>Why the step can never run in this process, or null.</summary>
+    /// <summary>Why the migration step can never run in this process, or null.</summary>
     string? SkipReason { get; }
 
     /// <summary>
-    /// Checks the database without changing it. Null if only a run can show whether anything is pending.
+    /// Checks the database for pending migrations without changing it. Null if only running the step can show whether
+    /// any are pending.
     /// </summary>
     Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken);
 
-    /// <summary>Throws if the step would refuse to run, so that the steps before it are not applied either.</summary>
+    /// <summary>
+    /// Throws if the migration step would refuse to run, so that the steps before it are not applied either.
+    /// </summary>
     Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <param name="context">The job context, whose term is that of the migration lease.</param>

@@ -44,7 +44,8 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     }
 
     /// <summary>
-    /// On a first deployment all candidates have the same migrations, so a change of leader would not help.
+    /// Whether a leader whose migrations failed should yield. On a first deployment all candidates have the same
+    /// migrations, so a change of leader would not help.
     /// </summary>
     private async Task<bool> ShouldYieldAsync(CancellationToken cancellationToken) =>
         (await migrator.Reader.ReadAsync(null, cancellationToken)).Job.Versions is { Count: > 0 } versions &&
@@ -61,8 +62,8 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     }
 
     /// <summary>
-    /// Nodes of earlier releases read only the main ledger. Without the mirror they repeat the migrations, which is
-    /// safe, so a failure is only logged.
+    /// Copies the migrations' success to the main ledger, the only one that nodes of earlier releases read. Without the
+    /// copy they repeat the migrations, which is safe, so a failure is only logged.
     /// </summary>
     private Task MirrorAsync(Leadership leadership, MigrationRecord record)
     {

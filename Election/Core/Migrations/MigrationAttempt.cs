@@ -6,10 +6,12 @@ namespace AspireElection.Migrations;
 /// <summary>
 /// One attempt to migrate: acquires the migration lease, runs the steps, records the result and releases the lease.
 /// </summary>
-/// <param name="migrator">The owner of the job.</param>
-/// <param name="isShared">Whether a record shows a run by another node that makes this attempt unnecessary.</param>
-/// <param name="repeatsAll">Whether versioned steps that have succeeded run again.</param>
-/// <param name="log">Receives the reasons for waiting.</param>
+/// <param name="migrator">The migrator that owns the <c>migrations</c> job.</param>
+/// <param name="isShared">
+/// Whether a migration record shows a run by another node that makes this attempt unnecessary.
+/// </param>
+/// <param name="repeatsAll">Whether versioned migration steps that have succeeded run again.</param>
+/// <param name="log">Logs why the migration attempt is waiting.</param>
 internal sealed class MigrationAttempt(
     Migrator migrator, Func<MigrationRecord, bool> isShared, bool repeatsAll, WaitLog log)
 {
@@ -46,7 +48,8 @@ internal sealed class MigrationAttempt(
 
     private async Task MigrateAsync(Leadership leadership)
     {
-        // The candidate campaigns again if it loses the lease, but a new attempt must wait for the backoff.
+        // The candidate campaigns again if it loses the migration lease, but a new migration attempt must wait for the
+        // backoff.
         if (Interlocked.Exchange(ref _hasLease, 1) == 1)
             return;
         const string Interrupted = "the migration lease was lost";

@@ -5,9 +5,9 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Migrations;
 
 /// <summary>A secondary election in the same store, whose lease a process holds while it migrates.</summary>
-/// <param name="name">The name of this election.</param>
+/// <param name="name">The name of the migration election.</param>
 /// <param name="node">The candidate in the main election.</param>
-/// <param name="options">The options of that candidate.</param>
+/// <param name="options">The options of the candidate in the main election.</param>
 internal sealed class MigrationElection(string name, Candidate node, ElectionOptions options)
 {
     private const string Suffix = ".migrations";
@@ -29,7 +29,9 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
         return election[..Math.Min(election.Length, MaxNameLength - ending.Length)] + ending;
     }
 
-    /// <summary>Creates a candidate for one attempt, without the application's callbacks, work or priority.</summary>
+    /// <summary>
+    /// Creates a candidate for one migration attempt, without the application's callbacks, work or priority.
+    /// </summary>
     public Candidate CreateCandidate()
     {
         var context = node.Context;
@@ -44,7 +46,8 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             DrainLimit = context.Times.DrainLimit,
             NodeTimeout = options.NodeTimeout,
             FailoverOnProcessExit = options.FailoverOnProcessExit,
-            // Only the stricter choice carries over: a Redis connection reset should not interrupt a migration.
+            // The migration election inherits FailoverOnDisconnect only if it is false: a Redis connection reset should
+            // not interrupt a migration.
             FailoverOnDisconnect = options.FailoverOnDisconnect == false ? false : null,
         };
         var candidate = new Candidate(
@@ -61,8 +64,8 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
     }
 
     /// <summary>
-    /// Suppresses informational messages, because a second "became leader" in the log would look like a change of
-    /// leader.
+    /// Suppresses the migration election's informational messages, because a second "became leader" in the log would
+    /// look like a change of leader.
     /// </summary>
     private sealed class WarningsOnlyLogger(ILogger logger) : ILogger
     {

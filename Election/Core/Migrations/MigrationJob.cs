@@ -11,7 +11,10 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
 
     public string Name => JobName;
 
-    /// <summary>A single step keeps its own version, which is what earlier releases record and compare.</summary>
+    /// <summary>
+    /// With a single migration step, the job has that step's version, which is what earlier releases record and
+    /// compare.
+    /// </summary>
     public JobSchedule Schedule { get; } = JobSchedule.Once(steps is [var only]
         ? only.Version
         : Convert.ToHexStringLower(
@@ -22,15 +25,18 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
 
     public string Version => Schedule.Version!;
 
-    /// <summary>Why no step can run in this process, or null.</summary>
+    /// <summary>Why no migration step can run in this process, or null.</summary>
     public string? SkipReason => steps.All(step => step.SkipReason is not null) ? steps[0].SkipReason : null;
 
     /// <summary>
-    /// The record that the next run starts from, and whether that run repeats versioned steps that have succeeded.
+    /// The migration record that the next run starts from, and whether that run repeats versioned migration steps that
+    /// have succeeded.
     /// </summary>
     public (MigrationRecord Record, bool RepeatsAll) NextRun { get; set; }
 
-    /// <summary>True if nothing is pending, false if something is, and null if only a run can show it.</summary>
+    /// <summary>
+    /// True if no migration is pending, false if one is, and null if only running the steps can show it.
+    /// </summary>
     public async Task<bool?> IsUpToDateAsync(MigrationRecord record, CancellationToken cancellationToken)
     {
         bool? all = true;
@@ -47,7 +53,7 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
             return JobOutcome.Skipped(reason);
         var (record, repeatsAll) = NextRun;
         var succeeded = record.Steps;
-        // The first step checks itself as it runs.
+        // The first migration step checks itself as it runs, so only the later steps are checked in advance.
         foreach (var later in steps.Skip(1))
             await later.CheckAsync(steps, stopping);
         foreach (var (index, step) in steps.Index())
@@ -60,7 +66,7 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
                     stopping);
             if (step.VersionedName is null)
                 continue;
-            // Recorded immediately, so that a later step that fails does not cause this one to be repeated.
+            // Each migration step's success is recorded immediately, so that it is not repeated if a later step fails.
             succeeded = JobRecord.Recent([.. succeeded, IdOf(step)]);
             await context.Ledger.WriteAsync(
                 context.Term, MigrationRecord.StepsKey, JobRecord.ToJson(succeeded), context.Leadership.Lost);
@@ -70,8 +76,8 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
     }
 
     /// <summary>
-    /// Earlier releases had one step and recorded only its version. Among several steps, only an unambiguous match
-    /// inherits that success.
+    /// Earlier releases had one migration step and recorded only its version. Among several steps, only one that alone
+    /// has that version inherits the success.
     /// </summary>
     private bool HasSucceeded(IMigrationStep step, MigrationRecord record) =>
         record.Steps.Contains(IdOf(step)) || (steps.Count == 1

@@ -8,13 +8,13 @@ namespace AspireElection.Migrations;
 /// <param name="context">The context of the main election.</param>
 /// <param name="migrationElection">The name of the migration election.</param>
 /// <param name="version">The version of this build's migrations.</param>
-/// <param name="database">The store, or null if it has no database that this node may create.</param>
+/// <param name="database">The election's store, or null if it has no database that this node may create.</param>
 internal sealed class MigrationReader(
     ElectionContext context, string migrationElection, string version, IDatabaseStore? database)
 {
     private readonly TaskCompletionSource _recorded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when this build's version is known to have succeeded.</summary>
+    /// <summary>Completes when this build's migration version is known to have succeeded.</summary>
     public Task Recorded => _recorded.Task;
 
     public void MarkRecorded() => _recorded.TrySetResult();

@@ -9,9 +9,9 @@ namespace AspireElection.Migrations;
 /// term would fence the leader out of the main ledger. The main ledger holds the runs of earlier releases and the
 /// successes that a leader mirrors for those releases.
 /// </summary>
-/// <param name="Main">The job in the main ledger.</param>
-/// <param name="Own">The job in the migration election's ledger.</param>
-/// <param name="Steps">The versioned steps that succeeded.</param>
+/// <param name="Main">The record of the <c>migrations</c> job in the main ledger.</param>
+/// <param name="Own">The record of the <c>migrations</c> job in the migration election's ledger.</param>
+/// <param name="Steps">The versioned migration steps that succeeded.</param>
 internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyList<string> Steps)
 {
     public const string StepsKey = Key + "/steps";
@@ -20,7 +20,9 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
 
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The newer of the two records, with the versions of both.</summary>
+    /// <summary>
+    /// The newer of the job records in the main ledger and the migration ledger, with the succeeded versions of both.
+    /// </summary>
     public JobRecord Job { get; } = (Own.State is null || Main.State?.LastRun > Own.State.LastRun ? Main : Own) with
     {
         Versions = JobRecord.Recent([.. Main.Versions, .. Own.Versions]),
@@ -29,7 +31,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     /// <summary>The term of the last run that began under the migration lease, or 0.</summary>
     public long LastTerm => Own.State?.LastTerm ?? 0;
 
-    /// <summary>Whether a run of the version that began after the given term has succeeded.</summary>
+    /// <summary>Whether a migration to the given version that began after the given term has succeeded.</summary>
     public bool HasSucceededSince(long term, string version) => Own.Runs.Any(run =>
         run.Term > term && run.Outcome == JobRun.Done && run.Version == version &&
         (LastTerm != run.Term || Own.State?.State != "running"));
@@ -39,11 +41,11 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     /// </summary>
     public bool IsComplete { get; private init; }
 
-    /// <param name="ledger">The store.</param>
-    /// <param name="election">The main election.</param>
-    /// <param name="migrationElection">The migration election.</param>
+    /// <param name="ledger">The store that holds the ledgers of both elections.</param>
+    /// <param name="election">The name of the main election.</param>
+    /// <param name="migrationElection">The name of the migration election.</param>
     /// <param name="holdsLease">
-    /// Whether the caller holds the migration lease. The record is then always complete.
+    /// Whether the caller holds the migration lease. The migration record is then always complete.
     /// </param>
     /// <param name="cancellationToken">Cancels the read.</param>
     public static async Task<MigrationRecord> ReadAsync(

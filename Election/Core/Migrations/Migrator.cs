@@ -27,7 +27,7 @@ internal sealed class Migrator
     private volatile bool _hasFailed;
 
     /// <param name="node">The candidate in the main election.</param>
-    /// <param name="job">The steps.</param>
+    /// <param name="job">The job that runs the migration steps.</param>
     /// <param name="election">Provides the migration lease.</param>
     /// <param name="database">The store, if its database may be missing on a first start.</param>
     public Migrator(Candidate node, MigrationJob job, MigrationElection election, IDatabaseStore? database)
@@ -46,20 +46,20 @@ internal sealed class Migrator
     public string Version => _job.Version;
 
     /// <summary>
-    /// Completes when this build's version has succeeded on any node, at any time. The leader's other work waits for
-    /// it.
+    /// Completes when this build's migration version has succeeded on any node, at any time. The leader's other work
+    /// waits for it.
     /// </summary>
     public Task Recorded => Reader.Recorded;
 
     /// <summary>Completes when this process knows the database to be up to date.</summary>
     public Task Succeeded => _succeeded.Task;
 
-    /// <summary>Whether an attempt of this process has failed.</summary>
+    /// <summary>Whether a migration attempt of this process has failed.</summary>
     public bool HasFailed => _hasFailed;
 
     /// <summary>
-    /// Reads the record ahead of a failover. This also creates the store's database on a first start, without which no
-    /// leader could be elected.
+    /// Reads the migration record ahead of a failover. This also creates the store's database on a first start, without
+    /// which no leader could be elected.
     /// </summary>
     public void Prepare() =>
         _ = DetachedTask.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
@@ -78,7 +78,9 @@ internal sealed class Migrator
     /// Migrates for a waiting caller. The node does not campaign during the wait, because it could not work as the
     /// leader. After a canceled wait, it campaigns again only once its version has succeeded.
     /// </summary>
-    /// <param name="mustCheckDatabase">False if a recorded success is enough.</param>
+    /// <param name="mustCheckDatabase">
+    /// False if a successful migration recorded in the ledger is enough, without checking the database.
+    /// </param>
     /// <param name="cancellationToken">Cancels the wait, but not the migrations.</param>
     public async Task WaitAsync(bool mustCheckDatabase, CancellationToken cancellationToken)
     {
@@ -96,14 +98,14 @@ internal sealed class Migrator
         }
     }
 
-    /// <summary>Runs all steps now, or after the current attempt.</summary>
+    /// <summary>Runs all migration steps now, or after the current attempt.</summary>
     public void RunAgain()
     {
         Volatile.Read(ref _runAgain).TrySetResult();
         Start();
     }
 
-    /// <summary>Cancels the current attempt and releases the lease.</summary>
+    /// <summary>Cancels the current migration attempt and releases the migration lease.</summary>
     public async Task StopAsync()
     {
         await _stopping.CancelAsync();
@@ -121,7 +123,7 @@ internal sealed class Migrator
     public Backoff CreatePollBackoff() =>
         new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
 
-    /// <summary>Runs the steps and records the run, under the migration lease.</summary>
+    /// <summary>Runs the migration steps and records the run, under the migration lease.</summary>
     public Task<JobResult> RunJobAsync(Leadership leadership, MigrationRecord record, bool repeatsAll)
     {
         _job.NextRun = (record, repeatsAll);
@@ -161,7 +163,8 @@ internal sealed class Migrator
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            // Fail the waiters, which would otherwise wait forever for a loop that has ended.
+            // Fail the callers that wait for the migrations, which would otherwise wait forever for a loop that has
+            // ended.
             _succeeded.TrySetException(exception);
         }
     }
@@ -172,7 +175,8 @@ internal sealed class Migrator
         var record = await Reader.ReadAsync(log, stopping);
         if (!_runAgain.Task.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
             return;
-        // A run that started earlier proves nothing, because the database may have been replaced since.
+        // A migration run that started before this point proves nothing, because the database may have been replaced
+        // since.
         var baseline = record.IsComplete ? record.LastTerm : long.MaxValue;
         var repeatsAll = false;
         for (var failures = 1; ; failures++)
@@ -202,8 +206,9 @@ internal sealed class Migrator
     }
 
     /// <summary>
-    /// Returns true if nothing is pending, so that the node neither acquires the lease nor waits for another build's
-    /// migration. After a failed or interrupted run it returns false, so that a rollback clears that state.
+    /// Returns true if no migration is pending, so that the node neither acquires the migration lease nor waits for
+    /// another build's migration. After a failed or interrupted run it returns false, so that a rollback clears that
+    /// state.
     /// </summary>
     private async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
     {

@@ -8,11 +8,12 @@ namespace AspireElection;
 /// </summary>
 /// <param name="FreeAt">When the lease, or its reservation for another candidate, expires.</param>
 /// <param name="LostUntil">See <see cref="Candidacy.LostUntil"/>.</param>
-/// <param name="Ahead">The number of candidates that try before this one.</param>
+/// <param name="Ahead">The number of candidates that try to acquire the lease before this one.</param>
 /// <param name="Slot">
-/// The delay per candidate ahead, which prevents a thundering herd. It exceeds the time needed to learn of a grant.
+/// The delay per candidate ahead in the queue, which prevents a thundering herd. It exceeds the time needed to learn
+/// that another candidate acquired the lease.
 /// </param>
-/// <param name="RecheckAt">When to check again regardless of notifications.</param>
+/// <param name="RecheckAt">When to check the lease again regardless of notifications.</param>
 internal readonly record struct AcquireWindow(
     long FreeAt, long LostUntil = long.MinValue, int Ahead = 0, TimeSpan Slot = default, long RecheckAt = long.MaxValue)
 {
@@ -20,7 +21,9 @@ internal readonly record struct AcquireWindow(
 
     public static AcquireWindow Now => new(long.MinValue);
 
-    /// <summary>Creates a window that never opens by itself, so that the lease must be checked again.</summary>
+    /// <summary>
+    /// Creates an acquire window that never opens by itself, so that the lease must be checked again.
+    /// </summary>
     public static AcquireWindow NotYet(long recheckAt) => new(long.MaxValue, RecheckAt: recheckAt);
 
     /// <summary>

@@ -86,8 +86,9 @@ public sealed class Candidacy
     public long HighestToken => Interlocked.Read(ref _highestToken);
 
     /// <summary>
-    /// The highest token seen, excluding this candidate's own terms. On etcd, a releasing leader may name its
-    /// successor, which then sees its own term before it leads. That term must exceed all others, but not itself.
+    /// The highest fencing token seen, excluding this candidate's own terms. On etcd, a releasing leader may name its
+    /// successor, which then sees its own term before it leads. That term's token must exceed all others, but not
+    /// itself.
     /// </summary>
     internal long HighestTokenOfOthers => Interlocked.Read(ref _highestTokenOfOthers);
 
@@ -150,7 +151,7 @@ public sealed class Candidacy
     /// terms from before the data loss.
     /// </remarks>
     /// <param name="clock">The clock of the timestamps.</param>
-    /// <param name="remembers">Returns whether the store has a record of the term with the given token.</param>
+    /// <param name="remembers">Returns whether the store has a record of the term with the given fencing token.</param>
     internal long LostUntil(TimeProvider clock, Func<long, bool> remembers) =>
         TrustedTerms(clock).Where(k => !remembers(k.Leader!.Term)).Max(k => (long?)k.EndsAt) ?? long.MinValue;
 

@@ -15,7 +15,8 @@ internal sealed class HeartbeatTracker<THeartbeat>(TimeProvider clock)
     private long _updatedAt;
 
     /// <summary>
-    /// Records the current members. Each age is based on the member's own clock, and is null if it is unreadable.
+    /// Records the current members' heartbeats. Each heartbeat's age is based on the member's own clock, and is null if
+    /// it is unreadable.
     /// </summary>
     public void Update(IEnumerable<(string Key, THeartbeat Beat, TimeSpan? Age)> members)
     {
@@ -52,7 +53,8 @@ internal sealed class HeartbeatTracker<THeartbeat>(TimeProvider clock)
     {
         if (!_seen.TryGetValue(key, out var known))
             return now;
-        // A new heartbeat must have arrived after the previous update, which limits the effect of a wrong clock.
+        // A new heartbeat must have arrived after the previous update of the member list, which limits the effect of a
+        // member's wrong clock.
         return known.Beat.Equals(beat) ? known.Since : Math.Max(_updatedAt, now - Math.Max(age.ToTicksOf(clock), 0));
     }
 }

@@ -15,8 +15,8 @@ internal sealed class HeldTerms<TLease>
     public IEnumerable<TLease> All => _leadership.Select(entry => entry.Value.Lease);
 
     /// <summary>
-    /// Adds a term. Returns the lease of the candidate's previous term if it was never released because its work
-    /// outlived it.
+    /// Adds a held term. Returns the lease of the candidate's previous term if that lease was never released because
+    /// the leader work outlived the term.
     /// </summary>
     public TLease? Add(Term term, TLease lease)
     {

@@ -7,8 +7,8 @@ namespace AspireElection;
 /// <remarks>
 /// <list type="number">
 /// <item>
-/// Any node can read. A write specifies a term, and is refused if a newer term, or another holder of the same token,
-/// has already written.
+/// Any node can read the ledger. A write specifies a term, and is refused if a newer term, or another holder of the
+/// same fencing token, has already written.
 /// </item>
 /// <item>The store checks and applies a write atomically.</item>
 /// <item>Logs are bounded: an append keeps only the newest entries.</item>
@@ -42,7 +42,7 @@ public interface ILedger
     /// <param name="value">The value to write.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <exception cref="StaleTermException">
-    /// A newer term, or another holder of the same token, has already written. Nothing was written.
+    /// A newer term, or another holder of the same fencing token, has already written. Nothing was written.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unreachable or refused the request. The value may have been written.
@@ -56,10 +56,10 @@ public interface ILedger
     /// <param name="term">The writer's term.</param>
     /// <param name="log">The name of the log, which is created by its first entry.</param>
     /// <param name="entry">The entry to append.</param>
-    /// <param name="keep">The number of entries to keep, including this one. Must be at least 1.</param>
+    /// <param name="keep">The number of log entries to keep, including the new one. Must be at least 1.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <exception cref="StaleTermException">
-    /// A newer term, or another holder of the same token, has already written. Nothing was written.
+    /// A newer term, or another holder of the same fencing token, has already written. Nothing was written.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unreachable or refused the request. The entry may have been written, so a retry can duplicate it.

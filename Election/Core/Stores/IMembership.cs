@@ -44,7 +44,7 @@ public interface IMembership
     /// </summary>
     /// <param name="election">The name of the election.</param>
     /// <param name="nodeTimeout">
-    /// The timeout. If it is not longer than the heartbeat interval, live members are removed until their next
+    /// The node timeout. If it is not longer than the heartbeat interval, live members are removed until their next
     /// heartbeat.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>

@@ -18,7 +18,7 @@ internal interface IQueueEntry
     /// <summary>The signal that the store sets when the lease may have changed.</summary>
     WakeSignal Wake { get; }
 
-    /// <summary>Subscribes to changes, so that none is missed after the first check.</summary>
+    /// <summary>Subscribes to changes of the lease, so that none is missed after the first check.</summary>
     ValueTask EnterAsync(CancellationToken cancellationToken);
 
     /// <summary>

@@ -15,7 +15,7 @@ internal abstract class LeaseWatch(ObservedLease observed, TimeProvider clock) :
 
     protected ObservedLease Observed => observed;
 
-    /// <summary>Set it to request a refresh.</summary>
+    /// <summary>Set this signal to request a refresh of the lease's state.</summary>
     protected WakeSignal Signal { get; } = new(clock, TimeSpan.FromSeconds(1));
 
     public void Start() => _ = DetachedTask.Start(RunAsync);
@@ -26,23 +26,31 @@ internal abstract class LeaseWatch(ObservedLease observed, TimeProvider clock) :
         Interrupt();
     }
 
-    /// <summary>Subscribes on the first call, and notifies <see cref="Observed"/> of any change.</summary>
-    /// <param name="woken">False on the first call, and if the time that the last call returned was reached.</param>
+    /// <summary>
+    /// Subscribes to lease notifications on the first call, and notifies <see cref="Observed"/> of any change of the
+    /// lease.
+    /// </summary>
+    /// <param name="woken">
+    /// Whether the signal caused this refresh. False on the first call, and if the refresh time that the last call
+    /// returned was reached.
+    /// </param>
     /// <returns>The timestamp at which to refresh again if no notification arrives.</returns>
     protected abstract ValueTask<long> RefreshAsync(bool woken);
 
     protected abstract void StopListening();
 
-    /// <summary>Returns a token for one request, canceled when the watch stops or is interrupted.</summary>
+    /// <summary>
+    /// Returns a cancellation token for one store request, canceled when the lease watch stops or is interrupted.
+    /// </summary>
     protected CancellationToken StartRequest()
     {
-        // Not disposed, because another thread may cancel it just as the request completes.
+        // The cancellation source is not disposed, because another thread may cancel it just as the request completes.
         var request = new CancellationTokenSource();
         Interlocked.Exchange(ref _request, request);
         return _isStopped ? throw new OperationCanceledException() : request.Token;
     }
 
-    /// <summary>Requests a refresh, and cancels the request in flight.</summary>
+    /// <summary>Requests a refresh of the lease's state, and cancels the store request in flight.</summary>
     protected void Interrupt()
     {
         Signal.Set();

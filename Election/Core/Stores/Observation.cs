@@ -3,7 +3,7 @@ using AspireElection.Timing;
 namespace AspireElection;
 
 /// <summary>
-/// One observer's stream of sightings. It is equivalent to an async iterator over a subscription, but avoids that
+/// One observer's stream of lease states. It is equivalent to an async iterator over a subscription, but avoids that
 /// overhead in a process with ten thousand elections.
 /// </summary>
 internal sealed class Observation(Observations observations, string election, CancellationToken cancellation)
@@ -67,13 +67,15 @@ internal sealed class Observation(Observations observations, string election, Ca
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Queues a sighting. If the observer is too slow, its oldest sighting is dropped.</summary>
+    /// <summary>
+    /// Queues an observed lease state. If the observer is too slow, the oldest queued state is dropped.
+    /// </summary>
     public void Enqueue(Sighting sighting)
     {
         if (!_queue.Add(sighting))
             observations.ReportDropped(election);
     }
 
-    /// <summary>Completes the stream after the queued sightings, optionally with an error.</summary>
+    /// <summary>Completes the stream after the queued lease states, optionally with an error.</summary>
     public void Complete(Exception? error) => _queue.Complete(error);
 }

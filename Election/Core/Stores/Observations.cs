@@ -6,17 +6,19 @@ namespace AspireElection;
 /// Shares one watch per lease among all its observers in a process. The first observer starts the watch and the last
 /// one stops it. New and slow observers always receive the latest state.
 /// </summary>
-/// <param name="dropped">Called with the name of the election for each sighting that a slow observer misses.</param>
+/// <param name="dropped">Called with the name of the election for each lease state that a slow observer misses.</param>
 /// <param name="watch">Creates the watch of a lease, without starting it.</param>
 internal sealed class Observations(Action<string>? dropped, Func<ObservedLease, ILeaseWatch> watch)
 {
-    /// <summary>The number of sightings buffered per observer.</summary>
+    /// <summary>The number of lease states buffered per observer.</summary>
     public const int BufferSize = 4;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ObservedLease> _leases = new(StringComparer.Ordinal);
 
-    /// <summary>Counts dropped sightings in the telemetry of the given kind of store.</summary>
+    /// <summary>
+    /// Creates an instance that counts dropped lease states in the telemetry of the given kind of store.
+    /// </summary>
     public Observations(string store, Func<ObservedLease, ILeaseWatch> watch)
         : this(election => ElectionTelemetry.SightingDropped(election, store), watch)
     {
@@ -64,7 +66,8 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedLease, 
     }
 
     /// <summary>
-    /// Completes the observers of a watch that has ended, with its error if any. They must then observe again.
+    /// Completes the observers of a lease watch that has ended, with its error if any. They must then start observing
+    /// again.
     /// </summary>
     internal void Complete(ObservedLease lease, Exception? reason)
     {
@@ -110,7 +113,7 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedLease, 
         lease.Watch!.Stop();
     }
 
-    /// <summary>Reports that a slow observer missed a sighting.</summary>
+    /// <summary>Reports that a slow observer missed a state of the lease.</summary>
     internal void ReportDropped(string election) => dropped?.Invoke(election);
 
     private void Forget(ObservedLease lease)

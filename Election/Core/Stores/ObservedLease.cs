@@ -12,10 +12,10 @@ internal sealed class ObservedLease(Observations observations, string election)
 
     public bool IsObserved => _observers.Length > 0;
 
-    /// <summary>Called by the watch when it has a newer state.</summary>
+    /// <summary>Called by the lease watch when it has a newer state of the lease.</summary>
     public void Publish() => observations.Publish(this);
 
-    /// <summary>Called by the watch when it ends, with the error if it failed.</summary>
+    /// <summary>Called by the lease watch when it ends, with the error if it failed.</summary>
     public void Complete(Exception? reason) => observations.Complete(this, reason);
 
     public void Add(Observation observer) => _observers = [.. _observers, observer];

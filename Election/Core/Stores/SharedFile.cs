@@ -22,7 +22,8 @@ internal static class SharedFile
     public const FileShare Unrestricted = FileShare.ReadWrite | FileShare.Delete;
 
     /// <summary>
-    /// The delays double from 1 ms up to <see cref="MaxDelayMilliseconds"/>, and add up to about a second.
+    /// How often an operation on a busy file is retried. The delays double from 1 ms up to
+    /// <see cref="MaxDelayMilliseconds"/>, and add up to about a second.
     /// </summary>
     public const int MaxRetries = 16;
 

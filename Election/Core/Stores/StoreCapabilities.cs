@@ -11,13 +11,17 @@ internal interface IStoreCapabilities
 /// <summary>How a store reacts when the server sees the leader's connection close.</summary>
 internal enum DisconnectFailover
 {
-    /// <summary>The lease must expire.</summary>
+    /// <summary>The leader's term continues after a disconnect until its lease expires.</summary>
     Unsupported,
 
-    /// <summary>The term ends if the application has enabled that.</summary>
+    /// <summary>
+    /// A disconnect ends the leader's term only if the application has enabled failover on disconnect.
+    /// </summary>
     OptIn,
 
-    /// <summary>The term ends unless the application has disabled that.</summary>
+    /// <summary>
+    /// A disconnect ends the leader's term unless the application has disabled failover on disconnect.
+    /// </summary>
     OptOut,
 }
 
@@ -54,7 +58,7 @@ internal sealed record StoreCapabilities
         _ => None,
     };
 
-    /// <summary>Returns what all stores of a kind have in common.</summary>
+    /// <summary>Returns the capabilities that all stores of a kind have in common.</summary>
     public static StoreCapabilities OfKind(string kind) => Declared.GetValueOrDefault(kind, None);
 
     /// <summary>
@@ -63,7 +67,9 @@ internal sealed record StoreCapabilities
     /// </summary>
     public static void Declare(string kind, StoreCapabilities capabilities) => Declared[kind] = capabilities;
 
-    /// <param name="option">The application's choice, or null for the store's default.</param>
+    /// <param name="option">
+    /// The application's <c>FailoverOnDisconnect</c> setting, or null for the store's default.
+    /// </param>
     public bool FailsOverOnDisconnect(bool? option) => DisconnectFailover != DisconnectFailover.Unsupported &&
         (option ?? DisconnectFailover == DisconnectFailover.OptOut);
 }

@@ -11,7 +11,9 @@ internal readonly struct StoreTime(IElectionStore store, TimeProvider callerCloc
 {
     private readonly TimeProvider _store = StoreCapabilities.Of(store).Clock ?? callerClock;
 
-    /// <summary>Reads both clocks, in an order that makes conversions err toward earlier timestamps.</summary>
+    /// <summary>
+    /// Reads the caller's clock and then the store's, so that conversions err toward earlier timestamps.
+    /// </summary>
     public Moment Now => new(callerClock.GetTimestamp(), _store.GetTimestamp());
 
     private bool IsSameClock => ReferenceEquals(_store, callerClock);
@@ -29,8 +31,9 @@ internal readonly struct StoreTime(IElectionStore store, TimeProvider callerCloc
         };
 
     /// <summary>
-    /// Converts the start of a trust window. If the offset changed since <paramref name="requested"/>, the earlier
-    /// result counts, so that a suspend between the request and the response cannot extend the window.
+    /// Converts the start of a trust window to the caller's clock. If the offset between the clocks changed since
+    /// <paramref name="requested"/>, the earlier result counts, so that a suspend between the request and the response
+    /// cannot extend the trust window.
     /// </summary>
     public Grant FromStore(Grant grant, Moment requested) => IsSameClock
         ? grant

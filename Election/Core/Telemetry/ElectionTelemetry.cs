@@ -231,7 +231,8 @@ public sealed class ElectionTelemetry
         tags.Add("election.name", term.Election);
         tags.Add("election.node.id", term.Candidate.NodeId);
         tags.Add("election.sink", sink);
-        // A term does not identify its store, so the tag comes from its candidate and is omitted once that has stopped.
+        // A term does not identify its store, so the store tag comes from the term's candidate and is omitted once that
+        // candidate has stopped.
         if (FindStoreKind(term) is { } store)
             tags.Add("election.store", store);
         StaleWrites.Add(1, tags);

@@ -45,7 +45,7 @@ internal sealed class NonThrowingLogger : ILogger
         }
         catch (Exception)
         {
-            // Drop the message so that the election keeps running.
+            // The logger threw. Drop the log message, so that the election keeps running.
         }
     }
 }

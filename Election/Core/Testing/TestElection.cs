@@ -97,7 +97,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         if (node.JobClient.Find(job) is not { } run)
             throw new InvalidOperationException($"Node {node.Id.NodeId} has no job '{job}'.");
         var ended = new TaskCompletionSource<JobState>(TaskCreationOptions.RunContinuationsAsynchronously);
-        // Ignore a scheduled run that is already in progress.
+        // Ignore a scheduled run of the job that is already in progress.
         var earlierRuns = run.StartedRuns;
         run.RunRecorded += OnRunFinished;
         try

@@ -6,8 +6,9 @@ namespace AspireElection.Timing;
 /// <c>using var detached = CallerContext.Leave();</c>.
 /// </summary>
 /// <remarks>
-/// This is done at the entry points and not at each <c>await</c>, because the simulation must receive every
-/// continuation to replay a seed. The base class posts to the thread pool, and a pool thread has no context.
+/// The caller's context is left at the library's entry points and not at each <c>await</c>, because the deterministic
+/// simulation must receive every continuation to replay a seed. The base class posts to the thread pool, and a pool
+/// thread has no context.
 /// </remarks>
 internal sealed class CallerContext : SynchronizationContext, IDisposable
 {

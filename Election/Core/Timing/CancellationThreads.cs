@@ -57,7 +57,8 @@ internal sealed class CancellationThreads
     }
 
     /// <summary>
-    /// Waits for the next source. Returns null if this is a surplus thread that has been idle for too long.
+    /// Waits for the next cancellation source. Returns null if the caller is a surplus thread that has been idle for
+    /// too long.
     /// </summary>
     private CancellationTokenSource? Next()
     {

@@ -3,7 +3,7 @@ namespace AspireElection.Timing;
 /// <summary>Receives a notification when the wall clock jumps relative to the boot clock.</summary>
 internal interface IClockJumpListener
 {
-    /// <summary>Called by the ticker after a jump. Must not block or throw.</summary>
+    /// <summary>Called by the shared timer after a clock jump. Must not block or throw.</summary>
     /// <param name="offset">The new value of <see cref="ClockJumpDetector.Offset"/>.</param>
     void OnClockJumped(TimeSpan offset);
 }
@@ -14,7 +14,9 @@ internal interface IClockJumpListener
 /// </summary>
 internal sealed class ClockJumpDetector(TimeProvider clock)
 {
-    /// <summary>Smaller jumps are ignored, which avoids needless calls to thousands of watchers.</summary>
+    /// <summary>
+    /// Clock jumps below this threshold are ignored, which avoids needless calls to thousands of listeners.
+    /// </summary>
     private static readonly TimeSpan Threshold = TimeSpan.FromMilliseconds(1);
 
     private readonly Lock _gate = new();
@@ -60,7 +62,7 @@ internal sealed class ClockJumpDetector(TimeProvider clock)
     {
         var before = clock.GetTimestamp();
         var offset = Offset;
-        // A pause between the two reads would be mistaken for a jump.
+        // A pause between reading the wall clock and the boot clock would be mistaken for a clock jump.
         return clock.GetElapsedTime(before) <= Threshold && (offset - _notifiedOffset).Duration() >= Threshold
             ? offset
             : null;

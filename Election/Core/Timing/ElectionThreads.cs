@@ -18,11 +18,13 @@ internal abstract class ElectionThreads
     public abstract void WatchDeadline(IDeadline deadline, TimeSpan checkInterval);
 
     /// <summary>
-    /// Cancels on a thread where the application's callbacks can block without delaying the election.
+    /// Cancels the source on a thread where the application's callbacks can block without delaying the election.
     /// </summary>
     public abstract void Cancel(CancellationTokenSource source);
 
-    /// <summary>A loop awaits this first, so that it does not run on the thread that started it.</summary>
+    /// <summary>
+    /// A background loop awaits this method first, so that it does not run on the thread that started it.
+    /// </summary>
     public abstract ConfiguredTaskAwaitable YieldAsync();
 
     /// <summary>

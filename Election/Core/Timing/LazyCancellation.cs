@@ -17,7 +17,7 @@ internal struct LazyCancellation
         }
     }
 
-    /// <summary>Cancels on a thread where the application's callbacks may block.</summary>
+    /// <summary>Cancels the token on a thread where the application's callbacks may block.</summary>
     public void Cancel(ElectionThreads threads)
     {
         if (Interlocked.CompareExchange(ref _source, Canceled, null) is { } source && source != Canceled)

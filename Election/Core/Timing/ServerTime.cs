@@ -14,7 +14,10 @@ internal sealed class ServerTime(TimeProvider clock)
     private long _receivedAt;
     private long _refreshAt = long.MinValue;
 
-    /// <summary>Whether the estimate is missing or stale, for a store whose regular responses carry no date.</summary>
+    /// <summary>
+    /// Whether the estimate of the server's time is missing or stale, for a store whose regular responses carry no
+    /// date.
+    /// </summary>
     public bool IsDue => clock.GetTimestamp() >= Volatile.Read(ref _refreshAt);
 
     public DateTimeOffset Now

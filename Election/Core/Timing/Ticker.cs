@@ -7,18 +7,23 @@ namespace AspireElection.Timing;
 /// forty thousand timers a second.
 /// </summary>
 /// <remarks>
-/// It reads the clock when the first wait is due, and at least once per the shortest check interval, because the timer
-/// stops during a suspend and the clock does not. Waiters resume on their context or on the thread pool. The end of a
-/// trust window does not depend on it; see <see cref="DeadlineThread"/>.
+/// The ticker reads the clock when the first wait is due, and at least once per the shortest check interval, because
+/// its timer stops during a suspend and the clock does not. Waiters resume on their context or on the thread pool. The
+/// end of a trust window does not depend on the ticker; see <see cref="DeadlineThread"/>.
 /// </remarks>
 internal sealed class Ticker
 {
     private static readonly ConditionalWeakTable<TimeProvider, Ticker> Instances = [];
 
-    /// <summary>From this many waits on, they may end early in order to be batched.</summary>
+    /// <summary>
+    /// With at least this many pending timed waits, a wait may end early in order to be batched with others.
+    /// </summary>
     private const int BatchThreshold = 100;
 
-    /// <summary>Thousands of concurrent requests would survive a garbage collection and double its cost.</summary>
+    /// <summary>
+    /// Limits how many waits end in one batch, because thousands of concurrent store requests would survive a garbage
+    /// collection and double its cost.
+    /// </summary>
     private const int MaxBatchSize = 128;
 
     private readonly TimeProvider _clock;
@@ -33,7 +38,7 @@ internal sealed class Ticker
         ClockJumps = new ClockJumpDetector(clock);
     }
 
-    /// <summary>Guards all waits of the clock.</summary>
+    /// <summary>The lock that guards all pending waits on this clock.</summary>
     public Lock Gate { get; } = new();
 
     /// <summary>Detects jumps of the wall clock. It is checked on every tick.</summary>
@@ -79,8 +84,8 @@ internal sealed class Ticker
         {
             _nextTickAt = long.MaxValue;
             var (now, canBatch) = (_clock.GetTimestamp(), _waits.Count >= BatchThreshold);
-            // A wait ends early only together with one that is due. Otherwise each periodic tick would shorten all
-            // periods.
+            // A wait ends early only together with one that is due. Otherwise each periodic clock check would shorten
+            // all renewal and heartbeat periods.
             while (_waits.First is { } first &&
                 now >= (canBatch && due?.Count < MaxBatchSize ? first.Earliest : first.Due))
             {

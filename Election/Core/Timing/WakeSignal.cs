@@ -25,13 +25,15 @@ internal sealed class WakeSignal(TimeProvider clock, TimeSpan checkInterval, boo
     /// </summary>
     public long Slack { get; init; }
 
-    /// <summary>The timestamp that is awaited. Set by the ticker.</summary>
+    /// <summary>The timestamp at which the current wait is due. Set by the ticker.</summary>
     internal long Due { get; set; }
 
-    /// <summary>The timestamp from which the wait may end together with others. Set by the ticker.</summary>
+    /// <summary>
+    /// The timestamp from which the wait may end early, in a batch with other waits. Set by the ticker.
+    /// </summary>
     internal long Earliest { get; set; }
 
-    /// <summary>The index in the ticker's heap, or -1 if there is no wait.</summary>
+    /// <summary>This signal's index in the ticker's heap of waits, or -1 if it is not being awaited.</summary>
     internal int HeapIndex { get; set; } = -1;
 
     /// <summary>Ends the current wait. If there is none, the next wait returns immediately.</summary>

@@ -6,8 +6,8 @@ namespace AspireElection.Hosting;
 internal readonly struct Disposal(object? instance) : IAsyncDisposable
 {
     /// <summary>
-    /// Blocks on an asynchronous disposal. The container creates services synchronously, and some can only be disposed
-    /// asynchronously.
+    /// Blocks on an asynchronous disposal. The dependency injection container creates services synchronously, and some
+    /// can only be disposed asynchronously.
     /// </summary>
     public static void Wait(Func<ValueTask> dispose)
     {

@@ -51,7 +51,7 @@ internal sealed class ScopedJob<TJob> : ILeaderJob, IReloadableJob
         }
         catch (Exception exception)
         {
-            // The scheduler reports it when it reads the schedule. The run itself is unaffected.
+            // The scheduler reports the exception when it reads the job's schedule. The job's run is unaffected.
             _scheduleError = ExceptionDispatchInfo.Capture(exception);
         }
 

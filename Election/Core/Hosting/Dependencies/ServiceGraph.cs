@@ -11,8 +11,8 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
     /// mediator does.
     /// </summary>
     /// <remarks>
-    /// Trying to create the class would not show this: outside Development, the host shares a scoped service for its
-    /// whole lifetime without an error.
+    /// Trying to create the class would not show whether it needs a scope: outside Development, the host shares a
+    /// scoped service for its whole lifetime without an error.
     /// </remarks>
     public bool NeedsScope(Type type) => NeedsScope(type, []);
 

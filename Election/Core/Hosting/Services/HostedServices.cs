@@ -8,9 +8,9 @@ namespace AspireElection.Hosting;
 /// <summary>The state shared by the hosted services of one election.</summary>
 /// <param name="Registrations">The services, in the order in which they were added.</param>
 /// <param name="Graph">The host's service registrations.</param>
-/// <param name="Scopes">Creates a scope for each start.</param>
+/// <param name="Scopes">Creates a dependency injection scope for each start of a hosted service.</param>
 /// <param name="Host">The host's startup timeout and concurrency settings.</param>
-/// <param name="DrainLimit">The time allowed for stopping.</param>
+/// <param name="DrainLimit">The time allowed for the hosted services to stop.</param>
 /// <param name="Clock">The clock for timeouts.</param>
 /// <param name="Logger">The election's logger.</param>
 internal sealed record HostedServices(

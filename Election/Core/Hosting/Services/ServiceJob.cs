@@ -9,7 +9,7 @@ namespace AspireElection.Hosting;
 /// Runs a hosted service as a job that lasts as long as the leadership, with the calls and tokens of the generic host.
 /// </summary>
 /// <param name="services">All hosted services of the election.</param>
-/// <param name="position">The index of this service.</param>
+/// <param name="position">The index of this service among the election's hosted services.</param>
 internal sealed class ServiceJob(HostedServices services, int position) : ILeaderJob
 {
     public ServiceRegistration Registration { get; } = services.Registrations[position];

@@ -11,7 +11,7 @@ internal sealed class ServiceOrder(
     IReadOnlyList<ServiceRegistration> services, HostOptions host, Leadership leadership, TimeProvider clock)
 {
     /// <summary>
-    /// How long a start waits for a service that is backing off, or for one from
+    /// How long a starting service waits for an earlier one that is backing off after a failure, or for one from
     /// <see cref="ElectionBuilder.AddLeaderService{TService}"/>, whose <c>StartAsync</c> may run for the whole term.
     /// </summary>
     private static readonly TimeSpan StartWaitTimeout = TimeSpan.FromSeconds(3);
@@ -22,7 +22,7 @@ internal sealed class ServiceOrder(
         new(services.Count, phases: 4, host.ServicesStopConcurrently, isReversed: true);
     private readonly int[] _isActive = new int[services.Count];
 
-    /// <summary>Includes a service in the ordering until the result is disposed.</summary>
+    /// <summary>Includes a hosted service in the start and stop order until the result is disposed.</summary>
     public IDisposable Join(int service)
     {
         Interlocked.Exchange(ref _isActive[service], 1);
@@ -35,7 +35,7 @@ internal sealed class ServiceOrder(
         });
     }
 
-    /// <summary>Invokes a start phase after the preceding services have completed theirs.</summary>
+    /// <summary>Invokes a hosted service's start phase after the preceding services have completed theirs.</summary>
     public async Task StartAsync(int service, int phase, Func<Task> call, CancellationToken cancellationToken)
     {
         var ready = _start.WhenReady(service, phase);
@@ -51,8 +51,8 @@ internal sealed class ServiceOrder(
     }
 
     /// <summary>
-    /// Invokes a stop phase after the preceding services have completed theirs, or at the deadline. A service that
-    /// restarts within the term does not wait for the others.
+    /// Invokes a hosted service's stop phase after the preceding services have completed theirs, or at the deadline. A
+    /// service that restarts within the term does not wait for the others.
     /// </summary>
     public async Task StopAsync(int service, int phase, Func<Task> call, long deadline)
     {
@@ -63,7 +63,7 @@ internal sealed class ServiceOrder(
         }
 
         Withdraw(_stop, other => !IsActive(other));
-        // The earlier phases were not reported if the stop began as a restart.
+        // The service's earlier stop phases were not marked complete if its stop began as a restart.
         for (var earlier = 0; earlier < phase; earlier++)
             _stop.Complete(service, earlier);
         await _stop.WhenReady(service, phase).CompletesWithinAsync(clock.Until(deadline), clock, leadership.Lost);

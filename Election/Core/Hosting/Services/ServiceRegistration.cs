@@ -17,7 +17,9 @@ internal sealed record ServiceRegistration(
     public string? Validate(ServiceGraph graph) =>
         Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
 
-    /// <summary>Gets the instance for one start. A singleton outlives the term, and the host disposes it.</summary>
+    /// <summary>
+    /// Gets the instance for one start of the hosted service. A singleton outlives the term, and the host disposes it.
+    /// </summary>
     public (IHostedService Service, bool IsSingleton) Resolve(ServiceGraph graph, IServiceProvider scope)
     {
         if (Factory is not null)

@@ -8,8 +8,8 @@ internal sealed class ServiceRun(
     IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership leadership)
     : IDisposable
 {
-    // BackgroundService links its stopping token to this one. The host never cancels it after the start, so that
-    // StopAsync is what ends ExecuteAsync.
+    // BackgroundService links its stopping token to the token passed to StartAsync. The host never cancels that token
+    // after the start, so that StopAsync is what ends ExecuteAsync.
     private readonly CancellationTokenSource _start = new();
     private readonly IHostedLifecycleService? _lifecycle = service as IHostedLifecycleService;
     private CancellationTokenRegistration _whenStopped;
@@ -36,8 +36,8 @@ internal sealed class ServiceRun(
             await (_lifecycle?.StartedAsync(token) ?? Task.CompletedTask);
             whenStopped.Unregister();
         }, token);
-        // A plain service from AddLeaderService may run its loop on this token, and relies on its cancellation when the
-        // term ends.
+        // A service from AddLeaderService that is not a BackgroundService may run its loop on the token passed to
+        // StartAsync, and relies on its cancellation when the term ends.
         if (services.Registrations[position].RestartsAfterReturn && service is not BackgroundService)
             _whenStopped = stopping.Register(_start.Cancel);
     }
@@ -47,7 +47,7 @@ internal sealed class ServiceRun(
     /// failed to start is only disposed.
     /// </summary>
     /// <param name="disposal">Disposes the service.</param>
-    /// <param name="collect">Runs a call and collects its exception.</param>
+    /// <param name="collect">Runs a lifecycle call and collects its exception.</param>
     public async Task StopAsync(Disposal disposal, Func<Func<Task>, Task> collect)
     {
         if (!_isStarted)
@@ -63,22 +63,23 @@ internal sealed class ServiceRun(
         var deadline = services.Clock.After(services.DrainLimit / 2);
         using var limit = new CancellationTokenSource(services.DrainLimit, services.Clock);
         await using var whenLost = leadership.Lost.Register(limit.Cancel);
-        // Another node may lead after the limit, so cancel the work even if an overridden StopAsync never calls the
-        // base class.
+        // Another node may lead after the drain limit, so cancel the service's work even if an overridden StopAsync
+        // never calls the base class.
         await using var whenLimitReached = limit.Token.Register(_start.Cancel);
         await CallAsync(0, () => _lifecycle?.StoppingAsync(limit.Token) ?? Task.CompletedTask);
         await CallAsync(1, () => service.StopAsync(limit.Token));
         await CallAsync(2, () => _lifecycle?.StoppedAsync(limit.Token) ?? Task.CompletedTask);
         if (ExecuteTask is { IsCompleted: false } work)
         {
-            // Work that ignores its token is still awaited, so that the service never runs twice in this process.
+            // An ExecuteAsync that ignores its cancellation token is still awaited, so that the service never runs
+            // twice in this process.
             await collect(_start.CancelAsync);
             await Task.WhenAny(work);
         }
 
         await CallAsync(3, () => disposal.DisposeAsync().AsTask());
-        // In the generic host, process exit stops a loop that runs on the start token. Here the process may keep
-        // running.
+        // In the generic host, process exit stops a loop that runs on the token passed to StartAsync. The process may
+        // keep running after a term ends, so cancel that token.
         if (leadership.StopReason != LossReason.Stopped)
             await collect(_start.CancelAsync);
 
@@ -88,7 +89,7 @@ internal sealed class ServiceRun(
     public void Dispose()
     {
         _whenStopped.Dispose();
-        // The stopping token runs its callbacks one at a time and may not have reached this one yet.
+        // The stopping token runs its callbacks one at a time and may not have canceled the service's start token yet.
         if (_whenStopped != default)
             _start.Cancel();
         _start.Dispose();

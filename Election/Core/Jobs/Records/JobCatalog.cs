@@ -9,7 +9,7 @@ namespace AspireElection.Jobs;
 /// <param name="Jobs">The version of each job by name. The version is null except for run-once jobs.</param>
 internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?> Jobs)
 {
-    /// <summary>No job has this key, because a job's name is never empty.</summary>
+    /// <summary>The ledger key of the job catalog. No job has this key, because a job's name is never empty.</summary>
     public const string Key = JobState.KeyPrefix + "/catalog";
 
     public static JobCatalog? From(IReadOnlyDictionary<string, string> entries) =>

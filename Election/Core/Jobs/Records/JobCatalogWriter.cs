@@ -6,11 +6,11 @@ namespace AspireElection.Jobs;
 /// <param name="jobs">The jobs of this build.</param>
 /// <param name="ledger">The election's ledger.</param>
 /// <param name="throttle">Limits concurrent requests when a process wins many elections together.</param>
-/// <param name="retryPeriod">The delay after a failure.</param>
+/// <param name="retryPeriod">The delay before a failed write of the job catalog is retried.</param>
 internal sealed class JobCatalogWriter(
     IReadOnlyList<JobRun> jobs, ILedger ledger, SemaphoreSlim throttle, TimeSpan retryPeriod)
 {
-    /// <summary>Lets the jobs of a new term start first.</summary>
+    /// <summary>Delays writing the job catalog, so that the jobs of a new term start first.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
 
     public Task StartAsync(Leadership leadership)
@@ -34,7 +34,7 @@ internal sealed class JobCatalogWriter(
         await throttle.WaitAsync(CancellationToken.None);
         try
         {
-            // An election that never had a job needs no catalog.
+            // An election that never had a job needs no job catalog.
             if (jobs.Count > 0 ||
                 (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, leadership.Resigning)).Count > 0)
             {
@@ -47,7 +47,8 @@ internal sealed class JobCatalogWriter(
         }
         catch (Exception exception)
         {
-            // The candidate logs an outage. Any other failure would repeat, and readers work without a catalog.
+            // Retry only a store outage, which the candidate logs. Any other failure would repeat, and readers work
+            // without a job catalog.
             return exception is not StoreUnavailableException;
         }
         finally

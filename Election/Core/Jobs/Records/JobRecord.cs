@@ -5,15 +5,16 @@ using AspireElection.Stores;
 namespace AspireElection.Jobs;
 
 /// <summary>Everything that a ledger holds about one job.</summary>
-/// <param name="State">The state, or null if it is missing or corrupt.</param>
-/// <param name="Runs">The most recent runs, oldest first.</param>
-/// <param name="Versions">The recent versions that succeeded, oldest first.</param>
+/// <param name="State">The job's state, or null if it is missing or corrupt.</param>
+/// <param name="Runs">The job's most recent runs, oldest first.</param>
+/// <param name="Versions">The recent versions of a run-once job that succeeded, oldest first.</param>
 internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, IReadOnlyList<string> Versions)
 {
     public const int MaxVersions = 50;
 
     /// <summary>
-    /// Earlier releases neither overwrite this key nor mistake its value, an array, for a job's state.
+    /// The suffix of the ledger key that lists a job's succeeded versions. Earlier releases neither overwrite this key
+    /// nor mistake its value, an array, for a job's state.
     /// </summary>
     public const string VersionsSuffix = "/versions";
 
@@ -26,7 +27,8 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         var key = JobState.KeyPrefix + job;
         var state = entries.TryGetValue(key, out var json) ? JobState.FromJson(json) : null;
         var runs = PastRun.FromJson(entries.GetValueOrDefault(key + PastRun.KeySuffix));
-        // The three keys are written separately, and earlier releases write only two. Any of them proves a success.
+        // A job's state, runs and versions are written under separate keys, and earlier releases write only the first
+        // two. Any of them proves that a version succeeded.
         string?[] versions =
         [
             .. ParseVersions(entries.GetValueOrDefault(key + VersionsSuffix)),
@@ -36,7 +38,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         return new JobRecord(state, runs, Recent(versions.OfType<string>()));
     }
 
-    /// <summary>The newest <see cref="MaxVersions"/> distinct versions, oldest first.</summary>
+    /// <summary>The newest <see cref="MaxVersions"/> distinct job versions, oldest first.</summary>
     public static IReadOnlyList<string> Recent(IEnumerable<string> versions) =>
         [.. versions.Reverse().Distinct().Take(MaxVersions).Reverse()];
 

@@ -107,7 +107,7 @@ public sealed record JobState
             .Select(job => ForDisplay(job, JobRecord.From(entries, job)))
             .OfType<JobState>()
             .ToList();
-        // A run under a later term shows that the catalog is not the current leader's.
+        // A job that ran in a later term shows that the job catalog is not the current leader's.
         if (JobCatalog.From(entries) is { } catalog && states.TrueForAll(state => state.LastTerm <= catalog.Term))
             states = states.ConvertAll(state =>
                 catalog.Jobs.ContainsKey(state.Job) ? state : state with { State = Removed, NextRun = null });
@@ -123,14 +123,18 @@ public sealed record JobState
         ];
     }
 
-    /// <summary>The name comes from the key, because the value could claim the name of another job.</summary>
+    /// <summary>
+    /// Takes the job's name from its ledger key, because the stored state could claim the name of another job.
+    /// </summary>
     private static JobState? ForDisplay(string job, JobRecord record) =>
         record.State is { } state ? state with { Job = UntrustedText.Line(job), LastRuns = record.Runs } : null;
 
     private static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) =>
         time is { Year: >= 2000 and < 2200 } ? time : null;
 
-    /// <summary>Returns the state after a run that finished, successfully or not, without being interrupted.</summary>
+    /// <summary>
+    /// Returns the job's state after a run that finished, successfully or not, without being interrupted.
+    /// </summary>
     internal JobState WithFinishedRun(TimeSpan duration) => this with
     {
         LastDurationMs = duration.TotalMilliseconds,
@@ -147,7 +151,8 @@ public sealed record JobState
         && last.Started >= LastRun;
 
     /// <summary>
-    /// Whether this is the delayed record of a run's start, which has overwritten the result of the same run.
+    /// Whether this job state is a delayed write from the start of a run, which has overwritten the result of the same
+    /// run.
     /// </summary>
     internal bool HidesCompletion(IReadOnlyList<PastRun> runs) =>
         State == "running" && runs is [.., { Outcome: JobRun.Done } last] && last.Term == LastTerm &&
@@ -156,7 +161,7 @@ public sealed record JobState
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 
     /// <summary>
-    /// Parses a state, or returns null if it is invalid, so that one corrupt value does not stop all of a leader's
+    /// Parses a job state, or returns null if it is invalid, so that one corrupt value does not stop all of a leader's
     /// jobs. Other applications can write to the ledger, so implausible times, which would overflow in calculations,
     /// are discarded.
     /// </summary>
@@ -177,7 +182,8 @@ public sealed record JobState
     }
 }
 
-// Other applications can write to the ledger, so reject a null name or schedule before it reaches the page.
+// Other applications can write to the ledger, so reject a null job name or schedule before it reaches the election
+// page.
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(JobState))]
 internal sealed partial class JobStateJson : JsonSerializerContext;

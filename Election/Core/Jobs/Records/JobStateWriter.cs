@@ -13,7 +13,8 @@ internal sealed class JobStateWriter(
     private long _nextProgress;
 
     /// <summary>
-    /// Writes a start or progress update without retrying, because the run matters more than its status.
+    /// Writes a job's start or progress to the ledger without retrying, because running the job matters more than
+    /// recording its status.
     /// </summary>
     public async Task TryWriteAsync(JobState state)
     {
@@ -30,14 +31,14 @@ internal sealed class JobStateWriter(
     }
 
     /// <summary>
-    /// Writes the result of a run, retrying for as long as the term lasts. Retries stop when the next run is due,
-    /// because that run's result includes this one.
+    /// Writes the result of a job's run to the ledger, retrying for as long as the term lasts. Retries stop when the
+    /// next run is due, because that run's result includes this one.
     /// </summary>
-    /// <param name="state">The state after the run.</param>
-    /// <param name="runs">The most recent runs, including this one.</param>
-    /// <param name="versions">The versions that succeeded, if they have to be recorded; otherwise, null.</param>
-    /// <param name="nextAt">The timestamp at which the next run is due.</param>
-    /// <param name="stopping">Canceled if there will be no next run.</param>
+    /// <param name="state">The job's state after the run.</param>
+    /// <param name="runs">The job's most recent runs, including the one that just ended.</param>
+    /// <param name="versions">The job versions that succeeded, if they have to be recorded; otherwise, null.</param>
+    /// <param name="nextAt">The timestamp at which the job's next run is due.</param>
+    /// <param name="stopping">Canceled if the job will not run again in this term.</param>
     public async Task WriteResultAsync(
         JobState state,
         IReadOnlyList<PastRun> runs,
@@ -70,7 +71,7 @@ internal sealed class JobStateWriter(
         }
     }
 
-    /// <summary>Returns the exception, or null if the write succeeded.</summary>
+    /// <summary>Writes one ledger entry. Returns the exception, or null if the write succeeded.</summary>
     private async Task<Exception?> WriteAsync(string key, string value)
     {
         try
@@ -98,7 +99,7 @@ internal sealed class JobStateWriter(
         }
         catch (OperationCanceledException)
         {
-            // The term has ended, which the next attempt detects.
+            // The term has ended, which the next write attempt detects.
         }
     }
 }

@@ -24,13 +24,13 @@ public sealed record PastRun
     /// <summary>Appended to the ledger key of the job's state to form the key of its runs.</summary>
     internal const string KeySuffix = "/runs";
 
-    /// <summary>Gets the start time of the run, by the wall clock of its node.</summary>
+    /// <summary>Gets the start time of the job's run, by the wall clock of its node.</summary>
     public required DateTimeOffset Started { get; init; }
 
-    /// <summary>Gets the ID of the node that executed the run.</summary>
+    /// <summary>Gets the ID of the node that ran the job.</summary>
     public required string Node { get; init; }
 
-    /// <summary>Gets the term in which the run was executed.</summary>
+    /// <summary>Gets the term in which the job ran.</summary>
     public required long Term { get; init; }
 
     /// <summary>
@@ -57,7 +57,7 @@ public sealed record PastRun
         JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);
 
     /// <summary>
-    /// Parses the runs, or returns an empty list if they are corrupt. At worst, a job then runs again.
+    /// Parses a job's past runs, or returns an empty list if they are corrupt. At worst, the job then runs again.
     /// </summary>
     internal static IReadOnlyList<PastRun> FromJson(string? json)
     {

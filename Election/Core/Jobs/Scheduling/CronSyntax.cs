@@ -9,7 +9,7 @@ internal static partial class CronSyntax
 {
     private static readonly string[] Days = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 
-    /// <summary>Separates the fields by single spaces.</summary>
+    /// <summary>Separates the fields of a cron expression by single spaces.</summary>
     public static string Normalize(string expression) =>
         string.Join(' ', expression.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 
@@ -56,7 +56,10 @@ internal static partial class CronSyntax
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex FullName();
 
-    /// <summary>A number after <c>/</c> is a step, and one after <c>#</c> is a week.</summary>
+    /// <summary>
+    /// Matches a weekday number in a cron field. A number after <c>/</c> is a step, and one after <c>#</c> is a week of
+    /// the month.
+    /// </summary>
     [GeneratedRegex("(?<![/#0-9])[0-9]+")]
     private static partial Regex WeekdayNumber();
 }

@@ -18,10 +18,10 @@ internal sealed class JobSettings(ILeaderJob job, TimeProvider clock, ILogger lo
 
     public JobRetry Retry { get; private set; } = job.Retry;
 
-    /// <summary>When to poll for a change, as a timestamp.</summary>
+    /// <summary>The timestamp at which to poll the job for a changed schedule.</summary>
     public long PollAt { get; private set; } = clock.After(PollInterval);
 
-    /// <summary>Reads the job's properties.</summary>
+    /// <summary>Reads the job's schedule and retry policy.</summary>
     public void Read(string election)
     {
         PollAt = clock.After(PollInterval);
@@ -43,7 +43,8 @@ internal sealed class JobSettings(ILeaderJob job, TimeProvider clock, ILogger lo
         PollAt = clock.After(PollInterval);
         try
         {
-            // A value that differs on each read, such as a random version, is not a change of configuration.
+            // A job schedule that differs on each read, such as one with a random version, is not a change of
+            // configuration.
             if (await ReloadAsync() is var schedule && (schedule == Schedule || schedule == await ReloadAsync()))
                 Adopt(schedule, election);
         }

@@ -12,7 +12,8 @@ internal sealed record TimeZoneSupport(bool IsWindows, bool IsInvariant, bool Re
 {
     public static TimeZoneSupport Detect() => new(
         OperatingSystem.IsWindows(),
-        // An application can enable the mode in several ways, but in each of them only the invariant culture exists.
+        // An application can enable globalization-invariant mode in several ways, but in each of them only the
+        // invariant culture exists.
         IsInvariant: CultureInfo.GetCultures(CultureTypes.SpecificCultures).Length <= 1,
         ResolvesIanaIds: TimeZoneInfo.TryFindSystemTimeZoneById("America/New_York", out _));
 

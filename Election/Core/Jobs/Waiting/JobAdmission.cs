@@ -12,7 +12,7 @@ internal sealed class JobAdmission
 
     private event Action? Changed;
 
-    /// <summary>Completes when all work is admitted.</summary>
+    /// <summary>Completes when all leader work is allowed to run.</summary>
     public Task AllAdmitted => _all.Task;
 
     public bool AdmitsAll => _all.Task.IsCompleted;

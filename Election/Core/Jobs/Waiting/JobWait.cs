@@ -11,7 +11,9 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A leader that has the job records a catalog or a run within this time.</summary>
+    /// <summary>
+    /// A leader whose build has the awaited job records its job catalog or a run of the job within this time.
+    /// </summary>
     private static readonly TimeSpan CatalogTimeout = TimeSpan.FromSeconds(2);
 
     private readonly WaitLog _log = new(job.Name, context.Election, context.Clock, context.Logger);
@@ -90,7 +92,10 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         return false;
     }
 
-    /// <summary>Returns the reason for waiting.</summary>
+    /// <summary>
+    /// Yields leadership if the awaited job has failed or is not due soon and this node blocks other work. Returns the
+    /// reason for waiting.
+    /// </summary>
     private string ActAsLeader(
         Leadership leadership,
         IReadOnlyDictionary<string, string> entries,
@@ -121,7 +126,9 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
             : Describe(record);
     }
 
-    /// <summary>Returns the reason for waiting.</summary>
+    /// <summary>
+    /// Requests a handover if the leader's build lacks the awaited job. Returns the reason for waiting.
+    /// </summary>
     private string ActAsFollower(IReadOnlyDictionary<string, string> entries, JobRecord record)
     {
         if (node.Leader is not { } leader)
@@ -156,7 +163,8 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     }
 
     /// <summary>
-    /// Whether the next run is so far away that leading until then would needlessly block the work of other builds.
+    /// Whether the awaited job's next run is so far away that leading until then would needlessly block the work of
+    /// other builds.
     /// </summary>
     private bool IsDueMuchLater(JobRecord record) => NextRun(record) - jobs.Clock.GetUtcNow() > HandoverTime;
 

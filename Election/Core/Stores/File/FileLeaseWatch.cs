@@ -9,10 +9,12 @@ namespace AspireElection.Stores.Files;
 internal sealed class FileLeaseWatch(ILeaseFolder folder, TermFiles terms, TimeProvider clock, ObservedLease observed)
     : LeaseWatch(observed, clock)
 {
-    /// <summary>Matches the maximum default retry period of a follower.</summary>
+    /// <summary>
+    /// The longest interval between polls of the lease, which matches a follower's maximum default retry period.
+    /// </summary>
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Used until a term file provides the lease duration.</summary>
+    /// <summary>The lease duration that is assumed until a term file provides the real one.</summary>
     private static readonly TimeSpan AssumedLeaseDuration = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _clock = clock;

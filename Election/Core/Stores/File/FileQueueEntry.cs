@@ -30,13 +30,13 @@ internal sealed class FileQueueEntry(
 
     public async ValueTask<AcquireWindow> GetAcquireWindowAsync(CancellationToken cancellationToken)
     {
-        // The candidate that won the race needs a moment to write its term.
+        // The candidate that won the race for the lease needs a moment to write its term file.
         if (Interlocked.Exchange(ref _wasRefused, false))
             return AcquireWindow.NotYet(clock.After(AcquireWindow.GetReservation(candidacy.LeaseDuration) / 10));
         var isPoll = !Interlocked.Exchange(ref _wasNotified, false) && clock.GetTimestamp() >= _pollAt;
         if (!await folder.ExistsAsync(_waiterFile!.Name))
         {
-            // The store was wiped.
+            // The waiter file is gone because the store was wiped, so join the queue again.
             _waiterFile.Dispose();
             _waiterFile = await queue.EnterAsync(candidacy);
         }
@@ -73,9 +73,9 @@ internal sealed class FileQueueEntry(
         if (last.Number == 0 || successor == waiterName)
             return new AcquireWindow(long.MinValue, lostUntil, RecheckAt: _pollAt);
 
-        // The candidate also waits out its own term. Such a file comes from an attempt that failed halfway, or was
-        // written late into a folder that had been emptied. Either way, the holder of the previous term may have just
-        // renewed.
+        // The candidate waits for the lease to expire even if the latest term file is its own. Such a file comes from
+        // an attempt that failed halfway, or was written late into a folder that had been emptied. Either way, the
+        // holder of the previous term may have just renewed.
         var leaseDuration = last.Record?.Lease ?? candidacy.LeaseDuration;
         var reservation = AcquireWindow.GetReservation(leaseDuration);
         var reserved = successor is not null && await queue.IsAliveAsync(successor) ? reservation : TimeSpan.Zero;

@@ -7,11 +7,11 @@ namespace AspireElection.Stores.Files;
 /// <summary>The ledger of one election, stored as one complete document per term that has written.</summary>
 /// <remarks>
 /// <para>
-/// Readers use the document with the highest token. A term writes only its own document, so it can never overwrite a
-/// newer term's data. Before its first write, a term (W1) creates its fence, an empty file named after its token and
-/// holder, and (W2) copies the highest earlier document. Each write (V1) atomically replaces the term's document and
-/// (V2) checks the fences. The write is refused if there is a newer fence, or one with the same token and another
-/// holder.
+/// Readers use the ledger document with the highest fencing token. A term writes only its own document, so it can never
+/// overwrite a newer term's data. Before its first write, a term (W1) creates its fence, an empty file named after its
+/// token and holder, and (W2) copies the highest earlier document. Each write (V1) atomically replaces the term's
+/// document and (V2) checks the fences. The write is refused if there is a newer fence, or one with the same token and
+/// another holder.
 /// </para>
 /// <para>
 /// An accepted write precedes the successor's fence (V2 before W1), so the successor copies it. A write after the
@@ -28,7 +28,9 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     private const string FenceExtension = ".fence";
     private const string DocumentExtension = ".ledger";
 
-    /// <summary>A read has to be repeated only when the term changes during it, so few attempts are needed.</summary>
+    /// <summary>
+    /// A ledger read has to be repeated only when the term changes during it, so few attempts are needed.
+    /// </summary>
     private const int MaxReadAttempts = 10;
 
     private readonly Lock _gate = new();
@@ -49,7 +51,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         }
     }
 
-    /// <summary>Applies a change. The task completes when it has been flushed to disk.</summary>
+    /// <summary>Applies a change to the ledger. The task completes when the change has been flushed to disk.</summary>
     public Task WriteAsync(Term term, Action<LedgerDocument> change)
     {
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -72,7 +74,8 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
             List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> batch;
             lock (_pending)
             {
-                // Batch by term, because an older term may still be writing and each term is fenced separately.
+                // Batch ledger writes by term, because an older term may still be writing and each term is fenced
+                // separately.
                 batch = [.. _pending.Where(w => w.Term == _pending[0].Term)];
                 _isWriting = batch.Count > 0;
                 if (!_isWriting)
@@ -129,7 +132,8 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         }
         catch (StaleTermException)
         {
-            // If two holders of the same token are both refused, their fences must not block each other forever.
+            // If two holders of the same fencing token are both refused, their fence files must not block each other
+            // forever.
             SharedFile.Delete(fence);
             throw;
         }

@@ -14,8 +14,8 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     private const string Extension = ".member";
 
     /// <summary>
-    /// Two writes within one tick of the file system's clock have the same timestamp, so a file that was younger than
-    /// this when read is read again.
+    /// Two writes within one tick of the file system's clock have the same timestamp, so a member file that was younger
+    /// than this interval when it was read is read again.
     /// </summary>
     private static readonly TimeSpan TimestampResolution = TimeSpan.FromMilliseconds(50);
 
@@ -97,7 +97,8 @@ internal sealed class MemberFiles(string path, StoreFolder folder, TimeProvider 
     private sealed record MemberFile(DateTime Written, long Length, bool WasOld, string Text, Member? Member);
 
     /// <summary>
-    /// Returns null for a file that a machine crash corrupted. Its owner rewrites it, or it is removed as stale.
+    /// Parses a member file, or returns null if a machine crash corrupted it. Its owner rewrites it, or it is removed
+    /// as stale.
     /// </summary>
     private static Member? Parse(string? text) =>
         text is not null &&

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace AspireElection.Stores.Files;
 
 /// <summary>
-/// Secures the default folder. Any user can create it in the temporary folder, and its owner could control the
-/// election.
+/// Secures the file store's default folder. Any user can create it in the temporary folder, and its owner could control
+/// the election.
 /// </summary>
 internal static partial class PrivateFolder
 {

@@ -16,7 +16,10 @@ internal sealed class StoreFolder
 
     private static readonly TimeSpan OrphanAge = TimeSpan.FromHours(1);
 
-    /// <summary>A random ID is used because two containers that share the folder may both have process ID 1.</summary>
+    /// <summary>
+    /// Identifies this process in file names. It is random because two containers that share the folder may both have
+    /// process ID 1.
+    /// </summary>
     private static readonly string ProcessNonce = Guid.NewGuid().ToString("N")[..12];
     private static long _nameCounter;
 
@@ -38,11 +41,14 @@ internal sealed class StoreFolder
     /// <summary>Returns the file system type of a folder.</summary>
     public Func<string, string> TypeOf { get; init; } = NetworkFolder.TypeOf;
 
-    /// <summary>A dedicated subfolder, because the configured folder may be the system's temporary folder.</summary>
+    /// <summary>
+    /// The store's root is a dedicated subfolder, because the configured folder may be the system's temporary folder.
+    /// </summary>
     public string Root { get; }
 
     /// <summary>
-    /// The only watched folder. It has one subfolder per election, with the term files and waiter files.
+    /// The folder of the leases, which is the only one that is watched for changes. It has one subfolder per election,
+    /// with the term files and waiter files.
     /// </summary>
     public string Leases { get; }
 
@@ -93,7 +99,8 @@ internal sealed class StoreFolder
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // Otherwise every failed renewal would leave a file behind, and keep a full disk full.
+            // Delete the temporary file. Otherwise every failed renewal would leave one behind, and keep a full disk
+            // full.
             SharedFile.DeleteUnlessBusy(temporary);
             throw;
         }

@@ -5,9 +5,9 @@ namespace AspireElection.Stores.Files;
 
 /// <summary>The latest term of an election, as one process sees it.</summary>
 /// <param name="Number">The number of the term file, or 0 if there is none.</param>
-/// <param name="Text">The content of the file.</param>
-/// <param name="Record">The parsed content, or null if it is invalid.</param>
-/// <param name="SeenAt">The timestamp at which this process first saw this content.</param>
+/// <param name="Text">The content of the term file.</param>
+/// <param name="Record">The parsed content of the term file, or null if it is invalid.</param>
+/// <param name="SeenAt">The timestamp at which this process first saw this content of the term file.</param>
 internal sealed record LastTerm(long Number, string Text, TermRecord? Record, long SeenAt)
 {
     public bool IsSameAs(LastTerm? other) => other is not null && Number == other.Number && Text == other.Text;
@@ -60,7 +60,8 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
     private const int RetainedTerms = 8;
 
     /// <summary>
-    /// The first number is rounded down to 100 ms, so that concurrent candidates compete for the same file.
+    /// The number of the first term file is rounded down to 100 ms, so that concurrent candidates compete for the same
+    /// file.
     /// </summary>
     private const long FirstNumberGranularity = 100_000;
 
@@ -70,7 +71,7 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
 
     public async ValueTask<LastTerm> ReadLatestAsync()
     {
-        // Only a wipe deletes the highest file, so a few retries are enough.
+        // Only a wipe of the store deletes the highest-numbered term file, so a few retries are enough.
         for (var attempt = 0; ; attempt++)
         {
             var number = await HighestAsync();
@@ -79,8 +80,8 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
                 continue;
             lock (_gate)
             {
-                // Take the timestamp after the read, so that the lease is measured from a time when this version was
-                // already written.
+                // Take the timestamp after reading the term file, so that the lease is measured from a time when this
+                // version of the file was already written.
                 var last = new LastTerm(
                     number, text ?? string.Empty, TermRecord.Parse(text ?? string.Empty), clock.GetTimestamp());
                 return last.IsSameAs(_last) ? _last : _last = last;
@@ -102,15 +103,15 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
     {
         var anchor = clock.GetTimestamp();
         var number = last.Number == 0 ? FirstNumber(candidacy.HighestToken, clock.GetUtcNow()) : last.Number + 1;
-        // Check again, because a candidate that was suspended since its read would end a new term by creating a higher
-        // number, even if it then withdrew.
+        // Check again that there is no term file, because a candidate that was suspended since its read would end a new
+        // term by creating a higher-numbered file, even if it then withdrew.
         if (last.Number == 0 && await HighestAsync() != 0)
             return null;
         if (await WriteAsync(number, candidacy) is not { } record)
             return null;
         var unchanged = last.Number == 0 || await folder.ReadAsync(NameOf(last.Number)) == last.Text;
-        // Also verify this candidate's own file: if the folder was emptied, the same number may now belong to another
-        // node.
+        // Also verify this candidate's own term file: if the folder was emptied, a file with the same number may now
+        // belong to another node.
         if (!unchanged || !await IsHighestAsync(number) || (last.Number == 0 && !await IsOnlyAsync(number)) ||
             await folder.ReadAsync(NameOf(number)) != record.ToText())
         {
@@ -129,7 +130,7 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
     /// <returns>False if the term was not the latest, either before or immediately after the write.</returns>
     public ValueTask<bool> RewriteAsync(Term term, Func<TermRecord, TermRecord> change)
     {
-        // Rewrites are serialized, so that an abandoned renewal cannot overwrite a later release.
+        // Rewrites of the term file are serialized, so that an abandoned renewal cannot overwrite a later release.
         lock (_gate)
         {
             var rewriting = RewriteAsync(_rewriting, term, change);
@@ -139,7 +140,7 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
     }
 
     /// <summary>
-    /// Returns the tokens of the terms in the folder. The store has lost no data since any of these terms.
+    /// Returns the fencing tokens of the terms in the folder. The store has lost no data since any of these terms.
     /// </summary>
     public async ValueTask<IReadOnlyList<long>> TokensAsync()
     {
@@ -168,14 +169,14 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
     private async ValueTask<TermRecord?> WriteAsync(long number, Candidacy candidacy)
     {
         using var file = await folder.CreateAsync(NameOf(number));
-        // Another candidate created it first.
+        // Another candidate created the term file first.
         if (file is null)
             return null;
         var text = string.Empty;
         try
         {
-            // Choose the token after creating the file, so that the next file's creator either reads it or forces this
-            // candidate to withdraw.
+            // Choose the fencing token after creating the term file, so that the next term file's creator either reads
+            // the token or forces this candidate to withdraw.
             var stored = (await TokensAsync()).DefaultIfEmpty().Max();
             var now = clock.GetUtcNow();
             var token = FencingToken.NextAt(stored, candidacy.HighestToken, now);
@@ -188,7 +189,7 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
         }
         catch (StoreUnavailableException)
         {
-            // On a full disk, an empty file left behind would block all candidates for one lease duration.
+            // On a full disk, an empty term file left behind would block all candidates for one lease duration.
             await WithdrawAsync(number, text);
             throw;
         }
@@ -211,7 +212,8 @@ internal sealed class TermFiles(ILeaseFolder folder, TimeProvider clock)
     }
 
     /// <summary>
-    /// Also probes the next number directly, because a listing can miss files while the folder changes.
+    /// Whether no term file has a higher number. It also probes the next number directly, because a listing can miss
+    /// files while the folder changes.
     /// </summary>
     private async ValueTask<bool> IsHighestAsync(long number) =>
         await HighestAsync() == number && !await folder.ExistsAsync(NameOf(number + 1));

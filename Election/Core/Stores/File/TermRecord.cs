@@ -4,12 +4,16 @@ using System.Text.Json.Serialization;
 namespace AspireElection.Stores.Files;
 
 /// <summary>The content of a term file. Only the candidate that created the file writes it.</summary>
-/// <param name="Version">Incremented on every rewrite, so that observers can detect each renewal.</param>
+/// <param name="Version">
+/// Incremented on every rewrite of the term file, so that observers can detect each renewal.
+/// </param>
 /// <param name="Token">The fencing token.</param>
 /// <param name="Node">The holder's node ID.</param>
 /// <param name="Incarnation">The holder's incarnation.</param>
 /// <param name="Address">The holder's URL, or null.</param>
-/// <param name="Lease">The lease duration, which each observer measures from when it first sees this version.</param>
+/// <param name="Lease">
+/// The lease duration, which each observer measures from when it first sees this version of the term file.
+/// </param>
 /// <param name="Since">When the term was granted. For display only.</param>
 /// <param name="Released">Whether the lease was released.</param>
 /// <param name="Successor">
@@ -33,8 +37,8 @@ internal sealed record TermRecord(
     public bool IsHeldUnder(Term term) => !Released && Token == term.Token && Matches(term.Candidate);
 
     /// <summary>
-    /// Returns null if the file's creator died or was suspended before writing it. Such a file grants no lease, and
-    /// each observer waits its own lease duration before replacing it.
+    /// Parses a term file, or returns null if its creator died or was suspended before writing it. Such a file grants
+    /// no lease, and each observer waits its own lease duration before replacing it.
     /// </summary>
     public static TermRecord? Parse(string text) =>
         UntrustedJson.Parse(text, FileJson.Default.TermRecord) is { Lease.Ticks: > 0 } record ? record : null;

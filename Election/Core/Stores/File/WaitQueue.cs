@@ -23,7 +23,7 @@ internal sealed class WaitQueue(ILeaseFolder folder)
         {
             if (await folder.CreateAsync($"{rank}~{StoreFolder.UniqueName()}{Extension}", locked: true) is { } file)
                 return file;
-            // Another process probed the file before it was locked and is now deleting it.
+            // Another process probed the waiter file before it was locked and is now deleting it.
         }
 
         throw new StoreUnavailableException(

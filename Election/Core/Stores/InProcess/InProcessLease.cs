@@ -43,7 +43,9 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
         }
     }
 
-    /// <summary>The current state. An expired lease is reported as free even if the expiry timer is late.</summary>
+    /// <summary>
+    /// The current state of the lease. An expired lease is reported as free even if the expiry timer is late.
+    /// </summary>
     public Sighting Newest =>
         _state is var state && state.Leader is not null && _clock.GetTimestamp() >= state.EndsAt
             ? new Sighting(null, state.EndsAt)
@@ -130,7 +132,8 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
     /// <summary>Returns the lease as its own watch, which publishes each change as it is made.</summary>
     public ILeaseWatch Watch(ObservedLease observed)
     {
-        // The full fence ensures that a concurrent change either notifies these observers or is visible to them.
+        // The full memory barrier ensures that a concurrent change of the lease either notifies the new observers or is
+        // visible to them.
         Interlocked.Exchange(ref _observed, observed);
         return this;
     }
@@ -143,7 +146,7 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
     }
 
     /// <summary>
-    /// Forgets the holder and the tokens, like a store that lost its data. Waiters stay in the queue.
+    /// Forgets the lease holder and the fencing tokens, like a store that lost its data. Waiters stay in the queue.
     /// </summary>
     public void Wipe()
     {

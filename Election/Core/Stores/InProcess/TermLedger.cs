@@ -17,7 +17,7 @@ internal sealed class TermLedger
     {
         lock (_gate)
         {
-            // Two holders can have the same token after the store was wiped, so the holder must match too.
+            // Two holders can have the same fencing token after the store was wiped, so the holder must match too.
             if (_fence is { } fence &&
                 (term.Token < fence.Token || (term.Token == fence.Token && term.Candidate != fence.Candidate)))
                 throw new StaleTermException(term);
