@@ -3,10 +3,12 @@ using System.Security.Cryptography;
 namespace AspireElection.AppHost;
 
 /// <summary>
-/// The tokens that authorize failover tests in this run: the workers' admin token and the token in the election page's
-/// admin link. They come from the AppHost's environment, or are generated if unset.
+/// The admin tokens that authorize failover tests while the AppHost runs: one for the workers and one in the election
+/// page's admin link. They come from the AppHost's environment, or are generated if unset.
 /// </summary>
-/// <remarks>This is not a record, because the generated <c>ToString</c> would print the tokens.</remarks>
+/// <remarks>
+/// This class is not a C# record, because the generated <c>ToString</c> would print the admin tokens.
+/// </remarks>
 internal sealed class AdminAccess
 {
     public const string WorkersVariable = "ELECTION_ADMIN_TOKEN";

@@ -8,8 +8,8 @@ internal static class AspireLinks
     private const string Variable = "ASPIRE_DASHBOARD_LINK";
 
     /// <summary>
-    /// Passes the address without the login token, so a visitor who is not logged in to the Aspire dashboard must log
-    /// in.
+    /// Passes the Aspire dashboard's address to the project without the login token, so a visitor who is not logged in
+    /// to the Aspire dashboard must log in.
     /// </summary>
     public static IResourceBuilder<ProjectResource> WithAspireLinks(this IResourceBuilder<ProjectResource> project)
     {

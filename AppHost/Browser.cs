@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Opens a URL in the default browser, and prints one line if no browser can be launched.</summary>
+/// <summary>Opens a URL in the default browser, and prints an error if no browser can be launched.</summary>
 internal static class Browser
 {
     public static async Task OpenAsync(Uri page, CancellationToken cancellation)
@@ -23,7 +23,7 @@ internal static class Browser
         OperatingSystem.IsWindows() ? new ProcessStartInfo(page) { UseShellExecute = true }
         : new ProcessStartInfo(OperatingSystem.IsMacOS() ? "open" : "xdg-open", [page])
         {
-            // Keep the launcher's output out of the AppHost's console.
+            // Keep the browser launcher's output out of the AppHost's console.
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };

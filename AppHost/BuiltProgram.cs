@@ -6,7 +6,8 @@ namespace AspireElection.AppHost;
 internal static class BuiltProgram
 {
     /// <summary>
-    /// The file that the AppHost's build writes to its output folder last, after building the referenced projects.
+    /// The marker file that the AppHost's build writes to its output folder last, after building the referenced
+    /// projects.
     /// </summary>
     private const string BuildStamp = "built";
 

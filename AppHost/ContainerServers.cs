@@ -12,8 +12,8 @@ internal static class ContainerServers
         [EngineSetting, "ASPIRE_CONTAINER_RUNTIME", "DOTNET_ASPIRE_CONTAINER_RUNTIME"];
 
     /// <summary>
-    /// Adds the servers as containers and configures Aspire to use the first engine that can run them. If no engine
-    /// can, adds nothing and returns the reason.
+    /// Adds the store servers as containers and configures Aspire to use the first container engine that can run them.
+    /// If no engine can, adds nothing and returns the reason.
     /// </summary>
     public static async Task<(IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Reason)>
         TryAddContainersAsync(this IDistributedApplicationBuilder builder, string store)
@@ -45,7 +45,8 @@ internal static class ContainerServers
     }
 
     /// <summary>
-    /// Returns the image and the arguments that print the server's version. The etcd image has no entry point.
+    /// Returns the server's container image and the arguments that print its version. The etcd image has no entry
+    /// point, so its arguments include the executable.
     /// </summary>
     private static string[] GetProbeArguments(IResourceBuilder<IResourceWithConnectionString> server)
     {

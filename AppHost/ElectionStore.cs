@@ -1,6 +1,6 @@
 namespace AspireElection.AppHost;
 
-/// <summary>The store that this run uses, and the servers that are passed to the workers.</summary>
+/// <summary>The lease store that the AppHost selected, and the servers that are passed to the workers.</summary>
 /// <param name="Name">The store's name, as in the workers' <c>--store</c>.</param>
 /// <param name="Servers">
 /// Redis and PostgreSQL, plus etcd if it is the store. Empty for the file store and the quorum store.
@@ -14,8 +14,8 @@ internal sealed record ElectionStore(
 }
 
 /// <summary>
-/// Adds the servers as containers if an engine can run them, and otherwise as local processes. Falls back to the file
-/// store if neither works.
+/// Adds the store servers as containers if a container engine can run them, and otherwise as local processes. Falls
+/// back to the file store if neither works.
 /// </summary>
 internal static class ElectionStoreExtensions
 {

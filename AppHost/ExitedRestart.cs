@@ -29,13 +29,13 @@ internal sealed partial class ExitedRestart(
             var changes = previous.Changes + 1;
             lastStates[change.ResourceId] = (state, changes);
 
-            // Restart only on a transition from running or starting, so that several terminal states after one exit
-            // cause one restart.
+            // Restart a replica only when it leaves the running or starting state, so that several terminal states
+            // after one exit cause one restart.
             if (KnownResourceStates.TerminalStates.Contains(state)
                 && (previous.State == KnownResourceStates.Running || previous.State == KnownResourceStates.Starting))
             {
                 restarts.RemoveAll(r => r.IsCompleted);
-                // Any state change during the delay, such as a manual start or stop, cancels the restart.
+                // Any state change during the restart delay, such as a manual start or stop, cancels the restart.
                 restarts.Add(RestartAsync(
                     change.ResourceId,
                     change.Snapshot.ExitCode,

@@ -4,8 +4,9 @@ namespace AspireElection.AppHost;
 internal static class GracefulShutdown
 {
     /// <summary>
-    /// By default, Aspire leaves the cleanup to its control plane and exits immediately. Workers would then still be
-    /// resigning in a folder that is being deleted, and would hold ports that the next run needs.
+    /// Makes the AppHost wait for its child processes, which by default Aspire leaves to its control plane. Otherwise,
+    /// workers would still be resigning in a store folder that is being deleted, and would hold ports that the next
+    /// AppHost needs.
     /// </summary>
     public static void WaitForProcessesOnShutdown(this IDistributedApplicationBuilder builder) =>
         builder.Configuration["DcpPublisher:WaitForResourceCleanup"] ??= "true";

@@ -10,7 +10,8 @@ namespace AspireElection.AppHost;
 internal static class InheritedSettings
 {
     /// <summary>
-    /// The durations whose format is checked here. The workers validate how they relate to each other.
+    /// The duration settings whose format the AppHost checks. The workers validate how the durations relate to each
+    /// other.
     /// </summary>
     private static readonly string[] s_durations =
         ["LEASE_DURATION", "RENEW_PERIOD", "LEASE_MARGIN", "DRAIN_LIMIT", "RETRY_PERIOD", "NODE_TIMEOUT"];

@@ -8,8 +8,8 @@ namespace AspireElection.AppHost;
 internal static class LocalServers
 {
     /// <summary>
-    /// Adds the servers that are installed, provided that the store's server is among them. Otherwise adds nothing and
-    /// returns what is missing.
+    /// Adds the locally installed servers as resources, provided that the selected store's server is among them.
+    /// Otherwise adds nothing and returns what is missing.
     /// </summary>
     public static (IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Missing)
         TryAddLocalServers(this IDistributedApplicationBuilder builder, string store, string reason)

@@ -2,7 +2,9 @@ using AspireElection.AppHost.Servers;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Chooses ports: the fixed port if it is available, and otherwise a free one, which is printed.</summary>
+/// <summary>
+/// Chooses a resource's port: its fixed port if available, and otherwise a free port, which is printed to the console.
+/// </summary>
 internal static class Ports
 {
     private static readonly string[] s_dashboardAddresses =

@@ -17,7 +17,7 @@ internal static class ProxyBypass
     {
         if (!Array.Exists(s_proxyVariables, name =>
             !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)))) return;
-        // Clients differ in which of the two spellings they read first, so both are set.
+        // HTTP clients differ in whether they read no_proxy or NO_PROXY first, so both are set.
         var existing = Environment.GetEnvironmentVariable("no_proxy") ?? Environment.GetEnvironmentVariable("NO_PROXY");
         var bypass = string.IsNullOrEmpty(existing) ? LoopbackHosts : $"{existing},{LoopbackHosts}";
         Environment.SetEnvironmentVariable("no_proxy", bypass);

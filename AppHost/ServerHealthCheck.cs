@@ -11,8 +11,8 @@ namespace AspireElection.AppHost;
 internal sealed class ServerHealthCheck(LocalServer server) : IHealthCheck
 {
     /// <summary>
-    /// How long one check retries. Aspire repeats a failed check only after a second or more, which would delay the
-    /// workers.
+    /// How long one health check keeps retrying. Aspire repeats a failed check only after a second or more, which would
+    /// delay the start of the workers.
     /// </summary>
     private static readonly TimeSpan s_retryTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(50);

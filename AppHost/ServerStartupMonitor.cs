@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.AppHost;
 
-/// <summary>Prints one line if a server that the workers wait for exits or is not healthy within 60 seconds.</summary>
+/// <summary>Prints an error if a server that the workers wait for exits or is not healthy within 60 seconds.</summary>
 internal sealed class ServerStartupMonitor(IResource server, ResourceNotificationService notifications) : EarlyService
 {
     private static readonly TimeSpan s_startupTimeout = TimeSpan.FromSeconds(60);
@@ -26,7 +26,7 @@ internal sealed class ServerStartupMonitor(IResource server, ResourceNotificatio
         }
         catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
         {
-            // The timeout elapsed, which is reported below.
+            // The server's startup timeout elapsed. The unhealthy server is reported below.
         }
 
         var reason = snapshot?.HealthReports.FirstOrDefault(r => r.Status != HealthStatus.Healthy)

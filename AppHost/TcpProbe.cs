@@ -6,7 +6,10 @@ namespace AspireElection.AppHost;
 /// <summary>Waits until an address accepts TCP connections.</summary>
 internal static class TcpProbe
 {
-    /// <summary>Returns without an error after 10 seconds, so that the caller proceeds either way.</summary>
+    /// <summary>
+    /// Waits until the address accepts a TCP connection. Gives up without an error after 10 seconds, so that the caller
+    /// proceeds either way.
+    /// </summary>
     public static async Task WaitUntilListeningAsync(Uri address, CancellationToken cancellation)
     {
         for (var watch = Stopwatch.StartNew(); watch.Elapsed < TimeSpan.FromSeconds(10);)
@@ -19,7 +22,7 @@ internal static class TcpProbe
             }
             catch (SocketException)
             {
-                await Task.Delay(50, cancellation); // Not listening yet.
+                await Task.Delay(50, cancellation); // The server is not listening yet.
             }
         }
     }

@@ -3,11 +3,11 @@ namespace AspireElection.AppHost;
 /// <summary>Prevents telemetry export from delaying the exit of a process.</summary>
 internal static class TelemetryRetries
 {
-    /// <summary>Disables the in-memory export retries that Aspire enables.</summary>
+    /// <summary>Disables the in-memory retries of telemetry exports, which Aspire enables.</summary>
     /// <remarks>
-    /// If the endpoint is down, retries delay the exit by 15 s and the process is killed; a worker's graceful
-    /// resignation must not wait for that. No telemetry is lost while the Aspire dashboard starts, because the control
-    /// plane listens on its behalf and holds the requests until it is ready.
+    /// If the OTLP endpoint is down, export retries delay the exit by 15 s and the process is killed; a worker's
+    /// graceful resignation must not wait for that. No telemetry is lost while the Aspire dashboard starts, because
+    /// Aspire's control plane listens on its behalf and holds the requests until it is ready.
     /// </remarks>
     public static IResourceBuilder<ProjectResource> WithoutTelemetryRetries(
         this IResourceBuilder<ProjectResource> project) =>

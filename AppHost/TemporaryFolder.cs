@@ -23,9 +23,9 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    // StopAsync would be too early, because the workers are still releasing their leases. They have all exited by the
-    // time of disposal (see GracefulShutdown). AppHost.cs disposes the application explicitly, because running it does
-    // not.
+    // The folder cannot be deleted in StopAsync, because the workers are still releasing their leases. They have all
+    // exited by the time of disposal (see GracefulShutdown). AppHost.cs disposes the application explicitly, because
+    // running it does not.
     public void Dispose()
     {
         try
@@ -34,8 +34,8 @@ internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // A worker that briefly outlives the application may still write here. The system cleans up its temporary
-            // folder eventually.
+            // A worker that briefly outlives the AppHost may still write to the folder. The operating system cleans up
+            // its temporary folder eventually.
         }
     }
 }

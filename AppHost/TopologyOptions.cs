@@ -29,7 +29,9 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
     /// </summary>
     public string[] AspireArguments { get; private init; } = [];
 
-    /// <summary>Parses the flags. If any value is invalid, writes one line per error and returns false.</summary>
+    /// <summary>
+    /// Parses the AppHost's flags. If any value is invalid, writes one line per error and returns false.
+    /// </summary>
     public static bool TryParse(
         IReadOnlyList<string> args, TextWriter errors, [NotNullWhen(true)] out TopologyOptions? options)
     {

@@ -15,7 +15,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
 {
     private const int MaxElections = 50;
 
-    /// <summary>The token in the admin link.</summary>
+    /// <summary>The setting for the token in the election page's admin link.</summary>
     public static readonly Setting PageToken = new(null, PageSettings.PageToken, "",
         "token of the admin link, which unlocks failover tests; at least 16 characters; requires ELECTION_ADMIN_TOKEN")
     { IsSecret = true };
@@ -25,7 +25,10 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         "admin token of the workers, which authorizes failover tests; must match the value set on the workers")
     { IsSecret = true };
 
-    /// <summary>The supported stores. The memory store is excluded because another process cannot read it.</summary>
+    /// <summary>
+    /// The stores that the standalone election page supports. The memory store is excluded because another process
+    /// cannot read it.
+    /// </summary>
     private static readonly string[] s_stores = ["redis", "postgres", "etcd", "kubernetes", "file", "quorum"];
 
     private static readonly Setting s_elections = SharedSettings.LockName with
@@ -33,16 +36,18 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         Description = "comma-separated election names, each 1 to 128 characters of A-Z a-z 0-9 . _ -",
     };
 
-    /// <summary>The base address of the links to traces and logs.</summary>
+    /// <summary>
+    /// The setting for the Aspire dashboard's address, which is the base of the links to traces and logs.
+    /// </summary>
     private static readonly Setting s_aspire = new(null, "ASPIRE_DASHBOARD_LINK", "",
         "URL of the Aspire dashboard, without a token; used to link each node to its traces and logs");
 
-    /// <summary>The remote hosts on which the page may query workers.</summary>
+    /// <summary>The remote hosts on which the election page may query workers.</summary>
     public static readonly Setting WorkerHosts = new("--worker-hosts", PageSettings.WorkerHosts, "none",
         "hosts on which the page may query workers for their version and store latency: comma-separated names, " +
         "*.example.org, IP addresses or ranges such as 10.0.0.0/8");
 
-    /// <summary>The host names that the page accepts in requests.</summary>
+    /// <summary>The host names that the election page accepts in requests.</summary>
     public static readonly Setting PageHosts = new("--page-hosts", PageSettings.PageHosts, "localhost",
         "comma-separated host names that the page accepts, such as elections.example.org; " +
         "IP addresses are always accepted");
@@ -59,19 +64,23 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     ];
 
     /// <summary>
-    /// Whether other machines can reach the page. If so, failover tests are disabled and the tokens are discarded.
+    /// Whether other machines can reach the election page. If so, failover tests are disabled and the admin tokens are
+    /// discarded.
     /// </summary>
     public bool IsPublic { get; private init; }
 
-    /// <summary>The host names that the page accepts in addition to <c>localhost</c>.</summary>
+    /// <summary>The host names that the election page accepts in addition to <c>localhost</c>.</summary>
     public HostList Hosts { get; private init; } = HostList.None;
 
     /// <summary>
-    /// The hosts on which workers may be queried. Loopback is also allowed unless the page is public.
+    /// The hosts on which the election page may query workers. Loopback is also allowed unless other machines can reach
+    /// the page.
     /// </summary>
     public HostList AllowedWorkerHosts { get; private init; } = HostList.None;
 
-    /// <summary>The tokens that enable failover tests. Either may be missing.</summary>
+    /// <summary>
+    /// The two admin tokens that enable failover tests: the page's and the workers'. Either may be missing.
+    /// </summary>
     public AdminTokens Admin { get; private init; } = new(null, null);
 
     /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>
@@ -86,7 +95,9 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     /// <summary>Opens the store. Does not block or throw if the store is unavailable.</summary>
     public IElectionStore Open() => Quorum?.CreateReadOnlyStore() ?? Store.Open();
 
-    /// <summary>Converts these settings to those of the library's page.</summary>
+    /// <summary>
+    /// Converts the standalone application's settings to the settings of the library's election page.
+    /// </summary>
     public PageSettings ToPageSettings() => new()
     {
         Elections = Elections,
@@ -109,7 +120,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     /// </summary>
     public static DashboardSettings? Read(string[] args, Func<string, string?> environment, List<string> problems)
     {
-        // PORT is ignored: if the shell sets it, it is meant for a worker, and two processes cannot share a port.
+        // The election page ignores PORT: if the shell sets it, it is meant for a worker, and two processes cannot
+        // share a port.
         var given = SettingValues.Read(
             s_all, args, name => name == SharedSettings.Port.Variable ? null : environment(name), _ => null, problems);
         if (given.Help)

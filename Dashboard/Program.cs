@@ -20,7 +20,7 @@ try
 catch (Exception exception)
     when (ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line)
 {
-    // Exit code 1, as in the workers. Code 2 is reserved for invalid settings, and a port in use is not one.
+    // A failure to bind the port exits with code 1, as in the workers. Code 2 is reserved for invalid settings.
     Console.Error.WriteLine(line);
     return 1;
 }

@@ -12,14 +12,14 @@ internal static class StartCommand
     public static string For(DashboardSettings settings, string election)
     {
         var store = settings.Store;
-        // A quorum worker must use the ID of a configured peer. Any of them will do.
+        // A worker of the quorum store must use the ID of a configured peer. Any peer's ID will do.
         var command = $"dotnet run --project Workers -- --node-id {settings.Quorum?.Ids.First() ?? "node-1"}";
         if (election != SharedSettings.LockName.Default)
             command += $" --lock-name {election}";
         return store.Kind switch
         {
             "file" => $"{command} --store file --lock-dir {Quote(store.Folder)}",
-            // The connection string may contain a password, so the command only names the variable.
+            // The connection string may contain a password, so the start command only names its environment variable.
             "redis" => $"{command} --store redis   # use the same ConnectionStrings__redis as the election page",
             "etcd" => $"{command} --store etcd   # use the same ConnectionStrings__etcd as the election page",
             "kubernetes" =>

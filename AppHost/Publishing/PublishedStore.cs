@@ -6,8 +6,8 @@ namespace AspireElection.AppHost.Publishing;
 internal static class PublishedStore
 {
     /// <summary>
-    /// The home folder of the images' non-root user. A new volume gets the owner of the folder that it is mounted on.
-    /// Anywhere else that would be root, and the user could not write to it.
+    /// The home folder of the images' non-root user, where data volumes are mounted. A new volume gets the owner of its
+    /// mount point. In any other folder the owner would be root, and the user could not write to the volume.
     /// </summary>
     private const string Home = "/home/app";
 
@@ -28,7 +28,8 @@ internal static class PublishedStore
         };
 
     /// <summary>
-    /// Passes only the connection string. A reference would also pass the host, port and password separately.
+    /// Passes only the server's connection string to a container. An Aspire reference would also pass the host, port
+    /// and password separately.
     /// </summary>
     private static Action<IResourceBuilder<ContainerResource>> UseConnectionString<T>(IResourceBuilder<T> server)
         where T : IResourceWithConnectionString =>
@@ -37,16 +38,17 @@ internal static class PublishedStore
                 $"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
 
     /// <summary>
-    /// Syncs every write to disk. If Redis lost a lease in a restart, it would grant it a second time.
+    /// Makes Redis sync every write to disk. If Redis lost a lease in a restart, it would grant that lease a second
+    /// time.
     /// </summary>
     private static IResourceBuilder<RedisResource> WithDurableWrites(this IResourceBuilder<RedisResource> redis) =>
         redis
-            // Aspire starts the server through a shell, and the last argument is the command.
+            // Aspire starts Redis through a shell, so the last argument is the whole Redis command line.
             .WithArgs(context => context.Args[^1] = $"{context.Args[^1]} --appendonly yes --appendfsync always");
 
     /// <summary>
-    /// Adds a data volume, as Aspire does for Redis and PostgreSQL, and advertises the endpoint's address to clients
-    /// instead of the container's loopback address.
+    /// Adds a data volume to etcd, as Aspire does for Redis and PostgreSQL, and makes etcd advertise its endpoint's
+    /// address to clients instead of the container's loopback address.
     /// </summary>
     private static IResourceBuilder<EtcdContainer> WithDataVolume(this IResourceBuilder<EtcdContainer> etcd) => etcd
         .WithVolume("etcd-data", "/etcd-data")
@@ -59,8 +61,8 @@ internal static class PublishedStore
         });
 
     /// <summary>
-    /// Makes the workers the store. Each persists its votes in a separate volume, and all get the peer list and the
-    /// cluster key.
+    /// Configures the workers as the peers of the quorum store. Each persists its votes in a separate volume, and all
+    /// get the peer list and the cluster key.
     /// </summary>
     private static Action<IResourceBuilder<ContainerResource>> UseQuorum(
         IDistributedApplicationBuilder builder, IReadOnlyList<IResourceBuilder<ContainerResource>> workers)
@@ -73,8 +75,8 @@ internal static class PublishedStore
             var name = worker.Resource.Name;
             var http = worker.GetEndpoint(PublishedTopology.Http);
             if (worker != workers[0]) peers.AppendLiteral(",");
-            // Use the container's port, not a proxy's, because a peer listens on the port that the list specifies for
-            // it.
+            // Use the container's port, not a proxy's, because a peer listens on the port in its own entry of the peer
+            // list.
             peers.Append(
                 $"{name}=http://{http.Property(EndpointProperty.Host)}:{http.Property(EndpointProperty.TargetPort)}");
             worker.WithVolume($"{name}-data", Home).WithEnvironment("DATA_DIR", Home);

@@ -14,7 +14,7 @@ internal static class PublishedTopology
 
     public const string Http = "http";
 
-    /// <summary>Writes the topology to the output path that the command line specifies.</summary>
+    /// <summary>Writes the deployment topology to the output path that the command line specifies.</summary>
     /// <returns>The exit code.</returns>
     public static async Task<int> PublishAsync(this IDistributedApplicationBuilder builder, TopologyOptions options)
     {

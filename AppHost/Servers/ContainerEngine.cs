@@ -11,19 +11,23 @@ internal sealed record ContainerEngine(string Name)
 {
     private const int MaxErrorLength = 200;
 
-    /// <summary>The timeout for a simple command. It allows for an engine that must resume from power saving.</summary>
+    /// <summary>
+    /// The timeout for a simple container engine command. It allows for an engine that must resume from power saving.
+    /// </summary>
     public TimeSpan CommandTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The timeout for pulling an image. It allows for 150 MB at 2 Mbit/s.</summary>
     public TimeSpan PullTimeout { get; init; } = TimeSpan.FromMinutes(15);
 
-    /// <summary>The timeout for a container that only prints its version.</summary>
+    /// <summary>The timeout for a probe container, which only prints the server's version.</summary>
     public TimeSpan RunTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whether the engine's command is in PATH. True until a probe fails to start it.</summary>
+    /// <summary>
+    /// Whether the container engine's command is in PATH. True until a probe fails to start the command.
+    /// </summary>
     public bool IsInstalled { get; private set; } = true;
 
-    /// <summary>Pulls the missing images and runs each image once.</summary>
+    /// <summary>Tests the container engine by pulling the missing images and running each image once.</summary>
     /// <param name="probes">
     /// For each probe, an image followed by arguments that make it exit, such as <c>--version</c>.
     /// </param>
@@ -50,7 +54,8 @@ internal sealed record ContainerEngine(string Name)
     private async Task<string?> RunAsync(string[] probe)
     {
         var name = $"aspire-election-trial-{Guid.NewGuid():N}";
-        // Publish a port, because the servers need one and some engines fail only at that step.
+        // Publish a port, because the store servers need one and some container engines fail only when publishing a
+        // port.
         var problem =
             await TryCommandAsync(RunTimeout, ["run", "--rm", "--name", name, "--publish", "127.0.0.1::1", .. probe]);
         // The engine does not remove a container that was created but never started.
@@ -67,7 +72,7 @@ internal sealed record ContainerEngine(string Name)
                 new ProcessStartInfo(Name, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             try
             {
-                // A full pipe would block the client and prevent it from exiting.
+                // A full output pipe would block the container engine's command and prevent it from exiting.
                 var output = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
                 var errors = process.StandardError.ReadToEndAsync(timeoutSource.Token);
                 await Task.WhenAll(output, errors, process.WaitForExitAsync(timeoutSource.Token))
@@ -90,7 +95,8 @@ internal sealed record ContainerEngine(string Name)
     }
 
     /// <summary>
-    /// Extracts the line that states the error, skipping the warnings before it and the advice after it.
+    /// Extracts the error line from the container engine's output, skipping the warnings before it and the advice after
+    /// it.
     /// </summary>
     private static string ExtractError(string errors, int exitCode)
     {

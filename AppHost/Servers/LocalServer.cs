@@ -9,12 +9,12 @@ namespace AspireElection.AppHost.Servers;
 /// Describes how to run a locally installed server as a process, for an executable resource or a test.
 /// </summary>
 /// <remarks>
-/// The process is <c>serve.sh</c>. On SIGTERM, or when the owner process exits, it waits up to
+/// The server runs under <c>serve.sh</c>. On SIGTERM, or when the owner process exits, the script waits up to
 /// <see cref="ShutdownGracePeriod"/> for clients to disconnect, stops the server and deletes <see cref="Folder"/>.
 /// </remarks>
 internal sealed record LocalServer
 {
-    /// <summary><c>redis</c>, <c>postgres</c> or <c>etcd</c>.</summary>
+    /// <summary>The kind of server: <c>redis</c>, <c>postgres</c> or <c>etcd</c>.</summary>
     public required string Kind { get; init; }
 
     public required ServerExecutable Executable { get; init; }
@@ -25,21 +25,24 @@ internal sealed record LocalServer
     public required int Port { get; init; }
 
     /// <summary>
-    /// The password. It must consist of letters and digits, because it is written unquoted to redis.conf.
+    /// The server's password. It must consist of letters and digits, because it is written unquoted to redis.conf.
     /// </summary>
     public string Password { get; init; } = NewPassword();
 
     /// <summary>A PostgreSQL database to create in a new data folder.</summary>
     public string? Database { get; init; }
 
-    /// <summary>Whether the data survives a stop or a kill. If true, the caller must delete the folder.</summary>
+    /// <summary>
+    /// Whether the server's data survives when the server is stopped or killed. If true, the caller must delete the
+    /// server's folder.
+    /// </summary>
     public bool KeepData { get; init; }
 
     /// <summary>PostgreSQL's maximum number of concurrent connections.</summary>
     public int MaxConnections { get; init; } = 300;
 
     /// <summary>
-    /// The peer ports of all etcd cluster members, starting with this one. Empty for a single member.
+    /// The peer ports of all etcd cluster members, starting with this member's port. Empty for a single member.
     /// </summary>
     public IReadOnlyList<int> Cluster { get; init; } = [];
 
@@ -51,7 +54,7 @@ internal sealed record LocalServer
     /// <summary>Additional flags for Redis or etcd, separated by spaces.</summary>
     public string Flags { get; init; } = "";
 
-    /// <summary>How long a stop waits for clients to disconnect, rounded up to whole seconds.</summary>
+    /// <summary>How long a stopping server waits for clients to disconnect, rounded up to whole seconds.</summary>
     public TimeSpan ShutdownGracePeriod { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The ID of the owner process. The server stops when that process exits.</summary>
@@ -92,7 +95,9 @@ internal sealed record LocalServer
 
     public static string Command => "/bin/sh";
 
-    /// <summary>The initial working directory. The script changes to <see cref="Folder"/> itself.</summary>
+    /// <summary>
+    /// The initial working directory of <c>serve.sh</c>, which changes to <see cref="Folder"/> itself.
+    /// </summary>
     public static string WorkingFolder => "/";
 
     public string[] Arguments =>
@@ -106,7 +111,8 @@ internal sealed record LocalServer
     ];
 
     /// <summary>
-    /// The script's environment variables. They include the password, which must not appear in the arguments.
+    /// The environment variables for <c>serve.sh</c>. They include the server's password, which must not appear in the
+    /// command-line arguments.
     /// </summary>
     public IReadOnlyDictionary<string, string> EnvironmentVariables => new Dictionary<string, string>
     {
@@ -128,7 +134,7 @@ internal sealed record LocalServer
         : Kind == "redis" ? $"127.0.0.1:{Format(Port)},password={Password}"
         : $"Host=127.0.0.1;Port={Format(Port)};Username=postgres;Password={Password};Database={Database ?? "postgres"}";
 
-    /// <summary>Omits the password, which the generated method of a record would print.</summary>
+    /// <summary>Describes the server without its password, which a C# record's generated method would print.</summary>
     public override string ToString() => $"{Kind} on 127.0.0.1:{Format(Port)}";
 
     private static LocalServer? Find(string kind, string executable, int port)

@@ -31,7 +31,7 @@ internal static class LoopbackPort
         }
         catch (NetworkInformationException)
         {
-            return false; // The bind alone decides if the system does not list its listeners.
+            return false; // The system does not list its listeners, so only binding the port can test it.
         }
     }
 
@@ -45,7 +45,7 @@ internal static class LoopbackPort
         }
         catch (SocketException)
         {
-            return null; // In use or not permitted. Either way, the caller needs another port.
+            return null; // The port is in use or not permitted. Either way, the caller needs another port.
         }
     }
 }

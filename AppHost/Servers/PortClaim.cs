@@ -6,11 +6,13 @@ namespace AspireElection.AppHost.Servers;
 /// </summary>
 internal static class PortClaim
 {
-    /// <summary>The lock files, which stay open and therefore locked until this process exits.</summary>
+    /// <summary>
+    /// The lock files of the reserved ports. They stay open and therefore locked until this process exits.
+    /// </summary>
     private static readonly List<FileStream> s_lockFiles = [];
 
     /// <summary>Reserves a port, or returns false if another AppHost has reserved it.</summary>
-    /// <param name="port">The port.</param>
+    /// <param name="port">The TCP port to reserve.</param>
     /// <param name="cache">A folder that this user's AppHosts share, such as <see cref="ServerCache.Folder"/>.</param>
     public static bool TryReserve(int port, string cache)
     {
@@ -27,13 +29,14 @@ internal static class PortClaim
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // The cache is not writable, as in a read-only home folder. The caller's bind check alone decides.
+            // The cache folder is not writable, as in a read-only home folder, so the port cannot be reserved. The
+            // caller still checks that it can bind the port.
             return true;
         }
     }
 
     /// <summary>
-    /// Recognizes a lock conflict: a sharing or lock violation on Windows, and EWOULDBLOCK on Linux and macOS.
+    /// Recognizes a file lock conflict: a sharing or lock violation on Windows, and EWOULDBLOCK on Linux and macOS.
     /// </summary>
     private static bool IsLocked(IOException exception) =>
         OperatingSystem.IsWindows() ? (exception.HResult & 0xFFFF) is 32 or 33 : exception.HResult is 11 or 35;

@@ -3,7 +3,9 @@ namespace AspireElection.AppHost.Servers;
 /// <summary>Chooses the account that a server runs as, because PostgreSQL refuses to run as root.</summary>
 internal static class ServerAccount
 {
-    /// <summary>Returns an unprivileged account for root, or null for other users, who need no switch.</summary>
+    /// <summary>
+    /// Returns an unprivileged account to run the server as if the current user is root, and otherwise null.
+    /// </summary>
     public static string? ForRoot() =>
         !Environment.IsPrivilegedProcess ? null : Exists("postgres") ? "postgres" : "nobody";
 

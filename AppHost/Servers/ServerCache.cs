@@ -4,8 +4,8 @@ namespace AspireElection.AppHost.Servers;
 internal static class ServerCache
 {
     /// <summary>
-    /// The same path that the scripts use. Without <c>DoNotVerify</c>, .NET would return an empty path for a home
-    /// folder that does not exist yet.
+    /// The path of the download cache, which must match the one in <c>./run</c> and <c>./test</c>. Without
+    /// <c>DoNotVerify</c>, .NET would return an empty path for a home folder that does not exist yet.
     /// </summary>
     public static string Folder { get; } = Path.Combine(
         Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify),

@@ -4,7 +4,8 @@ namespace AspireElection.AppHost.Servers;
 internal sealed record ServerExecutable(string Path)
 {
     /// <summary>
-    /// Searches PATH, then Debian's versioned PostgreSQL folders, then the servers that <c>./run</c> unpacked.
+    /// Searches for a server executable in PATH, then in Debian's versioned PostgreSQL folders, then among the servers
+    /// that <c>./run</c> unpacked.
     /// </summary>
     /// <returns>The executable, or null if it is not installed.</returns>
     public static ServerExecutable? Find(string name) =>

@@ -30,7 +30,7 @@ fail() {
     exit 1
 }
 
-# Reads the state from /proc, because `kill -0` also succeeds for a zombie that its parent has not reaped.
+# Reads the process state from /proc, because `kill -0` also succeeds for a zombie that its parent has not reaped.
 is_running() {
     while read -r key value _; do
         if [ "$key" = State: ]; then
@@ -68,7 +68,7 @@ delete_stale_folders() {
         done
 }
 
-# PostgreSQL's small System V segment survives a kill, and the kernel limits the number of segments.
+# PostgreSQL's small System V shared memory segment survives a kill, and the kernel limits the number of segments.
 release_segment() {
     if [ -f "$1/data/postmaster.pid" ]; then
         segment=$(sed -n '7s/^ *[0-9][0-9]* *//p' "$1/data/postmaster.pid")
@@ -81,7 +81,8 @@ finish() {
     [ -n "$keep" ] || rm -rf -- "$folder"
 }
 
-# The server's account cannot read root's home folder, which holds the unpacked servers, so it runs a copy.
+# The server's account cannot read root's home folder, which holds the unpacked servers, so the server is copied to its
+# own folder and runs from there.
 make_reachable() {
     if [ -z "$account" ] || (exec_as_account test -x "$executable"); then return; fi
     tree=$(dirname "$(dirname "$executable")")
@@ -138,7 +139,7 @@ start_postgres() {
 
 # etcd listens on loopback only and has no authentication: a password can be set only through its client, after startup.
 start_etcd() {
-    # A single member never contacts a peer, so it can use port 0 (any free port).
+    # A single-member etcd cluster never contacts a peer, so its peer port can be 0 (any free port).
     own=${members%%,*} cluster='' scheme=http
     for peer in $(printf '%s' "${members:-0}" | tr ',' ' '); do
         cluster=$cluster${cluster:+,}m$peer=http://127.0.0.1:$peer
@@ -187,7 +188,7 @@ esac
 trap 'stopping=yes' TERM INT HUP
 trap finish EXIT
 mkdir -p "$folder"
-exec 9> "$folder/in-use" # The server inherits this, so the folder stays locked while either process runs.
+exec 9> "$folder/in-use" # The server inherits the descriptor: the folder is locked while it or this script runs.
 flock --shared 9
 if [ -n "$account" ]; then chmod 711 "$folder"; fi
 cd "$folder"

@@ -6,11 +6,12 @@ namespace AspireElection.AspNetCore;
 /// <summary>Parses durations such as <c>500ms</c>, <c>15s</c>, <c>1m</c> and <c>hh:mm:ss</c>.</summary>
 internal static partial class DurationText
 {
-    /// <summary>Describes the accepted formats, for error messages.</summary>
+    /// <summary>Describes the accepted duration formats, for error messages.</summary>
     public const string Allowed = "a duration up to 24 hours such as 500ms, 15s, 1m or 00:01:30";
 
     /// <summary>
-    /// Must equal the maximum duration in Core. The Aspire package compiles this file without referencing Core.
+    /// The longest duration that is accepted. It must equal the maximum in the Core project, which the Aspire package
+    /// does not reference when it compiles this file.
     /// </summary>
     private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(24);
 

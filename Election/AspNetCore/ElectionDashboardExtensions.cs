@@ -10,7 +10,7 @@ public static class ElectionDashboardExtensions
     /// <c>app.MapElectionDashboard("/election")</c>. The page updates live, works without JavaScript, and requires no
     /// other services or middleware.
     /// </summary>
-    /// <param name="app">The application.</param>
+    /// <param name="app">The application to add the election page to.</param>
     /// <param name="pattern">The route prefix of the page. Default: <c>/election</c>.</param>
     /// <param name="policy">
     /// The authorization policy whose users may also make this node resign and run its jobs on demand. Default: null,

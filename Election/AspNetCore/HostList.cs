@@ -5,7 +5,7 @@ namespace AspireElection.AspNetCore;
 /// <summary>An allowlist of host names, wildcard domains, IP addresses and IP ranges.</summary>
 internal sealed class HostList
 {
-    /// <summary>Describes the accepted syntax, for error messages.</summary>
+    /// <summary>Describes the accepted syntax of a host list, for error messages.</summary>
     public const string Allowed = "names, *.example.org, addresses or ranges such as 10.0.0.0/8, comma separated";
 
     public static readonly HostList None = new([], [], "");
@@ -21,10 +21,10 @@ internal sealed class HostList
         _text = text;
     }
 
-    /// <summary>Whether the list is empty or contains only loopback hosts.</summary>
+    /// <summary>Whether the allowlist is empty or contains only loopback hosts.</summary>
     public bool IsLoopbackOnly => _text.Length == 0 || _text.Split(',', StringSplitOptions.TrimEntries).All(IsLoopback);
 
-    /// <summary>Parses a comma-separated list. Returns null if any item is invalid.</summary>
+    /// <summary>Parses a comma-separated list of hosts. Returns null if any item is invalid.</summary>
     public static HostList? Parse(string text)
     {
         var names = new List<string>();
@@ -68,6 +68,6 @@ internal sealed class HostList
             ? address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address
             : null;
 
-    /// <summary>Returns the text that the list was parsed from.</summary>
+    /// <summary>Returns the text that the host list was parsed from.</summary>
     public override string ToString() => _text;
 }

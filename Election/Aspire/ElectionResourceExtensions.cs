@@ -16,7 +16,7 @@ public static class ElectionResourceExtensions
     /// The project must have an HTTP endpoint, and must register an election with the same name by calling
     /// <c>AddElection</c> from the AspireElection.AspNetCore package.
     /// </remarks>
-    /// <param name="project">The project. Call <c>WithReplicas</c> before this method.</param>
+    /// <param name="project">The Aspire project resource. Call <c>WithReplicas</c> on it before this method.</param>
     /// <param name="election">The name of the election.</param>
     /// <param name="store">
     /// The resource that stores the election. The project receives its connection string and waits for it. Default:

@@ -11,11 +11,11 @@ internal sealed record PausedRenewals(int Seconds, TimeSpan LeaseDuration)
 {
     private const double LeaseDurationFactor = 1.5;
     private static readonly TimeSpan DefaultLeaseDuration = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5); // The limit of the admin endpoints.
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5); // The admin endpoints' pause limit.
 
     /// <param name="leaseDuration">
-    /// The value of LEASE_DURATION, which the workers inherit. If it is invalid, the workers do not start, so the
-    /// fallback does not matter.
+    /// The value of LEASE_DURATION, which the workers inherit. If it is invalid, the workers do not start, so falling
+    /// back to the default lease duration is harmless.
     /// </param>
     public static PausedRenewals FromLeaseDuration(string? leaseDuration)
     {

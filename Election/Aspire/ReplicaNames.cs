@@ -7,8 +7,9 @@ namespace AspireElection.Resources;
 /// Names the replicas of a project <c>worker-1</c>, <c>worker-2</c> and so on, instead of with a random suffix.
 /// </summary>
 /// <remarks>
-/// Aspire does not generate replica names for a project that already has its instances annotation. That annotation is
-/// internal. If a version of Aspire changes it, the replicas and their nodes fall back to Aspire's generated names.
+/// Aspire does not generate replica names for a project that already has an annotation listing its instances. That
+/// annotation is internal to Aspire. If a version of Aspire changes it, the replicas and their nodes fall back to
+/// Aspire's generated names.
 /// </remarks>
 internal static class ReplicaNames
 {
@@ -23,12 +24,14 @@ internal static class ReplicaNames
         if (TryCreateInstancesAnnotation(project.Resource.Name, replicas) is { } named) project.WithAnnotation(named);
         return project
             .WithReplicas(replicas)
-            // Otherwise all replicas could inherit the same node ID from the AppHost. An empty value counts as unset.
+            // Clear NODE_ID, or all replicas could inherit the same node ID from the AppHost. An empty value counts as
+            // unset.
             .WithEnvironment("NODE_ID", "");
     }
 
     /// <summary>
-    /// Creates Aspire's instances annotation by reflection. Returns null if this version of Aspire lacks it.
+    /// Creates Aspire's internal annotation that lists a project's replicas, by reflection. Returns null if this
+    /// version of Aspire lacks it.
     /// </summary>
     internal static IResourceAnnotation? TryCreateInstancesAnnotation(string project, int replicas)
     {

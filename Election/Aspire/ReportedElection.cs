@@ -16,16 +16,16 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
     private static readonly HttpClient Http = new(
         new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
     {
-        // A command is sent only once, so it must survive a stall of a busy machine.
+        // An admin command is sent only once, so the HTTP timeout must outlast a stall of a busy machine.
         Timeout = TimeSpan.FromSeconds(10),
         MaxResponseContentBufferSize = 1024 * 1024,
     };
 
     /// <summary>
-    /// Queries the shared endpoint of the replicas. Returns null if no replica responds, or if the one that responds
-    /// has not joined the election.
+    /// Queries the shared endpoint of the replicas for the state of an election. Returns null if no replica responds,
+    /// or if the one that responds has not joined the election.
     /// </summary>
-    /// <param name="workers">The project.</param>
+    /// <param name="workers">The Aspire project whose replicas are queried.</param>
     /// <param name="election">The name of the election, or null for the project's first election.</param>
     /// <param name="token">The admin token of the replicas.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
@@ -77,7 +77,7 @@ internal sealed record ReportedElection(string Election, ReportedLeader? Leader,
     public async Task<string?> SendCommandAsync(
         ReportedMember replica, string command, string token, CancellationToken cancellationToken)
     {
-        // Commands are not encrypted, so they are sent only to loopback addresses.
+        // Admin commands are not encrypted, so they are sent only to loopback addresses.
         if (replica.LocalAddress is not { } address)
             return $"{replica.NodeId} has no loopback address";
         if (await VerifyIdentityAsync(address, replica, token, cancellationToken) is { } error)

@@ -19,14 +19,14 @@ internal sealed class WorkerRoles(
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Aspire's proxy can leave a request to a starting replica unanswered, which must not delay the next poll for
-    /// long.
+    /// The timeout for polling the replicas' roles. Aspire's proxy can leave a request to a starting replica
+    /// unanswered, which must not delay the next poll for long.
     /// </summary>
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Whether each replica that Aspire has reported is running. Only these IDs may be updated, because an update for
-    /// an unknown ID creates a phantom resource.
+    /// Whether each replica that Aspire has reported is running, by resource ID. Only these replicas may be updated,
+    /// because an update for an unknown ID creates a phantom resource in the Aspire dashboard.
     /// </summary>
     private readonly ConcurrentDictionary<string, bool> _isRunning = new();
 
@@ -78,7 +78,7 @@ internal sealed class WorkerRoles(
             var member = isRunning ? state.FindReplica(id) : null;
             var role = member is null ? "none" : state.RoleOf(member);
             var term = member is null ? 0 : state.Leader?.Term ?? member.Term;
-            // Aspire forwards an update only if the snapshot has changed.
+            // Aspire forwards a resource update only if the resource's snapshot has changed.
             await notifications.PublishUpdateAsync(workers, id, replica => replica with
             {
                 Properties =
@@ -92,7 +92,10 @@ internal sealed class WorkerRoles(
         }
     }
 
-    /// <summary>Creates a highlighted property. Aspire hides other properties behind "Show all properties".</summary>
+    /// <summary>
+    /// Creates a highlighted resource property. The Aspire dashboard hides other properties behind "Show all
+    /// properties".
+    /// </summary>
     private static ResourcePropertySnapshot HighlightedProperty(string name, string label, string value) =>
         new(name, value) { DisplayName = label, IsHighlighted = true };
 
@@ -119,7 +122,7 @@ internal static class WorkerRolesExtensions
         IResourceBuilder<ProjectResource> workers,
         string? election,
         string token) =>
-        // AddHostedService would register only one instance of this type, but each project needs its own.
+        // AddHostedService would register only one WorkerRoles service, but each project needs a separate one.
         builder.Services.AddSingleton<IHostedService>(services => new WorkerRoles(
             workers.Resource,
             election,

@@ -16,14 +16,14 @@ internal sealed class AdminAuthenticator(string token)
 
     private readonly NonceStore _nonces = new(BootClock.Instance);
 
-    /// <summary>Issues a nonce that the client can use to sign one command.</summary>
+    /// <summary>Issues a nonce that the client can use to sign one admin command.</summary>
     public string IssueNonce() => _nonces.Issue();
 
     /// <summary>Returns whether the request has the header that authorizes read-only requests.</summary>
     public bool HasReadCode(HttpRequest request) =>
         DrillProof.IsValidReadCode(request.Headers[DrillProof.ReadHeader], token);
 
-    /// <summary>Returns whether the request is signed for this node. Consumes the nonce.</summary>
+    /// <summary>Returns whether the admin request is signed for this node. Consumes the request's nonce.</summary>
     public bool HasSignature(HttpRequest request, CandidateId node)
     {
         if (!AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out var header)
@@ -38,7 +38,7 @@ internal sealed class AdminAuthenticator(string token)
         return _nonces.TryConsume(nonce) && FixedTimeEquals(signature, expected);
     }
 
-    /// <summary>Returns whether the request carries the token itself as a bearer token.</summary>
+    /// <summary>Returns whether the request carries the admin token itself as a bearer token.</summary>
     public bool HasBearerToken(HttpRequest request)
     {
         var header = request.Headers.Authorization.ToString();

@@ -8,7 +8,7 @@ namespace AspireElection.AspNetCore.Admin;
 /// </summary>
 internal static class AdminCommands
 {
-    /// <summary>The maximum duration of a pause or a cut.</summary>
+    /// <summary>How long a failover test may pause renewals or disconnect a node from its store at most.</summary>
     public static readonly TimeSpan MaxFaultDuration = TimeSpan.FromMinutes(5);
 
     public static IResult Unauthorized => Respond(StatusCodes.Status401Unauthorized, "wrong token");

@@ -12,9 +12,10 @@ internal static class AdminEndpoints
     private const string Prefix = "/election/{name}";
 
     /// <summary>
-    /// Maps the commands under <c>/election/{name}</c>. A request must be signed or carry the token as a bearer token.
+    /// Maps the admin commands under <c>/election/{name}</c>. A request must be signed or carry the admin token as a
+    /// bearer token.
     /// </summary>
-    /// <param name="app">The application.</param>
+    /// <param name="app">The application to add the admin endpoints to.</param>
     /// <param name="token">The admin token. It must have been configured before <c>AddElection</c> was called.</param>
     /// <returns>The authenticated route group, to which the caller can add commands.</returns>
     public static RouteGroupBuilder MapAdminEndpoints(this IEndpointRouteBuilder app, string token)
@@ -40,7 +41,9 @@ internal static class AdminEndpoints
         return commands;
     }
 
-    /// <summary>Runs a command on the election that the route names, or responds with 404.</summary>
+    /// <summary>
+    /// Runs an admin command on this node's candidate in the election that the route names, or responds with 404.
+    /// </summary>
     public static IResult WithCandidate(HttpContext http, Func<Candidate, IResult> command) =>
         FindCandidate(http) is { } candidate ? command(candidate) : AdminCommands.UnknownElection(ElectionName(http));
 

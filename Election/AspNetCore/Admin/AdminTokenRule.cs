@@ -5,11 +5,13 @@ internal static class AdminTokenRule
 {
     public const int MinLength = 16;
 
-    /// <summary>Returns an error message that does not contain the token, or null if the token is valid.</summary>
-    /// <param name="setting">The name of the setting that holds the token.</param>
-    /// <param name="token">The token to validate.</param>
+    /// <summary>
+    /// Returns an error message that does not contain the admin token, or null if the token is valid.
+    /// </summary>
+    /// <param name="setting">The name of the setting that holds the admin token.</param>
+    /// <param name="token">The admin token to validate.</param>
     /// <param name="isSentInHeader">
-    /// Whether the token is sent in an HTTP header, which drops leading and trailing whitespace.
+    /// Whether the admin token is sent in an HTTP header, which drops leading and trailing whitespace.
     /// </param>
     public static string? Validate(string setting, string token, bool isSentInHeader) =>
         token.Length < MinLength ? $"{setting} has {token.Length} characters; allowed: at least {MinLength}"

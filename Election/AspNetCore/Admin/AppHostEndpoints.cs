@@ -7,11 +7,11 @@ namespace AspireElection.AspNetCore.Admin;
 /// <summary>
 /// Serves the subset of <see cref="AdminCommands"/> that an AppHost needs, resign and pause, together with the state of
 /// the elections. The endpoints exist only if <see cref="TokenVariable"/> is set. Every request must prove that its
-/// sender has the token, and bearer tokens are not accepted.
+/// sender has the admin token, and bearer tokens are not accepted.
 /// </summary>
 /// <remarks>
-/// This is middleware in front of the application's pipeline, so it works without a call from the application and is
-/// not affected by its routing or authorization.
+/// These endpoints are middleware in front of the application's pipeline, so they work without a call from the
+/// application and are not affected by its routing or authorization.
 /// </remarks>
 internal sealed class AppHostEndpoints(string token, IServiceProvider services) : IStartupFilter
 {

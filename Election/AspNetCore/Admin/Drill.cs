@@ -3,8 +3,8 @@ using System.Globalization;
 namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
-/// The faults that a failover test currently injects into this node: paused renewals, or a cut that blocks all store
-/// traffic.
+/// The faults that a failover test currently injects into this node: paused renewals, or a disconnection from the store
+/// (a cut).
 /// </summary>
 internal sealed class Drill(TimeProvider clock) : IDisposable
 {
@@ -14,7 +14,8 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
     private long _cutUntil = long.MinValue;
 
     /// <summary>
-    /// A token that is canceled when the next cut starts, to abort store calls that are already waiting.
+    /// A cancellation token that is canceled when a failover test next disconnects this node from its store, to abort
+    /// store calls that are already waiting.
     /// </summary>
     public CancellationToken NextCutToken
     {
@@ -53,10 +54,14 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
         started.Cancel();
     }
 
-    /// <exception cref="StoreUnavailableException">A cut is in progress.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// A failover test has disconnected this node from its store.
+    /// </exception>
     public void ThrowIfCut() => ThrowIfBefore(_cutUntil, "disconnected this node from its store");
 
-    /// <exception cref="StoreUnavailableException">Renewals are paused, or a cut is in progress.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// A failover test has paused renewals or disconnected this node from its store.
+    /// </exception>
     public void ThrowIfPaused()
     {
         ThrowIfCut();

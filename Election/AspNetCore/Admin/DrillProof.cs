@@ -13,7 +13,8 @@ namespace AspireElection.AspNetCore.Admin;
 internal static class DrillProof
 {
     /// <summary>
-    /// The <c>Authorization</c> scheme. Its parameter is the nonce and the HMAC, separated by a colon.
+    /// The <c>Authorization</c> scheme of a signed admin command. Its parameter is the nonce and the HMAC, separated by
+    /// a colon.
     /// </summary>
     public const string Scheme = "Election-Proof";
 
@@ -29,7 +30,7 @@ internal static class DrillProof
 
     public static bool IsNonce(string text) => text.Length == NonceLength && text.All(char.IsAsciiHexDigitLower);
 
-    /// <summary>Computes the HMAC that authorizes one command on one node.</summary>
+    /// <summary>Computes the HMAC that authorizes one admin command on one node.</summary>
     /// <param name="token">The shared admin token.</param>
     /// <param name="nonce">The nonce that the node issued.</param>
     /// <param name="node">The target node, as <c>node#instance</c>.</param>
@@ -39,7 +40,7 @@ internal static class DrillProof
             HMACSHA256.HashData(
                 Encoding.UTF8.GetBytes(token), Encoding.UTF8.GetBytes($"{nonce}\n{node}\n{pathAndQuery}")));
 
-    /// <summary>Computes the value of <see cref="ReadHeader"/>, which depends only on the token.</summary>
+    /// <summary>Computes the value of <see cref="ReadHeader"/>, which depends only on the admin token.</summary>
     public static string ComputeReadCode(string token) =>
         Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(token), "read the election"u8));
 
@@ -48,10 +49,10 @@ internal static class DrillProof
         CryptographicOperations.FixedTimeEquals(
             Encoding.UTF8.GetBytes(code), Encoding.UTF8.GetBytes(ComputeReadCode(token)));
 
-    /// <summary>Fetches a nonce from a node and sends it a signed command.</summary>
+    /// <summary>Fetches a nonce from a node and sends the node a signed admin command.</summary>
     /// <returns>
     /// The status code of the response, or 404 if the node issues no nonce because it runs an older version or has no
-    /// token.
+    /// admin token.
     /// </returns>
     /// <exception cref="HttpRequestException">The node did not respond.</exception>
     public static async Task<HttpStatusCode> SendAsync(

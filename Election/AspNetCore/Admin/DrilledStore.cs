@@ -15,8 +15,8 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
     public override async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
         var cut = drill.NextCutToken;
-        // Otherwise a paused leader would campaign again immediately, and repeatedly win and lose the lease until the
-        // pause ends.
+        // Pausing renewals also blocks campaigns. Otherwise a paused leader would campaign again immediately, and
+        // repeatedly win and lose the lease until the pause ends.
         drill.ThrowIfPaused();
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cut);
         try
@@ -34,7 +34,7 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
     {
         drill.ThrowIfPaused();
         var result = await store.RenewAsync(term, leaseDuration, cancellationToken);
-        // A renewal that was in flight when the fault started must lose its response.
+        // A renewal that was in flight when the failover test injected its fault must lose its response.
         drill.ThrowIfPaused();
         return result;
     }

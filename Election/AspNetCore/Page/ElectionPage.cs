@@ -16,7 +16,7 @@ internal sealed class ElectionPage : IAsyncDisposable
 {
     private readonly ServiceProvider _services;
 
-    /// <param name="settings">The settings of the page.</param>
+    /// <param name="settings">The settings of the election page.</param>
     /// <param name="storeOf">Returns the store of an election.</param>
     /// <param name="host">The services of the hosting application.</param>
     public ElectionPage(PageSettings settings, Func<string, IElectionStore> storeOf, IServiceProvider host)
@@ -50,7 +50,7 @@ internal sealed class ElectionPage : IAsyncDisposable
     public T Get<T>()
         where T : notnull => _services.GetRequiredService<T>();
 
-    /// <summary>Renders a component as a complete HTML response.</summary>
+    /// <summary>Renders a Razor component as a complete HTML response.</summary>
     public async Task<IResult> RenderAsync<T>(int status, params (string Name, object? Value)[] parameters)
         where T : IComponent
     {

@@ -4,32 +4,37 @@ using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Builds the page's links. They are relative, because an application can map the page to any path.</summary>
+/// <summary>
+/// Builds the election page's links. They are relative, because an application can map the page to any path.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class PageLinks
 {
     public const string IncidentPath = "incident.md";
 
-    /// <summary>Returns the link to the live view.</summary>
+    /// <summary>Returns the link to the live view of the election page.</summary>
     public static string LiveView(TimelineRange range) =>
         range == TimelineRange.Default ? "./" : $"./?range={range.Name}";
 
-    /// <summary>Returns the link to the current view with another range, anchored at one election's timeline.</summary>
+    /// <summary>
+    /// Returns the link to the current view with another timeline range, anchored at one election's timeline.
+    /// </summary>
     public static string WithRange(PageView view, TimelineRange range, string election) =>
         (view.At is { } at ? AtTime(at, view.Election, range) : $"./?range={range.Name}") + $"#timeline-{election}";
 
-    /// <summary>Returns the link to the state at a past time.</summary>
+    /// <summary>Returns the link to the state of the elections at a past time.</summary>
     public static string AtTime(DateTimeOffset at, string? election, TimelineRange range) =>
         $"./?at={FormatTime(at)}"
         + (election is null ? "" : $"&election={Uri.EscapeDataString(election)}")
         + (range == TimelineRange.Default ? "" : $"&range={range.Name}");
 
-    /// <summary>Returns the link to the incident summary of the transition that started a term.</summary>
+    /// <summary>Returns the link to the incident summary of the leader change that started a term.</summary>
     public static string Incident(string election, long term) =>
         $"{IncidentPath}?election={Uri.EscapeDataString(election)}&term={term.ToString(CultureInfo.InvariantCulture)}";
 
     /// <summary>
-    /// Formats a time, rounded up to the millisecond. Rounding down would link to a time before the transition.
+    /// Formats a time for a link, rounded up to the millisecond. Rounding down would make the link to a leader change
+    /// show a time before that change.
     /// </summary>
     private static string FormatTime(DateTimeOffset at) => at.UtcDateTime
         .AddTicks(

@@ -1,6 +1,8 @@
 namespace AspireElection.Dashboard;
 
-/// <summary>Adds the security headers. The page may load only its own assets and submit forms only to itself.</summary>
+/// <summary>
+/// Adds the security headers to the election page, which may load only its own assets and submit forms only to itself.
+/// </summary>
 internal static class PageSecurity
 {
     private const string Policy =

@@ -7,7 +7,7 @@ namespace AspireElection.Dashboard;
 /// <summary>What the election page shows, who has access to it, and which nodes it may query.</summary>
 internal sealed class PageSettings
 {
-    /// <summary>The names of the environment variables that the page mentions in its messages.</summary>
+    /// <summary>The names of the environment variables that the election page mentions in its messages.</summary>
     public const string PageToken = "DASHBOARD_ADMIN_TOKEN", WorkersToken = "ELECTION_ADMIN_TOKEN", WorkerHosts =
         "DASHBOARD_WORKER_HOSTS", PageHosts = "DASHBOARD_HOSTS";
 
@@ -20,30 +20,35 @@ internal sealed class PageSettings
     /// <summary>Returns the location of an election's store, for display.</summary>
     public required Func<string, string> StoreLocationOf { get; init; }
 
-    /// <summary>Returns this host's candidate in an election. Null for the standalone page.</summary>
+    /// <summary>
+    /// Returns this host's candidate in an election. Null if the election page runs as a standalone application.
+    /// </summary>
     public Func<string, Candidate>? LocalCandidate { get; init; }
 
     /// <summary>The authorization policy that a user must satisfy to control <see cref="LocalCandidate"/>.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>Whether the page has a failover test section and its endpoints.</summary>
+    /// <summary>Whether the election page has a failover test section and its endpoints.</summary>
     public bool HasDrills => LocalCandidate is null ? !IsPublic : Policy is not null;
 
-    /// <summary>The faults that the page offers.</summary>
+    /// <summary>The failover tests that the election page offers.</summary>
     public IReadOnlyList<DrillKind> Drills => LocalCandidate is null ? DrillKind.Faults : [DrillKind.Resign];
 
     /// <summary>
-    /// Whether other machines can reach the standalone page. If so, it has no failover tests and queries only the hosts
-    /// in <see cref="AllowedWorkerHosts"/>.
+    /// Whether other machines can reach the standalone election page. If so, it has no failover tests and queries only
+    /// the hosts in <see cref="AllowedWorkerHosts"/>.
     /// </summary>
     public bool IsPublic { get; init; }
 
     /// <summary>
-    /// The hosts on which workers may be queried. Loopback is also allowed unless the page is public.
+    /// The hosts on which the election page may query workers. Loopback is also allowed unless other machines can reach
+    /// the page.
     /// </summary>
     public HostList AllowedWorkerHosts { get; init; } = HostList.None;
 
-    /// <summary>The tokens that enable failover tests. Either may be missing.</summary>
+    /// <summary>
+    /// The two admin tokens that enable failover tests: the page's and the workers'. Either may be missing.
+    /// </summary>
     public AdminTokens Admin { get; init; } = new(null, null);
 
     /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>

@@ -4,8 +4,11 @@ using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>The view that the query string selects. It is all in the URL, so a view can be shared as a link.</summary>
-/// <param name="Range">The range of the timelines.</param>
+/// <summary>
+/// The view of the election page that the query string selects. The URL holds the whole selection, so a view can be
+/// shared as a link.
+/// </summary>
+/// <param name="Range">The time span that the timelines show.</param>
 /// <param name="At">The past time to show, or null for the live view.</param>
 /// <param name="Election">The only election to show, or null for all.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -42,19 +42,20 @@
     for (const { name, value } of updated.attributes) {
       if (current.getAttribute(name) !== value) current.setAttribute(name, value);
     }
-    // This script writes the text of the counters, so the server sends them empty.
+    // This script writes the text of the elapsed-time and countdown counters, so the server sends them empty.
     if (!updated.dataset?.tick) morphChildren(current, [...updated.childNodes]);
   }
 
-  // Matches children by ID if they have one, otherwise by position. Without the IDs, removing a row would rewrite
-  // every row after it.
+  // Pairs the current and the updated DOM children by ID if they have one, otherwise by position. Without the IDs,
+  // removing a table row would rewrite every row after it.
   function morphChildren(parent, updated) {
     const keptIds = new Set(updated.map(child => child.id).filter(id => id));
     updated.forEach((child, index) => {
       let node = parent.childNodes[index];
       const match = child.id ? [...parent.children].find(element => element.id === child.id)
         : node && !keptIds.has(node.id) ? node : undefined;
-      // Obsolete nodes are removed first to avoid moving the match, because a moved element loses focus.
+      // Obsolete DOM nodes are removed first so that the matching element need not move, which would make it lose
+      // focus.
       while (match && node && node !== match && !keptIds.has(node.id)) {
         const next = node.nextSibling;
         node.remove();
@@ -81,7 +82,7 @@
     updateLeaseBars();
   }
 
-  // Called for every event, including an empty patch.
+  // Called for every server-sent event, including one with an empty patch.
   function recordEvent(serverTime) {
     rejection = "";
     lastEventAt = Date.now();
@@ -89,7 +90,7 @@
     updateSkewBanner();
   }
 
-  // Patch.cs describes the format of a change.
+  // Patch.cs describes the format of each change in an HTML patch.
   function applyPatch(changes, serverTime) {
     if (!changes.length) {
       recordEvent(serverTime);
@@ -213,7 +214,7 @@
       const response = await fetch(`./?range=${range}`, { signal: AbortSignal.timeout(10000) });
       html = response.ok ? await response.text() : undefined;
     } catch {
-      // The server is unavailable, which is reported below.
+      // The election page's server is unavailable. The page shows the disconnected state below.
     }
     if (source) return; // The page became visible during the request and may already show newer data.
     if (html) render(html);
@@ -222,8 +223,8 @@
 
   const keyName = `election-admin ${new URL("./", location).pathname}`;
 
-  // The admin key is kept in local storage, which is scoped to this origin. A cookie would be sent to every port of
-  // the host.
+  // The admin key is kept in local storage, which is scoped to this origin. A cookie would be sent to every port of the
+  // host.
   async function initializeDrills() {
     const drills = document.getElementById("run-a-drill");
     if (!drills) return;
@@ -245,7 +246,7 @@
     morph(drills, parse(await response.text()).getElementById("run-a-drill"));
   }
 
-  // Submits the form with fetch, so the page does not reload and the focus is preserved.
+  // Submits the failover test form with fetch, so the page does not reload and the focus is preserved.
   async function submitDrill(event) {
     const form = event.target;
     if (form.getAttribute("action") !== "drills") return;
@@ -268,12 +269,12 @@
         const heading = parse(await response.text()).querySelector("h1");
         error.textContent = heading?.textContent ?? "The request was rejected.";
       }
-      // Each form has a single-use nonce, so a new form is needed for the next request.
+      // Each failover test form has a single-use nonce, so a new form is needed for the next request.
       await loadDrillForms(form.elements.key.value);
     } catch {
       error.textContent = "The server of the election page did not respond. The request may or may not have run.";
     }
-    // A "Run now" button in the jobs table can be far below the message.
+    // Scroll to the error message, because a "Run now" button in the jobs table can be far below it.
     if (error.textContent) error.scrollIntoView({ block: "nearest" });
   }
 
@@ -290,7 +291,7 @@
   }, 2000);
   // The lease bars shrink smoothly, or once per second if the user prefers reduced motion.
   const leaseBarInterval = matchMedia("(prefers-reduced-motion: reduce)").matches ? 1000 : 100;
-  // Counters stop while the page is hidden or the server is unavailable, because their data is not current.
+  // The time counters stop while the page is hidden or the server is unavailable, because their data is not current.
   setInterval(() => { if (source && connection.dataset.state === "live") updateLeaseBars(); }, leaseBarInterval);
   setInterval(() => { if (source && connection.dataset.state === "live") updateCounters(); }, 500);
 })();

@@ -5,9 +5,9 @@ using Microsoft.AspNetCore.Authorization;
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>
-/// Controls access to the failover tests. A single-use admin link issues a key, which the page's script stores and each
-/// form submits. A cookie would be unsafe: cookies are not scoped by port, so the browser would send it to any other
-/// server on this machine.
+/// Controls access to the failover tests. A single-use admin link issues the admin key, which the election page's
+/// script stores and each form submits. A cookie would be unsafe: cookies are not scoped by port, so the browser would
+/// send it to any other server on this machine.
 /// </summary>
 internal sealed class AdminSession(PageSettings settings)
 {
@@ -19,14 +19,17 @@ internal sealed class AdminSession(PageSettings settings)
     /// <summary>The tokens of unused admin links, oldest first.</summary>
     private readonly List<string> _unusedTokens = settings.Admin.Page is { } token ? [token] : [];
 
-    /// <summary>Whether admin access is configured, by both tokens or by an authorization policy.</summary>
+    /// <summary>
+    /// Whether admin access is configured, either by the page's and the workers' admin tokens or by an authorization
+    /// policy.
+    /// </summary>
     public bool IsEnabled => settings.Policy is not null || settings.Admin.Missing.Count == 0;
 
     /// <summary>Whether <paramref name="key"/> is the admin key, which is valid until this process exits.</summary>
     public bool IsValidKey(string? key) => IsEnabled && key is not null && SecretsEqual(key, _key);
 
     /// <summary>
-    /// Exchanges the token of an admin link for the key. Returns null if the token is wrong or already used.
+    /// Exchanges the token of an admin link for the admin key. Returns null if the token is wrong or already used.
     /// </summary>
     public string? Redeem(string? token)
     {
@@ -36,11 +39,15 @@ internal sealed class AdminSession(PageSettings settings)
             return _unusedTokens.RemoveAll(t => SecretsEqual(t, token)) > 0 ? _key : null;
     }
 
-    /// <summary>Returns the key if a policy is configured and the user satisfies it; otherwise null.</summary>
+    /// <summary>
+    /// Returns the admin key if an authorization policy is configured and the user satisfies it; otherwise null.
+    /// </summary>
     public async Task<string?> GetKeyAsync(HttpContext http) =>
         settings.Policy is not null && await SatisfiesPolicyAsync(http) ? _key : null;
 
-    /// <summary>Whether the request has the key and its user still satisfies the policy, if there is one.</summary>
+    /// <summary>
+    /// Whether the request has the admin key and its user still satisfies the authorization policy, if there is one.
+    /// </summary>
     public async Task<bool> IsAuthorizedAsync(HttpContext http, string? key) =>
         IsValidKey(key) && await SatisfiesPolicyAsync(http);
 

@@ -1,18 +1,18 @@
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>
-/// The two secrets that enable failover tests. This is not a record, because a record's <c>ToString</c> would print
-/// them.
+/// The two admin tokens that enable failover tests. This class is not a C# record, because a record's <c>ToString</c>
+/// would print them.
 /// </summary>
 internal sealed class AdminTokens(string? page, string? workers)
 {
     /// <summary>The token in the admin link. If null, failover tests are disabled.</summary>
     public string? Page => page;
 
-    /// <summary>The admin token of the workers. If null, the page cannot authenticate to them.</summary>
+    /// <summary>The admin token of the workers. If null, the election page cannot authenticate to them.</summary>
     public string? Workers => workers;
 
-    /// <summary>The names of the token variables that are not set.</summary>
+    /// <summary>The names of the environment variables whose admin token is not set.</summary>
     public IReadOnlyList<string> Missing =>
         [
             .. new[]

@@ -11,13 +11,13 @@ internal static class DrillEndpoints
     /// <summary>The path of the admin link.</summary>
     public const string AdminPath = "/admin";
 
-    /// <summary>The path that serves the forms (GET) and accepts their submissions (POST).</summary>
+    /// <summary>The path that serves the failover test forms (GET) and accepts their submissions (POST).</summary>
     public const string FormPath = "/drills";
 
-    /// <summary>The header in which the script sends the admin key.</summary>
+    /// <summary>The HTTP header in which the election page's script sends the admin key.</summary>
     public const string KeyHeader = "Election-Admin";
 
-    /// <summary>The ID of the results section, to which a form submission redirects.</summary>
+    /// <summary>The HTML ID of the failover test results section, to which a form submission redirects.</summary>
     public const string ResultsId = "drills";
 
     private const int MaxFormBytes = 16 * 1024;
@@ -38,8 +38,8 @@ internal static class DrillEndpoints
     }
 
     /// <summary>
-    /// Redeems an admin link and renders the page with its forms. The script then stores the key and removes the token
-    /// from the address bar.
+    /// Redeems an admin link and renders the election page with its failover test forms. The page's script then stores
+    /// the admin key and removes the link's token from the address bar.
     /// </summary>
     private static Task<IResult> RedeemLinkAsync(HttpContext http, ElectionPage page)
     {
@@ -49,7 +49,7 @@ internal static class DrillEndpoints
                 page,
                 "Failover tests are disabled. The election page explains how to enable them.",
                 StatusCodes.Status404NotFound);
-        // A browser may discard a prefetched page, which would waste the single-use link.
+        // A browser may discard a prefetched page, which would waste the single-use admin link.
         if (http.Request.Headers["Sec-Purpose"].Count > 0)
             return Task.FromResult(Results.StatusCode(StatusCodes.Status503ServiceUnavailable));
         http.Response.Headers.CacheControl = "no-store";
@@ -95,7 +95,8 @@ internal static class DrillEndpoints
     private static async Task<IResult> RunAsync(HttpContext http, ElectionPage page)
     {
         var form = await http.Request.ReadFormAsync(http.RequestAborted);
-        // The key also prevents cross-site request forgery: another site can post a form here, but cannot read the key.
+        // The admin key also prevents cross-site request forgery: another site can post a form here, but cannot read
+        // the key.
         if (!await page.Get<AdminSession>().IsAuthorizedAsync(http, form[DrillSubmission.KeyField]))
             return await RejectAsync(page, AccessDenied, StatusCodes.Status403Forbidden);
         var returnUrl = PageLinks.LiveView(RangeOf(form[DrillSubmission.RangeField]));
@@ -106,7 +107,7 @@ internal static class DrillEndpoints
                 StatusCodes.Status400BadRequest,
                 returnUrl);
         return !page.Get<FormNonces>().TryUse(submission.Nonce) || await StartAsync(submission, page)
-            // The script submits with fetch and needs no redirect.
+            // The page's script submits the form with fetch and needs no redirect.
             ? http.Request.Headers.ContainsKey(KeyHeader)
                 ? Results.NoContent()
                 : new SeeOther($"{returnUrl}#{ResultsId}")
@@ -142,7 +143,9 @@ internal static class DrillEndpoints
         page.RenderAsync<ErrorPage>(
             status, (nameof(ErrorPage.Message), message), (nameof(ErrorPage.ReturnUrl), returnUrl));
 
-    /// <summary>A 303 redirect (Post/Redirect/Get), so that reloading the page does not repeat the test.</summary>
+    /// <summary>
+    /// A 303 redirect (Post/Redirect/Get), so that reloading the page does not repeat the failover test.
+    /// </summary>
     private sealed class SeeOther(string location) : IResult
     {
         public Task ExecuteAsync(HttpContext httpContext)

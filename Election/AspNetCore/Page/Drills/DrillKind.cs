@@ -1,8 +1,8 @@
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>A kind of drill, which is a fault injected into a node. The page calls drills "failover tests".</summary>
-/// <param name="Name">The name in the form and in the worker's admin route.</param>
-/// <param name="Title">The button label.</param>
+/// <summary>A kind of failover test (a drill in the code), which injects a fault into a node.</summary>
+/// <param name="Name">The failover test's name in the HTML form and in the worker's admin route.</param>
+/// <param name="Title">The label of the button that starts the failover test.</param>
 /// <param name="HasDuration">Whether the user selects a duration for the fault.</param>
 internal sealed record DrillKind(string Name, string Title, bool HasDuration)
 {
@@ -11,13 +11,15 @@ internal sealed record DrillKind(string Name, string Title, bool HasDuration)
     public static readonly DrillKind Cut = new("cut", "Disconnect from store", HasDuration: true);
     public static readonly DrillKind Kill = new("kill", "Kill process", HasDuration: false);
 
-    /// <summary>Runs a job immediately. It is not a fault, but it is sent to the leader like one.</summary>
+    /// <summary>
+    /// Runs a job immediately. This command injects no fault, but it is sent to the leader like a failover test.
+    /// </summary>
     public static readonly DrillKind RunJob = new("run-job", "Run now", HasDuration: false);
 
-    /// <summary>Runs every fault in sequence and produces a scorecard.</summary>
+    /// <summary>Runs every failover test in sequence and produces a scorecard of the results.</summary>
     public static readonly DrillKind RunAll = new("all", "Run all tests", HasDuration: false);
 
-    /// <summary>The individual faults.</summary>
+    /// <summary>The failover tests that each inject one fault.</summary>
     public static readonly IReadOnlyList<DrillKind> Faults = [Resign, Pause, Cut, Kill];
 
     /// <summary>The selectable fault durations, in seconds.</summary>

@@ -3,7 +3,7 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>The most recent drills and their results, newest first. They are kept in memory only.</summary>
+/// <summary>The most recent failover tests and their results, newest first. They are kept in memory only.</summary>
 internal sealed class DrillList(ElectionMonitors monitors)
 {
     public const int Capacity = 20;
@@ -17,8 +17,8 @@ internal sealed class DrillList(ElectionMonitors monitors)
     public IReadOnlyList<DrillRun> All => Volatile.Read(ref _drills);
 
     /// <summary>
-    /// Adds a drill and assigns its number. Returns null if too many are running, because a leader change could not be
-    /// attributed to any one of them.
+    /// Adds a failover test and assigns its sequence number. Returns null if too many tests are running, because a
+    /// leader change could not be attributed to any one of them.
     /// </summary>
     public DrillRun? TryAdd(DrillRun drill)
     {
@@ -28,7 +28,7 @@ internal sealed class DrillList(ElectionMonitors monitors)
                 return null;
             drill = drill with { Number = ++_count };
             var kept = _drills.Insert(0, drill);
-            // A running drill is never evicted, because its result has yet to be stored.
+            // A running failover test is never evicted from the list, because its result has yet to be stored.
             if (kept.Count > Capacity)
                 kept = kept.RemoveAt(kept.FindLastIndex(d => d.State is not (DrillState.Asked or DrillState.Watched)));
             Volatile.Write(ref _drills, kept);

@@ -1,9 +1,9 @@
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>An immutable record of a drill and its result.</summary>
+/// <summary>An immutable record of a failover test and its result.</summary>
 internal sealed record DrillRun
 {
-    /// <summary>The sequence number, starting at 1 in each process.</summary>
+    /// <summary>The failover test's sequence number, starting at 1 in each process.</summary>
     public int Number { get; init; }
 
     public required DateTimeOffset StartedAt { get; init; }
@@ -12,48 +12,52 @@ internal sealed record DrillRun
 
     public required DrillKind Kind { get; init; }
 
-    /// <summary>The job to run, or null for a fault.</summary>
+    /// <summary>The job to run on demand, or null if the failover test injects a fault.</summary>
     public string? Job { get; init; }
 
-    /// <summary>The duration of the fault, if the kind has one.</summary>
+    /// <summary>The duration of the injected fault, if this kind of failover test has one.</summary>
     public TimeSpan? Duration { get; init; }
 
-    /// <summary>The target node, or null if there was none.</summary>
+    /// <summary>The node that the failover test targets, or null if there was none.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The newest known term when the drill started, or 0.</summary>
+    /// <summary>The newest known term when the failover test started, or 0.</summary>
     public long PreviousTerm { get; init; }
 
-    /// <summary>The leader when the drill started, or null if none was known.</summary>
+    /// <summary>The leader when the failover test started, or null if none was known.</summary>
     public string? PreviousLeader { get; init; }
 
     public DrillState State { get; init; } = DrillState.Asked;
 
-    /// <summary>The next leader, or null until one is elected.</summary>
+    /// <summary>The leader that was elected after the failover test started, or null until there is one.</summary>
     public Leader? NextLeader { get; init; }
 
-    /// <summary>A one-line description of any result other than a new leader.</summary>
+    /// <summary>A one-line description of the failover test's result, unless the result is a new leader.</summary>
     public string? Note { get; init; }
 }
 
-/// <summary>The progress of a drill. The member names are rendered in the <c>data-state</c> attribute.</summary>
+/// <summary>
+/// The progress of a failover test. The enum member names are rendered in the <c>data-state</c> attribute.
+/// </summary>
 internal enum DrillState
 {
-    /// <summary>The request is being sent to the node.</summary>
+    /// <summary>The failover test request is being sent to the target node.</summary>
     Asked,
 
-    /// <summary>The node accepted the request, or may have, and the page is waiting for a new term.</summary>
+    /// <summary>
+    /// The node accepted the failover test request, or may have, and the election page is waiting for a new term.
+    /// </summary>
     Watched,
 
-    /// <summary>A new term started.</summary>
+    /// <summary>A new term started after the fault was injected.</summary>
     Changed,
 
-    /// <summary>No new term started before the timeout.</summary>
+    /// <summary>No new term started before the failover test timed out.</summary>
     Unchanged,
 
     /// <summary>The leader accepted the request to run the job.</summary>
     Obeyed,
 
-    /// <summary>The request was not sent, or the node did not accept it.</summary>
+    /// <summary>The failover test request was not sent, or the target node did not accept it.</summary>
     Refused,
 }

@@ -6,7 +6,7 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>Sends a drill to its target node and records the leader change that follows.</summary>
+/// <summary>Sends a failover test to its target node and records the leader change that follows.</summary>
 internal sealed class DrillRunner(
     PageSettings settings,
     ElectionMonitors monitors,
@@ -19,8 +19,8 @@ internal sealed class DrillRunner(
     private static readonly TimeSpan MinLeaseDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Completes when the node responds; the election is then monitored in the background. Returns null if too many
-    /// drills are running.
+    /// Starts a failover test and completes when the target node responds; the election is then monitored in the
+    /// background. Returns null if too many failover tests are running.
     /// </summary>
     public async Task<DrillRun?> RunAsync(DrillSubmission submission)
     {
@@ -88,7 +88,10 @@ internal sealed class DrillRunner(
         }
     }
 
-    /// <summary>Runs a drill on the local node. A page embedded in an application controls no other node.</summary>
+    /// <summary>
+    /// Runs a failover test on the local node. An election page that is embedded in an application controls no other
+    /// node.
+    /// </summary>
     private async Task RunLocallyAsync(
         DrillRun drill, Candidate localNode, CandidateId node, string? job, TimeSpan leaseDuration)
     {
@@ -106,7 +109,8 @@ internal sealed class DrillRunner(
 
     private static Task<string?> ResignAsync(Candidate localNode)
     {
-        // Not awaited, because resigning lasts until the jobs have drained. The caller monitors the election instead.
+        // The resignation is not awaited, because it lasts until the jobs have drained. The caller monitors the
+        // election instead.
         _ = localNode.ResignAsync();
         return Task.FromResult<string?>(null);
     }
@@ -127,10 +131,10 @@ internal sealed class DrillRunner(
             MarkJobAccepted(drill);
     }
 
-    /// <summary>Sends a fault to a node and starts waiting for the next term.</summary>
-    /// <param name="drill">The drill to run.</param>
-    /// <param name="send">Sends the command. Returns an error, or null if the node accepted it.</param>
-    /// <param name="isLeader">Whether the target is the leader.</param>
+    /// <summary>Sends a node the command that injects a fault, and starts waiting for the next term.</summary>
+    /// <param name="drill">The failover test to run.</param>
+    /// <param name="send">Sends the admin command. Returns an error, or null if the node accepted it.</param>
+    /// <param name="isLeader">Whether the target node is the leader.</param>
     /// <param name="leaseDuration">The lease duration of the election.</param>
     private async Task InjectFaultAsync(
         DrillRun drill, Func<string, Task<string?>> send, bool isLeader, TimeSpan leaseDuration)
@@ -142,7 +146,8 @@ internal sealed class DrillRunner(
         if (drill.Duration is { } length)
             path += $"?for={(int)length.TotalSeconds}s";
 
-        // Monitoring starts before the request, because the next leader may be elected before the response arrives.
+        // Start monitoring the election before sending the fault, because the next leader may be elected before the
+        // node's response arrives.
         using var rejected = new CancellationTokenSource();
         var sentAt = clock.GetTimestamp();
         var nextTerm = WaitForNextTermAsync(drill, sentAt, timeout, rejected.Token);
@@ -158,7 +163,8 @@ internal sealed class DrillRunner(
         await nextTerm;
         MarkRejected(drill, error);
 
-        // The result is published only after the node has responded, so a rejected drill never shows a leader change.
+        // The result is published only after the node has responded, so a rejected failover test never shows a leader
+        // change.
         async Task PublishResultAsync(Task<DrillRun> end) => list.Replace(await end);
     }
 
@@ -222,7 +228,7 @@ internal sealed class DrillRunner(
         }
         catch (OperationCanceledException)
         {
-            // The node rejected the drill or the host is stopping, so there is no result.
+            // The node rejected the failover test or the host is stopping, so the test has no result.
             return drill;
         }
     }

@@ -4,28 +4,30 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>A validated submission of the failover test form.</summary>
-/// <param name="Election">An election that the page shows.</param>
-/// <param name="Kind">The action to perform.</param>
+/// <param name="Election">The election to test, which is one that the election page shows.</param>
+/// <param name="Kind">The failover test or command to run.</param>
 /// <param name="Node">The target node, or null for the current leader.</param>
-/// <param name="Duration">The duration of the fault, if the kind has one.</param>
+/// <param name="Duration">The duration of the fault, if this kind of failover test has one.</param>
 /// <param name="Nonce">The form's nonce, which identifies a duplicate submission.</param>
-/// <param name="Job">The job that the leader should run, or null for a fault.</param>
+/// <param name="Job">The job that the leader should run, or null if the failover test injects a fault.</param>
 internal sealed record DrillSubmission(
     string Election, DrillKind Kind, CandidateId? Node, TimeSpan? Duration, string Nonce, string? Job = null)
 {
-    /// <summary>The names of the form fields.</summary>
+    /// <summary>The names of the fields of the failover test form.</summary>
     public const string KeyField = "key", ElectionField =
         "election", KindField = "drill", NodeField = "node", JobField = "job", DurationField = "for", NonceField =
             "number", RangeField = "range";
 
-    /// <summary>The value of the node field that targets the current leader.</summary>
+    /// <summary>The value of the form's node field that makes a failover test target the current leader.</summary>
     public const string CurrentLeader = "leader";
 
-    /// <summary>Parses the form. Returns null if it is invalid or the selected member has left.</summary>
+    /// <summary>
+    /// Parses the failover test form. Returns null if it is invalid or the selected member has left the election.
+    /// </summary>
     public static DrillSubmission? Read(IFormCollection form, IReadOnlyList<MonitorSnapshot> snapshots)
     {
         var snapshot = snapshots.FirstOrDefault(p => p.Election == form[ElectionField]);
-        // A job's button submits the job name but no drill kind.
+        // A job's "Run now" button submits the job name but no kind of failover test.
         var kind = string.IsNullOrEmpty(form[KindField]) && !string.IsNullOrEmpty(form[JobField]) ? DrillKind.RunJob
             : DrillKind.Faults.Append(DrillKind.RunJob).Append(DrillKind.RunAll)
                 .FirstOrDefault(k => k.Name == form[KindField]);

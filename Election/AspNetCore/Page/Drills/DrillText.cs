@@ -4,7 +4,7 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>Formats a drill for display.</summary>
+/// <summary>Formats a failover test and its result for display.</summary>
 internal static class DrillText
 {
     public static string Title(DrillRun drill) => drill switch
@@ -25,7 +25,8 @@ internal static class DrillText
     };
 
     /// <summary>
-    /// Formats the leaderless time from the history, whose entry arrives shortly after the new leader.
+    /// Formats how long the election had no leader during a failover test. The time comes from the election's history,
+    /// whose entry arrives shortly after the new leader is elected.
     /// </summary>
     public static string LeaderlessTime(DrillRun drill, IReadOnlyList<MonitorSnapshot> snapshots) =>
         drill.NextLeader is { } next

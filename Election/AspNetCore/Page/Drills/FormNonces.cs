@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>
-/// Detects duplicate form submissions by a nonce. Without it, a double click would run a second drill on the new
-/// leader, for example making both the old and the new leader resign.
+/// Detects duplicate form submissions by a nonce. Without it, a double click would run a second failover test on the
+/// new leader, for example making both the old and the new leader resign.
 /// </summary>
 internal sealed class FormNonces
 {

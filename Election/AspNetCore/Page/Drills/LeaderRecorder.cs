@@ -4,9 +4,9 @@ using AspireElection.Dashboard.Nodes;
 namespace AspireElection.Dashboard.Drills;
 
 /// <summary>
-/// Polls every node of an election to record when each one was the leader. Only certain intervals count: a response
-/// describes some instant between request and response, and a node that reports leadership twice in one term was the
-/// leader throughout the time in between.
+/// Polls every node of an election to record when each one was the leader. Only intervals of proven leadership count: a
+/// response describes some instant between request and response, and a node that reports leadership twice in one term
+/// was the leader throughout the time in between.
 /// </summary>
 internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrls, NodeClient nodes, TimeProvider clock)
 {
@@ -16,10 +16,12 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrl
     private readonly Dictionary<(string Instance, long Term), ObservedPeriod> _periods = [];
     private readonly TaskCompletionSource _leaderObserved = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when a leader is first observed. A gap can be measured only after that.</summary>
+    /// <summary>
+    /// Completes when a leader is first observed. The gap between two leaders can be measured only after that.
+    /// </summary>
     public Task LeaderObserved => _leaderObserved.Task;
 
-    /// <summary>Polls until cancellation. Failed requests are ignored.</summary>
+    /// <summary>Polls the nodes for their leadership until cancellation. Failed requests are ignored.</summary>
     public Task RunAsync(CancellationToken stopping) => Task.WhenAll(baseUrls.Select(p => PollAsync(p, stopping)));
 
     /// <summary>

@@ -5,7 +5,9 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Drills;
 
-/// <summary>Runs every fault against the leader of an election in sequence and keeps the results.</summary>
+/// <summary>
+/// Runs every failover test against the leader of an election in sequence and keeps the results as a scorecard.
+/// </summary>
 internal sealed class Scorecards(
     PageSettings settings,
     ElectionMonitors monitors,
@@ -15,13 +17,13 @@ internal sealed class Scorecards(
     TimeProvider clock,
     IHostApplicationLifetime lifetime)
 {
-    /// <summary>The relative URL of the latest scorecard.</summary>
+    /// <summary>The relative URL of the latest scorecard of failover test results.</summary>
     public const string Path = "scorecard.md";
 
     /// <summary>How many lease durations a leader must hold the lease before the next fault is injected.</summary>
     private const int StableLeaseCount = 2;
 
-    /// <summary>How long to wait for the leader's first response, allowing for a busy machine.</summary>
+    /// <summary>How long to wait for the leader's first response to polling, allowing for a busy machine.</summary>
     private static readonly TimeSpan FirstResponseTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromMinutes(2);
@@ -29,14 +31,17 @@ internal sealed class Scorecards(
     private readonly ConcurrentDictionary<string, Scorecard> _cards = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Whether a scorecard can be requested. An embedded page cannot, because it controls only its own node.
+    /// Whether the election page can run all failover tests for a scorecard. A page that is embedded in an application
+    /// cannot, because it controls only its own node.
     /// </summary>
     public bool IsEnabled => settings.LocalCandidate is null;
 
-    /// <summary>Returns the latest scorecard of an election, or null before the first run.</summary>
+    /// <summary>Returns the latest failover test scorecard of an election, or null if none has been started.</summary>
     public Scorecard? Find(string election) => _cards.GetValueOrDefault(election);
 
-    /// <summary>Starts a run in the background. Returns false if one is already in progress.</summary>
+    /// <summary>
+    /// Starts running all failover tests for an election in the background. Returns false if they are already running.
+    /// </summary>
     public bool TryStart(string election)
     {
         var started = new Scorecard(clock.GetUtcNow(), [], IsComplete: false);
@@ -48,7 +53,7 @@ internal sealed class Scorecards(
         return true;
     }
 
-    /// <summary>Formats the latest scorecard of an election as Markdown.</summary>
+    /// <summary>Formats the latest failover test scorecard of an election as Markdown.</summary>
     public string ToMarkdown(string election)
     {
         var card = _cards[election];
@@ -73,8 +78,8 @@ internal sealed class Scorecards(
     {
         try
         {
-            // Addresses accumulate across faults: a faulted node may drop off the member list and still become the
-            // leader.
+            // Node addresses accumulate across the failover tests: a faulted node may drop off the member list and
+            // still become the leader.
             var baseUrls = new HashSet<Uri>();
             foreach (var kind in DrillKind.Faults)
             {
@@ -118,7 +123,7 @@ internal sealed class Scorecards(
     private async Task<ScoreRow> RunFaultAsync(string election, DrillKind kind, HashSet<Uri> baseUrls)
     {
         var snapshot = monitors.SnapshotOf(election);
-        // The fault must outlast the lease, or the leader might keep it.
+        // The injected fault must outlast the lease duration, or the leader might keep its lease.
         var seconds =
             DrillKind.Seconds.FirstOrDefault(s => s > snapshot.LeaseDuration.TotalSeconds * 1.5, DrillKind.Seconds[^1]);
         baseUrls.UnionWith(snapshot.Members.Select(m => NodeClient.DrillUrl(m.Address)).OfType<Uri>());
@@ -129,7 +134,7 @@ internal sealed class Scorecards(
         {
             await Task.WhenAny(
                 recorder.LeaderObserved, Task.Delay(FirstResponseTimeout, clock, lifetime.ApplicationStopping));
-            // The leader may have changed during the wait.
+            // The leader may have changed while this method waited for its first response.
             await WaitUntilStableAsync(election);
             var submitted = await runner.RunAsync(new DrillSubmission(
                 election, kind, null, kind.HasDuration ? TimeSpan.FromSeconds(seconds) : null, FormNonces.Create()));
@@ -138,7 +143,7 @@ internal sealed class Scorecards(
                 is { State: DrillState.Asked or DrillState.Watched })
                 await ChangeSignal.WaitAsync(
                     monitors.Changed.Next, TimeSpan.FromSeconds(1), lifetime.ApplicationStopping);
-            // Keep recording, because the faulted node may recover and still act as the leader.
+            // Keep recording which node leads, because the faulted node may recover and still act as the leader.
             await Task.Delay(
                 kind.HasDuration ? TimeSpan.FromSeconds(seconds) : snapshot.LeaseDuration,
                 clock,
@@ -159,8 +164,10 @@ internal sealed class Scorecards(
     }
 }
 
-/// <summary>The results of a run of all faults, which may still be in progress.</summary>
+/// <summary>The results of running all failover tests in sequence. Some tests may not have finished yet.</summary>
 internal sealed record Scorecard(DateTimeOffset At, IReadOnlyList<ScoreRow> Rows, bool IsComplete);
 
-/// <summary>The result of one fault: the leaderless time, whether two leaders overlapped, and the outcome.</summary>
+/// <summary>
+/// The result of one failover test: the leaderless time, whether two leaders overlapped, and the outcome.
+/// </summary>
 internal sealed record ScoreRow(string Fault, string Gap, string Overlap, string Outcome);

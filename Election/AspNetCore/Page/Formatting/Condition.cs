@@ -12,7 +12,7 @@ public enum Condition
     /// <summary>The election has a leader and at least one warning.</summary>
     Warning,
 
-    /// <summary>The page has not finished its first read.</summary>
+    /// <summary>The election page has not finished its first read from the store.</summary>
     Loading,
 
     /// <summary>No node has joined the election.</summary>
@@ -21,6 +21,6 @@ public enum Condition
     /// <summary>The election has no leader.</summary>
     Leaderless,
 
-    /// <summary>The store is unavailable, so the data is stale.</summary>
+    /// <summary>The store is unavailable, so the displayed state of the election is stale.</summary>
     Unreachable,
 }

@@ -1,6 +1,8 @@
 namespace AspireElection.Dashboard.Formatting;
 
-/// <summary>Maps a condition to a glyph, a label and an icon, so it is never conveyed by color alone.</summary>
+/// <summary>
+/// Maps an election's condition to a glyph, a label and an icon, so it is never conveyed by color alone.
+/// </summary>
 internal static class ConditionDisplay
 {
     public static string Glyph(Condition condition) => condition switch
@@ -22,7 +24,9 @@ internal static class ConditionDisplay
         _ => "loading",
     };
 
-    /// <summary>The label in front of the condition's duration, as in <c>No leader for 5 s</c>.</summary>
+    /// <summary>
+    /// The label in front of how long an election's condition has lasted, as in <c>No leader for 5 s</c>.
+    /// </summary>
     public static string DurationLabel(Condition condition) => condition switch
     {
         Condition.Leaderless => "No leader",
@@ -30,7 +34,9 @@ internal static class ConditionDisplay
         _ => "No leader change",
     };
 
-    /// <summary>The value of the <c>data-condition</c> attribute, which also names the icon file.</summary>
+    /// <summary>
+    /// The name of an election's condition in the <c>data-condition</c> attribute and in the icon's file name.
+    /// </summary>
     public static string Name(Condition condition) => condition switch
     {
         Condition.Healthy => "fine",

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace AspireElection.Dashboard.Formatting;
 
 /// <summary>
-/// Formats times, durations and counts for display. All times are UTC, like those in the workers' event lines.
+/// Formats times, durations and counts for display. All times are UTC, like those in the events that the workers print.
 /// </summary>
 internal static class DisplayFormat
 {
@@ -40,7 +40,9 @@ internal static class DisplayFormat
     /// <summary>Formats a remaining time in whole seconds, rounded up, for example <c>6 s</c>.</summary>
     public static string Seconds(TimeSpan left) => Invariant($"{Math.Max(0, Math.Ceiling(left.TotalSeconds))} s");
 
-    /// <summary>Formats the age of a time. A future time indicates clock skew and is shown as <c>now</c>.</summary>
+    /// <summary>
+    /// Formats how long ago a time was. A future time indicates clock skew and is shown as <c>now</c>.
+    /// </summary>
     public static string Ago(DateTimeOffset when, DateTimeOffset now) =>
         now - when is { TotalSeconds: >= 1 } age
             ? $"{Duration(TimeSpan.FromSeconds(Math.Floor(age.TotalSeconds)))} ago".Replace(".0 s", " s")

@@ -20,7 +20,7 @@ internal static class HealthSummary
     private static string CurrentLeader(MonitorSnapshot snapshot, TimelineSegment last, DateTimeOffset now) =>
         last.Kind switch
         {
-            // Use the same clock as the status banner, so that the two times agree.
+            // Take the start of the term from the lease, as the status banner does, so that the two show the same time.
             SegmentKind.Led when snapshot.Leader is { } leader && leader.Term == last.Term =>
                 $"{last.Node} has led since {DisplayFormat.ShortTime(leader.Since, now)}",
             SegmentKind.Led => $"{last.Node} has led since {DisplayFormat.ShortTime(last.From, now)}",

@@ -4,9 +4,9 @@ using AspireElection.Dashboard.Timeline;
 namespace AspireElection.Dashboard.Formatting;
 
 /// <summary>Describes the state of an election at a past time.</summary>
-/// <param name="Condition">The condition at that time.</param>
+/// <param name="Condition">The election's condition at the selected past time.</param>
 /// <param name="Headline">The headline, which names the leader.</param>
-/// <param name="Detail">How long the state lasted and what followed it.</param>
+/// <param name="Detail">How long the term or the leaderless period lasted, and what followed it.</param>
 /// <param name="Title">The title of the browser tab.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HistoricalSummary(Condition Condition, string Headline, string Detail, string Title)

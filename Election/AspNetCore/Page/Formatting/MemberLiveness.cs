@@ -9,9 +9,10 @@ internal static class MemberLiveness
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Whether a member has missed its heartbeats, which are sent once per lease duration, for two lease durations. The
-    /// age is measured against the newest heartbeat, because the clocks of the store and the page may differ. That
-    /// cannot detect that all members are unresponsive, so the page's clock also counts, with a minute of tolerance.
+    /// Whether a member has missed its heartbeats, which are sent once per lease duration, for two lease durations. A
+    /// heartbeat's age is measured against the newest heartbeat of any member, because the clocks of the store and the
+    /// election page may differ. That comparison cannot detect that all members are unresponsive, so the page's clock
+    /// also counts, with a minute of tolerance.
     /// </summary>
     public static bool IsUnresponsive(this MonitorSnapshot snapshot, Member member, DateTimeOffset now)
     {

@@ -5,16 +5,16 @@ namespace AspireElection.Dashboard.Formatting;
 
 /// <summary>The status of one or all elections, as shown in the status banner.</summary>
 /// <param name="Condition">The condition of the election.</param>
-/// <param name="Headline">The headline of the banner.</param>
+/// <param name="Headline">The headline of the status banner.</param>
 /// <param name="Title">The title of the browser tab: a symbol and a few words.</param>
-/// <param name="Since">When the condition began, or null if unknown.</param>
+/// <param name="Since">When the election entered its current condition, or null if unknown.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StatusSummary(Condition Condition, string Headline, string Title, DateTimeOffset? Since)
 {
     /// <summary>The text in front of the failover countdown, or null if no failover is expected.</summary>
     public string? CountdownLabel { get; init; }
 
-    /// <summary>The latest time at which another node takes over, or null if none can.</summary>
+    /// <summary>The latest time at which another node takes over as leader, or null if none can.</summary>
     public DateTimeOffset? FailoverBy { get; init; }
 
     internal static readonly TimeSpan ExpiryGrace = TimeSpan.FromMilliseconds(300);
@@ -74,8 +74,8 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
 
     /// <summary>
     /// The status of a leader that does not respond to probes. Its last renewal preceded the failed probe, so its lease
-    /// expires by <paramref name="latestExpiry"/>. The limit matters because some stores keep reporting a later expiry
-    /// until they revoke the lease.
+    /// expires by <paramref name="latestExpiry"/>. This upper bound matters because some stores keep reporting a later
+    /// expiry until they revoke the lease.
     /// </summary>
     private static StatusSummary Unresponsive(
         MonitorSnapshot snapshot,

@@ -4,7 +4,9 @@ using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Incidents;
 
-/// <summary>Serves the incident summary of the transition that started a given term, or of the latest one.</summary>
+/// <summary>
+/// Serves the incident summary of the leader change that started a given term, or of the latest leader change.
+/// </summary>
 internal static class IncidentExport
 {
     public static void MapIncidentExport(this RouteGroupBuilder group, ElectionPage page) =>
@@ -40,7 +42,7 @@ internal static class IncidentExport
             IncidentReport.Format(snapshot, placed, timeline, clock.GetUtcNow()), "text/markdown; charset=utf-8");
     }
 
-    /// <summary>Parses the term parameter. Returns -1 if it is absent and null if it is invalid.</summary>
+    /// <summary>Parses the term in the query string. Returns -1 if it is absent and null if it is invalid.</summary>
     private static long? ParseTerm(string? text) => string.IsNullOrEmpty(text) ? -1
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var term) ? term : null;
 

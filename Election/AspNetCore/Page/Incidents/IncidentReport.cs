@@ -10,7 +10,8 @@ internal static class IncidentReport
     private const int MaxListedJobs = 5;
 
     /// <summary>
-    /// Formats the three lines: the leader change, the leaderless time with its phases, and the current state.
+    /// Formats the three lines of an incident summary: the leader change, the leaderless time with its phases, and the
+    /// current state.
     /// </summary>
     public static string Format(
         MonitorSnapshot snapshot, PlacedTransition placed, LeadershipTimeline timeline, DateTimeOffset now) =>

@@ -4,7 +4,9 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard.Incidents;
 
-/// <summary>Escapes names for use in Markdown. Names come from the store and are untrusted.</summary>
+/// <summary>
+/// Escapes node, election and job names for use in Markdown. The names come from the store and are untrusted.
+/// </summary>
 internal static partial class Markdown
 {
     /// <summary>
@@ -40,8 +42,8 @@ internal static partial class Markdown
     private static partial Regex AutoLinked();
 
     /// <summary>
-    /// Matches the punctuation to escape. Hyphens, periods and commas are left out because they have no meaning in the
-    /// middle of a line, and a name never starts a line.
+    /// Matches the punctuation to escape in Markdown. Hyphens, periods and commas are left out because they have no
+    /// meaning in the middle of a line, and an escaped name never starts a line.
     /// </summary>
     [GeneratedRegex(@"[\x21-\x2b\x3a-\x40\x5b-\x60\x7b-\x7e]")]
     private static partial Regex Punctuation();

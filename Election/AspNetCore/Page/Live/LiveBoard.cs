@@ -11,8 +11,8 @@ using Microsoft.AspNetCore.Components.Web;
 namespace AspireElection.Dashboard.Live;
 
 /// <summary>
-/// Renders the live part of the page for one timeline range, once for all subscribers. It renders immediately after a
-/// change and otherwise every second, and is idle while there are no subscribers.
+/// Renders the live-updating section of the election page for one timeline range, once for all subscribed browsers. It
+/// renders immediately after a change and otherwise every second, and is idle while there are no subscribers.
 /// </summary>
 internal sealed class LiveBoard(
     TimelineRange range,
@@ -31,8 +31,8 @@ internal sealed class LiveBoard(
     private int _subscriberCount;
 
     /// <summary>
-    /// Streams encoded server-sent events: first a full rendering, then patches. A slow subscriber that misses a
-    /// rendering receives a full one again. Disposing the enumerator unsubscribes.
+    /// Streams encoded server-sent events: first the full HTML, then patches. A slow subscriber that misses an update
+    /// receives the full HTML again. Disposing the enumerator unsubscribes.
     /// </summary>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> SubscribeAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -40,7 +40,7 @@ internal sealed class LiveBoard(
         Interlocked.Increment(ref _subscriberCount);
         try
         {
-            // A rendering from before this subscription may be stale, so wait for the next one.
+            // HTML that was rendered before this subscription may be stale, so wait for the next rendering.
             var seen = Volatile.Read(ref _newest);
             var next = _rendered.Next;
             var sent = long.MinValue;
@@ -62,7 +62,6 @@ internal sealed class LiveBoard(
         }
     }
 
-    /// <summary>The number of subscribers.</summary>
     public int SubscriberCount => Volatile.Read(ref _subscriberCount);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -97,7 +96,8 @@ internal sealed class LiveBoard(
             }
             catch (Exception exception)
             {
-                // The next rendering may succeed. If none does, the script reports that updates have stopped.
+                // The next rendering may succeed. If none does, the election page's script reports that live updates
+                // have stopped.
                 PageLog.RenderingFailed(logger, exception);
             }
 
@@ -145,7 +145,8 @@ internal sealed class LiveBoard(
         private string[] Parts { get; }
 
         /// <summary>
-        /// Encodes a server-sent event. Its ID is the server time, which the script uses for its counters.
+        /// Encodes a server-sent event. Its ID is the server time, which the election page's script uses for its time
+        /// counters.
         /// </summary>
         private static byte[] Encode(string kind, string text, DateTimeOffset at)
         {

@@ -2,7 +2,7 @@ using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Dashboard.Live;
 
-/// <summary>Holds one live board per timeline range. A board without subscribers is idle.</summary>
+/// <summary>Holds one renderer of live updates per timeline range. A renderer without subscribers is idle.</summary>
 internal sealed class LiveBoards(IServiceProvider services)
 {
     private readonly Dictionary<TimelineRange, LiveBoard> _boards =
@@ -10,7 +10,7 @@ internal sealed class LiveBoards(IServiceProvider services)
 
     public LiveBoard this[TimelineRange range] => _boards[range];
 
-    /// <summary>The total number of subscribers of all boards.</summary>
+    /// <summary>The number of browsers that are subscribed to live updates, across all timeline ranges.</summary>
     public int SubscriberCount => _boards.Values.Sum(b => b.SubscriberCount);
 
     public IEnumerable<LiveBoard> All => _boards.Values;

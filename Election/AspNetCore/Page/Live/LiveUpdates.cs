@@ -3,17 +3,21 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace AspireElection.Dashboard.Live;
 
-/// <summary>Sends each new rendering to the pages that are open, as server-sent events.</summary>
+/// <summary>
+/// Sends each new rendering of the election page to the browsers that have it open, as server-sent events.
+/// </summary>
 internal static class LiveUpdates
 {
     private const int MaxOpenPages = 200;
 
-    /// <summary>The size of each write, in bytes. It limits how much the server buffers for a slow client.</summary>
+    /// <summary>
+    /// The size of each write to the event stream, in bytes. It limits how much the server buffers for a slow client.
+    /// </summary>
     private const int ChunkSize = 32 * 1024;
 
     /// <summary>
-    /// A client that does not accept a chunk within this time is disconnected to free its slot. The script reports a
-    /// lost connection after the same time.
+    /// A client that does not accept a chunk of the event stream within this time is disconnected, so that it no longer
+    /// counts toward the limit of open pages. The page's script reports a lost connection after an equal timeout.
     /// </summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
 
@@ -48,7 +52,7 @@ internal static class LiveUpdates
                 statusCode: StatusCodes.Status503ServiceUnavailable);
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
-        // An open page must not delay the shutdown of the application.
+        // An election page that is open in a browser must not delay the shutdown of the application.
         using var stopping =
             CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, http.RequestAborted);
         try
@@ -59,7 +63,7 @@ internal static class LiveUpdates
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // The page was closed or the application is stopping.
+            // The browser closed the election page, or the application is stopping.
         }
         catch (OperationCanceledException)
         {

@@ -4,19 +4,19 @@ using System.Text.Json;
 namespace AspireElection.Dashboard.Live;
 
 /// <summary>
-/// Computes the difference between two renderings as JSON for the page's script. A rendering has thousands of parts,
-/// but the patch of an idle election contains only a few numbers.
+/// Computes the difference between two HTML renderings of the election page as JSON for the page's script. A rendering
+/// has thousands of HTML fragments, but the patch of an idle election contains only a few numbers.
 /// </summary>
 internal static class Patch
 {
-    /// <summary>Relaxed escaping is safe because the output is parsed as JSON and never embedded in HTML.</summary>
+    /// <summary>Relaxed JSON escaping is safe because a patch is parsed as JSON and never embedded in HTML.</summary>
     private static readonly JsonSerializerOptions JsonOptions =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>How many parts ahead to search for the next match.</summary>
+    /// <summary>How many HTML fragments ahead the diff searches for the next unchanged fragment.</summary>
     private const int SearchDistance = 400;
 
-    /// <summary>Splits a rendering before each tag. page.js must split it the same way.</summary>
+    /// <summary>Splits HTML into fragments, before each tag. page.js must split it the same way.</summary>
     public static string[] Split(string html)
     {
         var parts = new List<string>();
@@ -31,9 +31,9 @@ internal static class Patch
     }
 
     /// <summary>
-    /// Returns the changes in ascending order of their index in <paramref name="old"/>. A change is either <c>[index,
-    /// [new parts], removed count]</c> or, within one part, <c>[index, "new text", kept prefix length, kept suffix
-    /// length]</c>.
+    /// Returns the changes between two lists of HTML fragments, in ascending order of their index in
+    /// <paramref name="old"/>. A change is either <c>[index, [new fragments], removed count]</c> or, within one
+    /// fragment, <c>[index, "new text", kept prefix length, kept suffix length]</c>.
     /// </summary>
     public static string Between(string[] old, string[] next)
     {
@@ -68,14 +68,14 @@ internal static class Patch
     }
 
     /// <summary>
-    /// Finds the nearest indices at which both sequences match again. Two consecutive parts must match, because single
-    /// parts often match by chance.
+    /// Finds the nearest indices at which the old and the new HTML fragments match again. Two consecutive fragments
+    /// must match, because single fragments often match by chance.
     /// </summary>
     private static (int Old, int Next) NextCommon(string[] old, int i, string[] next, int j)
     {
         for (var sum = 1; sum <= 2 * SearchDistance; sum++)
         {
-            // Equal offsets are tried first, because most parts change in place.
+            // Equal offsets into the old and the new HTML are tried first, because most fragments change in place.
             for (var difference = sum % 2; difference <= sum; difference += 2)
             {
                 foreach (var removed in (int[])[(sum + difference) / 2, (sum - difference) / 2])

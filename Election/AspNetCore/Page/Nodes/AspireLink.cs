@@ -16,10 +16,10 @@ internal sealed class AspireLink(Uri? dashboard)
     /// <summary>Returns the link to a node's logs, or null if the node is not an Aspire replica.</summary>
     public string? Logs(string node) => Build("structuredlogs", ResourceOf(node));
 
-    /// <summary>The traces of all workers.</summary>
+    /// <summary>The link to the traces of all workers.</summary>
     public string? AllTraces => Build("traces", Workers);
 
-    /// <summary>The logs of all workers.</summary>
+    /// <summary>The link to the logs of all workers.</summary>
     public string? AllLogs => Build("structuredlogs", Workers);
 
     private string? Build(string page, string? resource) =>
@@ -27,7 +27,10 @@ internal sealed class AspireLink(Uri? dashboard)
             ? null
             : new Uri(dashboard, $"/{page}/resource/{Uri.EscapeDataString(resource)}").AbsoluteUri;
 
-    /// <summary>A replica's node ID is its resource name. A manually started node is named after its host.</summary>
+    /// <summary>
+    /// Returns a node's Aspire resource name, which for a replica is its node ID. Returns null for a manually started
+    /// node, which is named after its host.
+    /// </summary>
     private static string? ResourceOf(string node) =>
         node.StartsWith($"{Workers}-", StringComparison.Ordinal) ? node : null;
 }

@@ -3,8 +3,8 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
-/// Probes the leaders twice per second while the page has viewers. The store reveals a dead leader only when its lease
-/// expires, and never the time of its death.
+/// Probes the leaders twice per second while the election page has viewers. The store reveals a dead leader only when
+/// its lease expires, and never the time of its death.
 /// </summary>
 internal sealed class LeaderProbes(
     PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
@@ -14,7 +14,8 @@ internal sealed class LeaderProbes(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // The nodes of an application that embeds the page do not serve the worker endpoints.
+        // The nodes of an application that embeds the election page do not serve the worker endpoints that a probe
+        // calls.
         if (settings.LocalCandidate is not null)
             return;
         try

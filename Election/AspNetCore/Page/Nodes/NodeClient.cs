@@ -15,10 +15,10 @@ internal sealed class NodeClient : IDisposable
 {
     private const int MaxResponseBytes = 256 * 1024;
 
-    /// <summary>The timeout for polling. It can be short, because the next poll follows soon.</summary>
+    /// <summary>The timeout for polling a node. It can be short, because the next poll follows soon.</summary>
     public static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>The timeout for the requests of a drill.</summary>
+    /// <summary>The timeout for each HTTP request of a failover test.</summary>
     public static readonly TimeSpan DrillTimeout = TimeSpan.FromSeconds(3);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler
@@ -39,15 +39,16 @@ internal sealed class NodeClient : IDisposable
     };
 
     /// <summary>
-    /// Returns the base URL for sending drills to a node, or null if that is not allowed. Only loopback is allowed,
-    /// because the requests are not encrypted.
+    /// Returns the base URL for sending failover tests to a node, or null if that is not allowed. Only loopback is
+    /// allowed, because the requests are not encrypted.
     /// </summary>
     public static Uri? DrillUrl(string? address) =>
         ParseBaseUrl(address) is { } root && HostList.IsLoopback(root.Host) ? root : null;
 
     /// <summary>
-    /// Returns the base URL for querying a node, or null if that is not allowed. A public page queries only the
-    /// configured hosts, because it would otherwise probe this machine's ports on behalf of remote users.
+    /// Returns the base URL for querying a node, or null if that is not allowed. An election page that other machines
+    /// can reach queries only the configured hosts, because it would otherwise probe this machine's ports on behalf of
+    /// remote users.
     /// </summary>
     public static Uri? QueryUrl(string? address, PageSettings settings) =>
         ParseBaseUrl(address) is { } root &&
@@ -81,7 +82,7 @@ internal sealed class NodeClient : IDisposable
     /// The request failed, the status was not 200, or the response was too large.
     /// </exception>
     /// <exception cref="OperationCanceledException">The request timed out.</exception>
-    /// <exception cref="JsonException">The response is not that of a worker.</exception>
+    /// <exception cref="JsonException">The response does not have the format of a worker's details.</exception>
     public async Task<IReadOnlyList<WorkerDetails>> GetDetailsAsync(
         Uri baseUrl, TimeSpan timeout, CancellationToken cancellationToken)
     {

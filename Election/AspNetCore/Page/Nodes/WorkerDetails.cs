@@ -7,7 +7,9 @@ namespace AspireElection.Dashboard.Nodes;
 /// <param name="NodeId">The ID of the responding node.</param>
 /// <param name="InstanceId">The process instance of the node, as in its <see cref="CandidateId"/>.</param>
 /// <param name="Version">The application version, or null if it is not reported.</param>
-/// <param name="RoundTripMs">The round-trip time of the last heartbeat in milliseconds, or null if unknown.</param>
+/// <param name="RoundTripMs">
+/// The round-trip time of the node's last heartbeat to the store in milliseconds, or null if unknown.
+/// </param>
 /// <param name="LeaderTerm">The term in which the node is the leader, or null if it is not the leader.</param>
 internal sealed record WorkerDetails(
     string Election, string NodeId, string InstanceId, string? Version, double? RoundTripMs, long? LeaderTerm)
@@ -16,7 +18,7 @@ internal sealed record WorkerDetails(
     private const int MaxVersionLength = 40;
 
     /// <summary>
-    /// Whether the details are from the expected candidate and not from a process that reused its port.
+    /// Whether these worker details are from the expected candidate and not from a process that reused its port.
     /// </summary>
     public bool Matches(string election, CandidateId id) =>
         Election == election && NodeId == id.NodeId && InstanceId == id.InstanceId;

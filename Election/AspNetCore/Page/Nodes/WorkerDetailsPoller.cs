@@ -6,12 +6,14 @@ namespace AspireElection.Dashboard.Nodes;
 
 /// <summary>
 /// Polls each node for the details that the store does not have: its version and store latency. Polling runs every few
-/// seconds, and only while the page has viewers.
+/// seconds, and only while the election page has viewers.
 /// </summary>
 internal sealed class WorkerDetailsPoller(
     PageSettings settings, ElectionMonitors monitors, NodeClient nodes, TimeProvider clock) : BackgroundService
 {
-    /// <summary>How many members of an election are queried in addition to its leader.</summary>
+    /// <summary>
+    /// How many members of an election, in addition to its leader, are queried for their version and store latency.
+    /// </summary>
     public const int MaxMembersPerElection = 16;
 
     private const int MaxNodes = 64;
@@ -23,14 +25,21 @@ internal sealed class WorkerDetailsPoller(
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(3);
 
-    /// <summary>Expires quickly, because a live page renews it with every rendering, once per second.</summary>
+    /// <summary>
+    /// Tracks whether the election page has viewers. A view expires quickly, because an open page records a new one
+    /// with every rendering, once per second.
+    /// </summary>
     private readonly ViewerActivity _viewers = new(clock, TimeSpan.FromSeconds(5));
     private Round _round = new(new Dictionary<Uri, PollResult>(), new HashSet<Uri>());
 
-    /// <summary>Returns the latest details of a member. Calling this method also starts or prolongs polling.</summary>
+    /// <summary>
+    /// Returns the latest version and store latency of a member. Calling this method also starts or prolongs the
+    /// polling of the nodes.
+    /// </summary>
     public WorkerDetailsResult Get(Member member)
     {
-        // The nodes of an application that embeds the page do not serve the worker endpoints.
+        // The nodes of an application that embeds the election page do not serve the worker endpoints that report these
+        // details.
         if (settings.LocalCandidate is not null)
             return new(null, null);
         _viewers.RecordView();
@@ -78,7 +87,7 @@ internal sealed class WorkerDetailsPoller(
             baseUrls,
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = stoppingToken },
             async (baseUrl, token) => results[baseUrl] = await PollAsync(baseUrl, token));
-        // Replacing the whole round also drops the results of former members.
+        // Replacing all results of the previous polling round also drops the results of former members.
         Volatile.Write(
             ref _round,
             new Round(results, BaseUrls(snapshots.SelectMany(p => p.Members)).Except(baseUrls).ToHashSet()));
@@ -110,5 +119,5 @@ internal sealed class WorkerDetailsPoller(
     private sealed record PollResult(IReadOnlyList<WorkerDetails>? Details, string? Error);
 }
 
-/// <summary>The details of a node, or the reason why they are unavailable.</summary>
+/// <summary>The version and store latency of a node, or the reason why they are unavailable.</summary>
 internal sealed record WorkerDetailsResult(WorkerDetails? Details, string? Error);

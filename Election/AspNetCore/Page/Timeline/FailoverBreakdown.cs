@@ -4,21 +4,22 @@ using AspireElection.History;
 namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>The phases of a failover or handover as the new leader measured them, laid out as one bar.</summary>
-/// <param name="Transition">The leader change.</param>
-/// <param name="Phases">The phases in chronological order.</param>
-/// <param name="TotalMs">The total duration of the phases, in milliseconds.</param>
+/// <param name="Transition">The leader change whose phases are shown.</param>
+/// <param name="Phases">The phases of the leader change in chronological order.</param>
+/// <param name="TotalMs">The total duration of the leader change's phases, in milliseconds.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FailoverBreakdown(PlacedTransition Transition, IReadOnlyList<FailoverPhase> Phases, double TotalMs)
 {
     private const int MaxPhases = 12;
     private const double MaxMs = 1e9;
 
-    /// <summary>Returns the breakdown of the last failover, or null if there has been none.</summary>
+    /// <summary>Returns the phases of the last failover, or null if there has been no failover.</summary>
     public static FailoverBreakdown? OfLast(LeadershipTimeline timeline)
     {
         if (timeline.Transitions.LastOrDefault(t => TransitionText.IsFailover(t.Transition)) is not { } last)
             return null;
-        // Store entries are untrusted, so the values and the number of steps are limited.
+        // History entries from the store are untrusted, so the number of failover phases and their durations are
+        // limited.
         var steps = last.Transition.Steps.Where(s => s.Ms is >= 0 and <= MaxMs).Take(MaxPhases).ToList();
         var total = steps.Sum(s => s.Ms);
         var phases = new List<FailoverPhase>();
@@ -34,14 +35,14 @@ public sealed record FailoverBreakdown(PlacedTransition Transition, IReadOnlyLis
     }
 }
 
-/// <summary>One phase in the bar of a failover.</summary>
-/// <param name="Step">The measured step.</param>
-/// <param name="Left">The left edge, in percent.</param>
-/// <param name="Width">The width, in percent.</param>
+/// <summary>One phase in the stacked bar that shows where a failover spent its time.</summary>
+/// <param name="Step">The name and measured duration of the failover phase.</param>
+/// <param name="Left">The phase's left edge, in percent of the bar's width.</param>
+/// <param name="Width">The phase's width, in percent of the bar's width.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FailoverPhase(TransitionStep Step, double Left, double Width)
 {
-    /// <summary>The CSS class of the phase.</summary>
+    /// <summary>The CSS class of the failover phase.</summary>
     public string CssClass => Step.Name switch
     {
         "silence" => "silence",
@@ -52,7 +53,7 @@ public sealed record FailoverPhase(TransitionStep Step, double Left, double Widt
         _ => "other",
     };
 
-    /// <summary>The description of the phase, shown as a tooltip.</summary>
+    /// <summary>The description of the failover phase, shown as a tooltip.</summary>
     public string Description => Step.Name switch
     {
         "silence" => "From the previous leader's last sign of life until it had to step down",

@@ -4,17 +4,22 @@ using AspireElection.Jobs;
 namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>
-/// The recorded runs of a job, aligned with the timeline so that a missed run can be matched to a gap.
+/// The recorded runs of a job, aligned with the leadership timeline so that a missed run can be matched to a period
+/// without a leader.
 /// </summary>
 /// <param name="Job">The name of the job.</param>
-/// <param name="Runs">The runs, oldest first, each with its left edge and width in percent.</param>
+/// <param name="Runs">
+/// The job's runs, oldest first, each with its left edge and width in percent of the timeline's width.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double Left, double Width)> Runs)
 {
     private const int MaxLanes = 8;
     private const double MinWidth = 0.3;
 
-    /// <summary>Creates lanes for the first jobs that ran in the interval of <paramref name="lane"/>.</summary>
+    /// <summary>
+    /// Creates one timeline row for each of the first jobs that ran in the interval of <paramref name="lane"/>.
+    /// </summary>
     public static IReadOnlyList<JobRunsLane> Create(IReadOnlyList<JobState> jobs, Lane lane) =>
     [
         .. jobs.Select(job => new JobRunsLane(job.Job,

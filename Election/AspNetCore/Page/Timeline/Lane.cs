@@ -2,12 +2,16 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>The layout of a part of a timeline. Positions and widths are percentages of the lane's width.</summary>
+/// <summary>
+/// The layout of the visible interval of a leadership timeline as one horizontal strip (a lane). Positions and widths
+/// are percentages of the lane's width.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Lane
 {
     /// <summary>
-    /// The minimum width of a box, in percent. It is about two pixels on a wide page and limits the number of boxes.
+    /// The minimum width of a rectangle on the timeline, in percent. It is about two pixels on a wide page and limits
+    /// the number of rectangles.
     /// </summary>
     private const double MinWidth = 0.15;
 
@@ -20,16 +24,16 @@ public sealed class Lane
 
     public DateTimeOffset To { get; }
 
-    /// <summary>The boxes of all segments except the gaps, left to right.</summary>
+    /// <summary>The rectangles of all timeline segments except the leaderless periods, left to right.</summary>
     public IReadOnlyList<LaneBox> Boxes => _boxes;
 
     /// <summary>The periods without a leader, left to right. Gaps too close to distinguish are merged.</summary>
     public IReadOnlyList<LaneBox> Gaps => _gaps;
 
-    /// <summary>The segments in the lane's interval, oldest first.</summary>
+    /// <summary>The timeline segments in the visible interval, oldest first.</summary>
     public required IReadOnlyList<TimelineSegment> Segments { get; init; }
 
-    /// <summary>The times of the axis ticks.</summary>
+    /// <summary>The times of the timeline's axis ticks.</summary>
     public required IReadOnlyList<DateTimeOffset> Ticks { get; init; }
 
     public static Lane Create(LeadershipTimeline timeline, DateTimeOffset from, DateTimeOffset to, TimelineRange range)
@@ -50,7 +54,7 @@ public sealed class Lane
         return lane;
     }
 
-    /// <summary>Returns the horizontal position of a time, in percent.</summary>
+    /// <summary>Returns the horizontal position of a time, in percent of the timeline's width.</summary>
     public double Position(DateTimeOffset when) => Math.Clamp(100 * ((when - From) / (To - From)), 0, 100);
 
     private void AddBox(TimelineSegment segment, bool isLast)
@@ -88,11 +92,11 @@ public sealed class Lane
     }
 }
 
-/// <summary>A rectangle in a lane.</summary>
-/// <param name="Left">The left edge, in percent.</param>
-/// <param name="Width">The width, in percent.</param>
-/// <param name="Segment">The segment shown, or the first one if several are merged.</param>
-/// <param name="Count">The number of merged segments.</param>
-/// <param name="Length">The total duration of the segments.</param>
+/// <summary>A rectangle on the leadership timeline.</summary>
+/// <param name="Left">The rectangle's left edge, in percent of the timeline's width.</param>
+/// <param name="Width">The rectangle's width, in percent of the timeline's width.</param>
+/// <param name="Segment">The timeline segment that the rectangle shows, or the first one if several are merged.</param>
+/// <param name="Count">The number of timeline segments that are merged into the rectangle.</param>
+/// <param name="Length">The total duration of the merged timeline segments.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneBox(double Left, double Width, TimelineSegment Segment, int Count, TimeSpan Length);

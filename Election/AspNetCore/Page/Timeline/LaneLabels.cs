@@ -2,22 +2,22 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>The screen sizes on which a label fits.</summary>
+/// <summary>The screen sizes on which a timeline label fits.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum LabelFit
 {
-    /// <summary>The label never fits. The list next to the lane has the same information.</summary>
+    /// <summary>The timeline label fits on no screen. The list next to the timeline has the same information.</summary>
     None,
 
-    /// <summary>The label fits only on a wide screen.</summary>
+    /// <summary>The timeline label fits only on a wide screen.</summary>
     Wide,
 
-    /// <summary>The label also fits on a phone.</summary>
+    /// <summary>The timeline label fits on a wide screen and on a phone.</summary>
     Always,
 }
 
 /// <summary>
-/// Decides which labels of a lane are shown. The server does not know the lane's width, so it tests two widths in
+/// Decides which timeline labels are shown. The server does not know the timeline's width, so it tests two widths in
 /// pixels: that of a phone, and that at the style sheet's breakpoint for wide screens.
 /// </summary>
 internal static class LaneLabels
@@ -28,7 +28,7 @@ internal static class LaneLabels
     private const double Padding = 12;
     private const int MaxLabels = 60;
 
-    /// <summary>Returns where a label fits inside its box.</summary>
+    /// <summary>Returns the screen sizes on which a label fits inside its rectangle on the timeline.</summary>
     public static LabelFit Inside(LaneBox box, string label)
     {
         var needed = label.Length * CharacterWidth + Padding;
@@ -36,7 +36,10 @@ internal static class LaneLabels
             : box.Width / 100 * WideWidth >= needed ? LabelFit.Wide : LabelFit.None;
     }
 
-    /// <summary>Lays out labels in a separate row without overlap. Longer gaps take precedence.</summary>
+    /// <summary>
+    /// Lays out the labels of leaderless periods in a row below the timeline, without overlap. Longer periods take
+    /// precedence.
+    /// </summary>
     public static IReadOnlyList<(LaneBox Box, string Label, LabelFit Fit)> LayOutRow(
         IReadOnlyList<LaneBox> boxes, Func<LaneBox, string> label)
     {
@@ -55,7 +58,7 @@ internal static class LaneLabels
         ];
     }
 
-    /// <summary>Returns the text anchor that keeps a label at this position inside the lane.</summary>
+    /// <summary>Returns the SVG text anchor that keeps a label at the given position inside the timeline.</summary>
     public static string Anchor(double position) => position < 8 ? "start" : position > 92 ? "end" : "middle";
 
     private static List<int> Fitting(List<(LaneBox Box, string Label)> row, double width, List<int> first)

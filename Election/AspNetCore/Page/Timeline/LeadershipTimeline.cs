@@ -5,8 +5,8 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>
-/// The leaders of an election over time. It is built from the history that the leaders recorded, followed by the page's
-/// own latest observations.
+/// The leaders of an election over time. The timeline is built from the history that the leaders recorded, followed by
+/// the election page's own latest observations.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeadershipTimeline
@@ -15,22 +15,22 @@ public sealed class LeadershipTimeline
         (Segments, Transitions) = (segments, transitions);
 
     /// <summary>
-    /// The contiguous segments, oldest first. The first starts at <see cref="DateTimeOffset.MinValue"/>.
+    /// The timeline's contiguous segments, oldest first. The first starts at <see cref="DateTimeOffset.MinValue"/>.
     /// </summary>
     public IReadOnlyList<TimelineSegment> Segments { get; }
 
     /// <summary>The leader changes, oldest first.</summary>
     public IReadOnlyList<PlacedTransition> Transitions { get; }
 
-    /// <summary>Returns the segment that contains a time.</summary>
+    /// <summary>Returns the timeline segment that contains a time.</summary>
     public TimelineSegment At(DateTimeOffset time) => Segments.Last(s => s.From <= time);
 
-    /// <summary>Returns the segments that overlap an interval, clipped to it.</summary>
+    /// <summary>Returns the timeline segments that overlap an interval, clipped to it.</summary>
     public IEnumerable<TimelineSegment> Between(DateTimeOffset from, DateTimeOffset to) => Segments
         .Where(s => s.From == s.To ? s.From >= from && s.From <= to : s.From < to && s.To > from)
         .Select(s => s with { From = s.From < from ? from : s.From, To = s.To > to ? to : s.To });
 
-    /// <summary>Builds the timeline up to the current time.</summary>
+    /// <summary>Builds an election's leadership timeline up to the current time.</summary>
     public static LeadershipTimeline Build(MonitorSnapshot snapshot, TimeProvider clock)
     {
         var now = clock.GetUtcNow();
@@ -77,7 +77,7 @@ public sealed class LeadershipTimeline
     private static void AddCurrentLeader(
         TimelineBuilder builder, MonitorSnapshot snapshot, Leader leader, DateTimeOffset knownUntil, TimeProvider clock)
     {
-        // A leader records its transition after it acquires the lease, so the entry may be late or missing.
+        // A leader records the leader change after it acquires the lease, so the history entry may be late or missing.
         if (leader.Term > builder.Current.Term)
         {
             if (snapshot.PreviousVacancy is { } vacancy)
@@ -98,7 +98,7 @@ public sealed class LeadershipTimeline
     {
         if (vacancy.PreviousLeader is { } last)
         {
-            // The history already contains a later leader than the one that the page last observed.
+            // The election's history already contains a later leader than the one that the election page last observed.
             if (builder.Current.Term > last.Term)
                 return;
             if (last.Term > builder.Current.Term)

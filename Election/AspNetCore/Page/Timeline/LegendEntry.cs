@@ -3,17 +3,18 @@ using System.ComponentModel;
 namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>
-/// An entry in a lane's legend: the total time of one leader, of the gaps, or of the periods without data.
+/// An entry in the timeline's legend: the total time of one leader, of the leaderless periods, or of the periods
+/// without data.
 /// </summary>
-/// <param name="Kind">The kind of the segments.</param>
-/// <param name="Node">The leader, or null for the other kinds.</param>
-/// <param name="Length">The total duration of the segments.</param>
-/// <param name="Count">The number of segments.</param>
+/// <param name="Kind">The kind of timeline segments that the legend entry sums up.</param>
+/// <param name="Node">The leader, or null for leaderless periods and periods without data.</param>
+/// <param name="Length">The total duration of the legend entry's timeline segments.</param>
+/// <param name="Count">The number of timeline segments that the legend entry sums up.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LegendEntry(SegmentKind Kind, string? Node, TimeSpan Length, int Count)
 {
     /// <summary>
-    /// Creates the legend: the leaders by name, then the leaderless time, then the time without data.
+    /// Creates the timeline's legend: the leaders by name, then the leaderless time, then the time without data.
     /// </summary>
     public static IReadOnlyList<LegendEntry> Create(Lane lane) =>
     [

@@ -4,12 +4,13 @@ using AspireElection.Dashboard.Watching;
 namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>
-/// Assigns each node of an election one color for all lanes and lists. The node's name is always shown next to it.
+/// Assigns each node of an election one color for all timelines and lists. The node's name is always shown next to its
+/// color.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeColors
 {
-    /// <summary>The number of colors in the style sheet. With more nodes, colors repeat.</summary>
+    /// <summary>The number of node colors in the style sheet. With more nodes, colors repeat.</summary>
     public const int Count = 8;
 
     private readonly List<string> _nodes;

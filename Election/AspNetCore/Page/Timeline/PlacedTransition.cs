@@ -3,36 +3,40 @@ using AspireElection.History;
 
 namespace AspireElection.Dashboard.Timeline;
 
-/// <summary>A transition with its position on the timeline.</summary>
-/// <param name="Transition">The transition as its leader recorded it.</param>
-/// <param name="At">The time at which it is drawn: between the adjacent transitions, and never in the future.</param>
-/// <param name="Gap">The leaderless time before the transition, or null if unknown.</param>
+/// <summary>A leader change with its position on the timeline.</summary>
+/// <param name="Transition">The leader change as the new leader recorded it.</param>
+/// <param name="At">
+/// The time at which the leader change is drawn: between the adjacent changes, and never in the future.
+/// </param>
+/// <param name="Gap">The leaderless time before the leader change, or null if unknown.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, TimeSpan? Gap)
 {
     private const double MaxMs = 10 * 365.0 * 24 * 3600 * 1000;
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether the gap may have been longer.</summary>
+    /// <summary>Whether the recorded leaderless time is only a lower bound.</summary>
     public bool IsAtLeast => Transition.IsAtLeast;
 
-    /// <summary>The upper bound of the gap, or null if unknown.</summary>
+    /// <summary>The upper bound of the leaderless time, or null if unknown.</summary>
     public TimeSpan? MaxGap =>
         Transition.SilenceMs is > 0 and <= MaxMs and var silenceMs ? Gap + TimeSpan.FromMilliseconds(silenceMs) : Gap;
 
-    /// <summary>How far the leader's clock was ahead of the others, or zero if the skew is under a second.</summary>
+    /// <summary>
+    /// How far the new leader's clock was ahead of the other clocks, or zero if the skew is under a second.
+    /// </summary>
     public TimeSpan ClockAhead => (Transition.At - At).Duration() < Tolerance ? TimeSpan.Zero : Transition.At - At;
 
     /// <summary>
-    /// Positions transitions on the timeline. Terms are ordered, but their timestamps come from different clocks and
-    /// may not be. The largest consistent set keeps its timestamps and the rest are moved, so that one wrong clock does
-    /// not displace all other transitions.
+    /// Positions leader changes on the timeline. Terms are ordered, but their timestamps come from different clocks and
+    /// may be out of order. The largest set of changes whose timestamps are in order keeps them and the rest are moved,
+    /// so that one wrong clock does not displace all other changes.
     /// </summary>
-    /// <param name="history">The transitions in ascending order of term.</param>
+    /// <param name="history">The leader changes in ascending order of term.</param>
     /// <param name="leader">
-    /// The current leader. If its transition has a future timestamp, the store's start time of the term is used.
+    /// The current leader. If its history entry has a future timestamp, the store's start time of the term is used.
     /// </param>
-    /// <param name="until">The latest time for which the state is known.</param>
+    /// <param name="until">The latest time for which the election's state is known.</param>
     public static IReadOnlyList<PlacedTransition> Place(
         IReadOnlyList<Transition> history, Leader? leader, DateTimeOffset until)
     {
@@ -51,7 +55,8 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
             }
             else
             {
-                // Clamp the time between the previous consistent transition and the next transition.
+                // Clamp an out-of-order timestamp between the previous in-order leader change and the next leader
+                // change.
                 var earlier = next > 0 ? timestamps[consistent[next - 1]] : DateTimeOffset.MinValue;
                 later = timestamps[i] > later ? later : timestamps[i] < earlier ? earlier : timestamps[i];
             }
@@ -95,8 +100,9 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
     }
 
     /// <summary>
-    /// Returns the leaderless time, or null if it is implausible (store entries are untrusted). It is also null for an
-    /// unknown reason, because the new leader then did not observe the end of the previous term.
+    /// Returns the leaderless time, or null if it is implausible (history entries from the store are untrusted). It is
+    /// also null if the reason for the leader change is unknown, because the new leader then did not observe the end of
+    /// the previous term.
     /// </summary>
     private static TimeSpan? GapOf(Transition transition) =>
         transition is { LeaderlessMs: >= 0 and <= MaxMs and var ms, Reason: not "unknown" }

@@ -5,14 +5,16 @@ internal sealed class TimelineBuilder
 {
     private readonly List<TimelineSegment> _closed = [];
 
-    /// <summary>The segment that has not ended yet.</summary>
+    /// <summary>The timeline segment that has not ended yet.</summary>
     public TimelineSegment Current { get; private set; } = new(
         SegmentKind.Unknown, DateTimeOffset.MinValue, DateTimeOffset.MinValue)
     {
         Reason = "older leader changes are not retained",
     };
 
-    /// <summary>Starts a segment, no earlier than the start of the current one so that they cannot overlap.</summary>
+    /// <summary>
+    /// Starts a timeline segment, no earlier than the start of the current one so that they cannot overlap.
+    /// </summary>
     public void StartSegment(TimelineSegment next)
     {
         var at = next.From < Current.From ? Current.From : next.From;
@@ -21,7 +23,10 @@ internal sealed class TimelineBuilder
         Current = next with { From = at };
     }
 
-    /// <summary>Marks the current segment as unknown: its state held at its start, but for an unknown time.</summary>
+    /// <summary>
+    /// Marks the current timeline segment as unknown: the election's state is known at its start, but not how long that
+    /// state lasted.
+    /// </summary>
     public void MarkUnknown(string reason) => Current = Current with { Kind = SegmentKind.Unknown, Reason = reason };
 
     public IReadOnlyList<TimelineSegment> Build(DateTimeOffset at)

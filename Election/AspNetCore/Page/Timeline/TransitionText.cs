@@ -14,7 +14,9 @@ public static class TransitionText
     public static bool IsGraceful(Transition transition) =>
         transition.Reason is "resigned" or "preempted" or "stopped" or "released";
 
-    /// <summary>Whether the transition replaced a leader, which the first one does not.</summary>
+    /// <summary>
+    /// Whether the new leader replaced an earlier one, which the first leader of an election does not.
+    /// </summary>
     public static bool IsFailover(Transition transition) => transition.Reason != "first";
 
     /// <summary>

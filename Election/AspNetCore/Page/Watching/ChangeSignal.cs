@@ -8,7 +8,8 @@ internal sealed class ChangeSignal
     private TaskCompletionSource _next = CreateSource();
 
     /// <summary>
-    /// Completes on the next change. Get the task before reading the state, or a change in between is missed.
+    /// A task that completes when the next change is signaled. Get it before reading the watched state, or a change in
+    /// between is missed.
     /// </summary>
     public Task Next => Volatile.Read(ref _next).Task;
 

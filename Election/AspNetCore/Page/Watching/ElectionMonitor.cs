@@ -4,8 +4,8 @@ using AspireElection.Jobs;
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>
-/// Maintains the latest snapshot of one election by reading the store without joining the election. The page renders
-/// the snapshot and therefore never waits for the store.
+/// Maintains the latest snapshot of one election by reading the store without joining the election. The election page
+/// renders the snapshot and therefore never waits for the store.
 /// </summary>
 internal sealed class ElectionMonitor(
     string election, string kind, TimeProvider clock, ChangeSignal changed, ViewerActivity viewers, ILogger logger)
@@ -15,18 +15,20 @@ internal sealed class ElectionMonitor(
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxUpdateInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>The largest plausible amount by which the store's clock can be ahead of this one.</summary>
+    /// <summary>The largest plausible amount by which the store's clock can be ahead of this process's clock.</summary>
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Slightly more than the render interval. If less than this remains of a lease, its renewal is rendered
-    /// immediately, or the bar could reach zero before the next regular rendering.
+    /// Slightly more than the election page's render interval. If less than this remains of a lease, its renewal is
+    /// rendered immediately, or the bar that shows the remaining lease time could reach zero before the next regular
+    /// rendering.
     /// </summary>
     private static readonly TimeSpan RenderMargin = TimeSpan.FromSeconds(1.2);
 
     /// <summary>
-    /// The delays between history reads after a leader change. The entry is written about 10 ms after the change, or
-    /// 100 ms on a busy machine, and is updated when the first job runs. The last delay repeats.
+    /// The delays between reads of the election's history after a leader change. The history entry is written about 10
+    /// ms after the change, or 100 ms on a busy machine, and is updated when the first job runs. The last delay
+    /// repeats.
     /// </summary>
     private static readonly TimeSpan[] HistoryDelays =
         [.. new[] { 0.1, 0.2, 0.2, 0.2, 0.2, 0.3, 1, 4, 15 }.Select(TimeSpan.FromSeconds)];
@@ -73,7 +75,8 @@ internal sealed class ElectionMonitor(
     {
         while (!stopping.IsCancellationRequested)
         {
-            // An observation can fail silently, so it is restarted whenever an expected update is overdue.
+            // Observing the lease can fail silently, so the observation is restarted whenever an expected update is
+            // overdue.
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             timeout.CancelAfter(ReadTimeout);
             var hasObserved = false;
@@ -147,7 +150,8 @@ internal sealed class ElectionMonitor(
         while (!stopping.IsCancellationRequested)
         {
             var change = _leaderChanged.Next;
-            // After a failure, use the regular interval instead of the short delays, to spare a recovering store.
+            // After a failed history read, wait for the regular read interval instead of the short delays that follow a
+            // leader change, to spare a recovering store.
             var delay = ReadInterval;
             try
             {
@@ -184,8 +188,8 @@ internal sealed class ElectionMonitor(
     }
 
     /// <summary>
-    /// Applies the result of a history read. The history is informational, so it affects neither the status of the
-    /// election nor whether the store counts as available.
+    /// Applies the result of reading the history of leader changes. The history is informational, so it affects neither
+    /// the status of the election nor whether the store counts as available.
     /// </summary>
     private void ApplyHistory(Func<MonitorSnapshot, MonitorSnapshot> change)
     {
@@ -205,8 +209,9 @@ internal sealed class ElectionMonitor(
     }
 
     /// <summary>
-    /// Whether a change must be rendered immediately. Members and jobs wait for the next regular rendering: with many
-    /// elections, rendering after every read would resend the page at the maximum rate.
+    /// Whether a change to the election's snapshot must be rendered immediately. Changes to members and jobs wait for
+    /// the next regular rendering: with many elections, rendering after every read would resend the election page at
+    /// the maximum rate.
     /// </summary>
     private bool IsUrgent(MonitorSnapshot before, MonitorSnapshot after) =>
         after.Outage != before.Outage || after.IsComplete != before.IsComplete

@@ -1,17 +1,17 @@
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Runs a monitor for each election on the page, for the lifetime of the host.</summary>
+/// <summary>Runs a monitor for each election on the election page, for the lifetime of the host.</summary>
 internal sealed class ElectionMonitors : BackgroundService
 {
     private readonly IReadOnlyList<ElectionMonitor> _monitors;
     private readonly Func<string, IElectionStore> _storeOf;
 
-    /// <param name="settings">The settings that name the elections.</param>
+    /// <param name="settings">The election page's settings, which name the elections to monitor.</param>
     /// <param name="storeOf">
     /// Returns the store of an election. It must not block or throw if the server is unavailable. The store is not
     /// disposed by this class.
     /// </param>
-    /// <param name="clock">The clock for lease times and ages.</param>
+    /// <param name="clock">The clock that measures the remaining lease time and the age of observations.</param>
     /// <param name="logger">Logs when a store becomes unavailable and when it recovers.</param>
     public ElectionMonitors(
         PageSettings settings,
@@ -29,12 +29,12 @@ internal sealed class ElectionMonitors : BackgroundService
     }
 
     /// <summary>
-    /// Limits frequent polling to times when the page has viewers. Otherwise every application that maps the page would
-    /// query the store every second indefinitely.
+    /// Limits frequent polling of the store to times when the election page has viewers. Otherwise every application
+    /// that maps the page would query the store every second indefinitely.
     /// </summary>
     public ViewerActivity Viewers { get; }
 
-    /// <summary>Raised when a snapshot has changed.</summary>
+    /// <summary>Raised when the snapshot of an election has changed.</summary>
     public ChangeSignal Changed { get; } = new();
 
     public IReadOnlyList<MonitorSnapshot> Snapshots => [.. _monitors.Select(w => w.Snapshot)];

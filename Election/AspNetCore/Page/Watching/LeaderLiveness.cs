@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Whether a leader responds to the page's probes. Times are from the page's clock.</summary>
+/// <summary>Whether a leader responds to the election page's HTTP probes. Times are from the page's clock.</summary>
 /// <param name="Term">The term of the leader.</param>
 /// <param name="RespondedAt">When the last successful probe was sent.</param>
 /// <param name="HasConfirmedLeadership">
@@ -14,14 +14,15 @@ public sealed record LeaderLiveness(
     long Term, DateTimeOffset RespondedAt, bool HasConfirmedLeadership, DateTimeOffset? UnresponsiveSince)
 {
     /// <summary>
-    /// The estimated time at which the leader stopped, accurate to half a probe interval, or null while it responds.
+    /// The estimated time at which the leader stopped responding, accurate to half a probe interval, or null while it
+    /// responds.
     /// </summary>
     public DateTimeOffset? EndedAt =>
         UnresponsiveSince is { } failedAt ? RespondedAt + (failedAt - RespondedAt) / 2 : null;
 
     /// <summary>
-    /// Returns the state after another probe. Failures of a leader that has never responded are ignored, because it may
-    /// be unreachable only from the page.
+    /// Returns the leader's liveness after another probe. Failed probes of a leader that has never responded are
+    /// ignored, because it may be unreachable only from the election page.
     /// </summary>
     internal static LeaderLiveness? After(LeaderLiveness? before, long term, DateTimeOffset sentAt, ProbeResult result)
     {
@@ -36,14 +37,14 @@ public sealed record LeaderLiveness(
 /// <summary>The result of probing a node.</summary>
 internal enum ProbeResult
 {
-    /// <summary>The node did not respond.</summary>
+    /// <summary>The node did not respond to the probe.</summary>
     NoResponse,
 
-    /// <summary>The node is the leader.</summary>
+    /// <summary>The probed node reported that it is the leader.</summary>
     Leader,
 
     /// <summary>
-    /// The node is not the leader of its first election, which is the only one that the probe covers.
+    /// The probed node is not the leader of its first registered election, which is the only one that the probe covers.
     /// </summary>
     NotLeader,
 }

@@ -1,6 +1,6 @@
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Applies lease observations to a snapshot and derives the state of the lease from it.</summary>
+/// <summary>Applies lease observations to an election's snapshot and derives the state of the lease from it.</summary>
 internal static class LeaseSnapshotExtensions
 {
     private static readonly TimeSpan RenewalTolerance = TimeSpan.FromMilliseconds(300);
@@ -40,7 +40,7 @@ internal static class LeaseSnapshotExtensions
 
     /// <summary>
     /// The time since the last renewal, capped at half the lease duration. A healthy leader renews within that time, so
-    /// a longer interval indicates a fault and must not become the baseline.
+    /// a longer interval indicates a fault and must not become the expected renewal interval.
     /// </summary>
     private static TimeSpan TimeSinceRenewal(MonitorSnapshot before, TimeProvider clock) =>
         clock.GetElapsedTime(before.RenewedAt) is var elapsed && elapsed < before.LeaseDuration / 2
@@ -57,7 +57,8 @@ internal static class LeaseSnapshotExtensions
         var now = clock.GetUtcNow();
         if (before.Leader is null)
             return new Vacancy(now, true, null, released);
-        // If the leader stopped responding earlier, the vacancy began then and not when the lease became free.
+        // If the leader stopped responding earlier, the leaderless period began then and not when the lease became
+        // free.
         if (before.Liveness is { EndedAt: { } ended } liveness && liveness.Term == before.Leader.Term)
             return new Vacancy(ended, false, before.Leader, released);
         var left = before.LeaseRemaining(clock);

@@ -11,19 +11,21 @@ public sealed record MonitorSnapshot(string Election, string Store)
     /// <summary>The last observed leader, or null if there is none.</summary>
     public Leader? Leader { get; init; }
 
-    /// <summary>The current period without a leader. Null while there is a leader and before the first read.</summary>
+    /// <summary>
+    /// The current period without a leader. Null while there is a leader and before the lease is first read.
+    /// </summary>
     public Vacancy? Vacancy { get; init; }
 
-    /// <summary>The vacancy that preceded the current leader, if the page observed one.</summary>
+    /// <summary>The leaderless period that preceded the current leader, if the election page observed one.</summary>
     public Vacancy? PreviousVacancy { get; init; }
 
-    /// <summary>When the lease expires, as a timestamp of the page's monotonic clock.</summary>
+    /// <summary>When the lease expires, as a timestamp of the election page's monotonic clock.</summary>
     public long LeaseEndsAt { get; init; }
 
     /// <summary>The longest remaining lease time observed in this term, which estimates the lease duration.</summary>
     public TimeSpan LeaseDuration { get; init; }
 
-    /// <summary>When the last renewal was observed, as a timestamp of the page's monotonic clock.</summary>
+    /// <summary>When the last renewal was observed, as a timestamp of the election page's monotonic clock.</summary>
     public long RenewedAt { get; init; }
 
     /// <summary>The longest interval between two renewals in this term, or zero before the first renewal.</summary>
@@ -50,15 +52,16 @@ public sealed record MonitorSnapshot(string Election, string Store)
 
     public IReadOnlyList<JobState> Jobs { get; init; } = [];
 
-    /// <summary>The transitions that the leaders recorded, one per term, in ascending order.</summary>
+    /// <summary>The leader changes that the leaders recorded, one per term, in ascending order.</summary>
     public IReadOnlyList<Transition> History { get; init; } = [];
 
     /// <summary>
-    /// The newest term that the store has lost and the page still remembers, or 0 if nothing was lost.
+    /// The newest term whose history entry the store has lost and the election page still remembers, or 0 if nothing
+    /// was lost.
     /// </summary>
     public long LostUpToTerm { get; init; }
 
-    /// <summary>Why the history is missing or out of date, or null if it is current.</summary>
+    /// <summary>Why the history of leader changes is missing or out of date, or null if it is current.</summary>
     public string? HistoryError { get; init; } = "it has not been read yet";
 
     /// <summary>When the store last responded, or null if it never has.</summary>

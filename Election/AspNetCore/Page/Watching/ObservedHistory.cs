@@ -3,8 +3,8 @@ using AspireElection.History;
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>
-/// The history of an election as the page has observed it. It retains entries that the store has lost, and refines gaps
-/// with the time at which a leader stopped responding to probes.
+/// The history of an election as the election page has observed it. It retains entries that the store has lost, and
+/// refines each leaderless time with the time at which the previous leader stopped responding to probes.
 /// </summary>
 internal sealed class ObservedHistory
 {
@@ -13,7 +13,7 @@ internal sealed class ObservedHistory
     private readonly Dictionary<long, DateTimeOffset> _ends = [];
     private IReadOnlyList<Transition> _observed = [];
 
-    /// <summary>The newest term whose entry the store has lost, or 0 if nothing was lost.</summary>
+    /// <summary>The newest term whose history entry the store has lost, or 0 if nothing was lost.</summary>
     public long LostUpToTerm { get; private set; }
 
     /// <summary>Records when the leader of a term stopped responding.</summary>
@@ -27,12 +27,15 @@ internal sealed class ObservedHistory
     /// <summary>Records that the leader of a term is responding.</summary>
     public void MarkResponsive(long term) => _ends.Remove(term);
 
-    /// <summary>Merges the store's current history with the entries that it has lost.</summary>
+    /// <summary>
+    /// Merges the store's current history of leader changes with the previously observed entries that the store has
+    /// lost.
+    /// </summary>
     public IReadOnlyList<Transition> Merge(IReadOnlyList<Transition> stored)
     {
         var kept = stored.Select(t => t.Term).ToHashSet();
         var oldest = stored.Count == 0 ? long.MaxValue : stored[0].Term;
-        // A full log evicts its oldest entries, which does not count as data loss.
+        // A full history evicts its oldest entries, which does not count as data loss in the store.
         var lost = _observed.Where(t =>
             !kept.Contains(t.Term) && (LostUpToTerm >= t.Term || stored.Count < Transition.Kept / 2 || t.Term > oldest))
             .ToList();
@@ -41,8 +44,8 @@ internal sealed class ObservedHistory
     }
 
     /// <summary>
-    /// Makes a gap exact if the page saw the previous leader stop responding. The new leader can record only a lower
-    /// and an upper bound.
+    /// Makes the leaderless time of a leader change exact if the election page saw the previous leader stop responding.
+    /// The new leader can record only a lower and an upper bound.
     /// </summary>
     private Transition RefineGap(Transition transition)
     {
@@ -51,7 +54,8 @@ internal sealed class ObservedHistory
             return transition;
         var max = min + transition.SilenceMs;
         var gap = (transition.At - end).TotalMilliseconds;
-        // The two times come from different clocks, so a result outside the recorded bounds is ignored.
+        // The leader change and the failed probe are timed by different clocks, so a leaderless time outside the
+        // recorded bounds is ignored.
         return gap >= min - Tolerance.TotalMilliseconds && gap <= max + Tolerance.TotalMilliseconds
             ? transition with { LeaderlessMs = Math.Round(Math.Max(gap, min)), IsAtLeast = false }
             : transition;

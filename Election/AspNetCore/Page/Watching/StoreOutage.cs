@@ -3,7 +3,7 @@ using System.ComponentModel;
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>A period in which the store is unavailable.</summary>
-/// <param name="Since">When the store last responded, or when the page started if it never has.</param>
+/// <param name="Since">When the store last responded, or when the election page started if the store never has.</param>
 /// <param name="Message">A one-line description of the error, for display.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreOutage(DateTimeOffset Since, string Message)

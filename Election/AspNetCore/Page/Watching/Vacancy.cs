@@ -3,11 +3,12 @@ using System.ComponentModel;
 namespace AspireElection.Dashboard.Watching;
 
 /// <summary>A period in which no node holds the lease.</summary>
-/// <param name="Since">The start of the period, by the page's clock.</param>
+/// <param name="Since">The start of the leaderless period, by the election page's clock.</param>
 /// <param name="IsLowerBound">
-/// Whether the lease was already free at the page's first read, so the period may have started earlier.
+/// Whether the lease was already free when the election page first read it, so the leaderless period may have started
+/// earlier.
 /// </param>
-/// <param name="PreviousLeader">The previous leader, if the page observed one.</param>
+/// <param name="PreviousLeader">The previous leader, if the election page observed one.</param>
 /// <param name="Released">Whether the previous leader released the lease instead of letting it expire.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Vacancy(DateTimeOffset Since, bool IsLowerBound, Leader? PreviousLeader, bool Released);

@@ -2,7 +2,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Dashboard.Watching;
 
-/// <summary>Tracks whether the page has viewers. Each view counts for <paramref name="activeFor"/>.</summary>
+/// <summary>
+/// Tracks whether the election page has viewers. Each view counts as a viewer for <paramref name="activeFor"/>.
+/// </summary>
 internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
 {
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
@@ -16,7 +18,7 @@ internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
         _viewed.Raise();
     }
 
-    /// <summary>Waits until the page has a viewer. Returns immediately if it already has one.</summary>
+    /// <summary>Waits until the election page has a viewer. Returns immediately if it already has one.</summary>
     public async Task WaitForViewerAsync(CancellationToken stopping)
     {
         while (true)
@@ -29,8 +31,8 @@ internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
     }
 
     /// <summary>
-    /// Delays the next store read: for <paramref name="activeInterval"/> if the page has viewers, otherwise for a
-    /// longer interval that ends early on the next view.
+    /// Delays the next store read: for <paramref name="activeInterval"/> if the election page has viewers, otherwise
+    /// for a longer interval that ends early on the next page view.
     /// </summary>
     public async Task DelayAsync(TimeSpan activeInterval, CancellationToken stopping)
     {
