@@ -2,14 +2,14 @@ namespace AspireElection.Stores.Kubernetes;
 
 /// <summary>Acquires, renews and releases the leader Lease of one election.</summary>
 /// <remarks>
-/// Every write is conditional on the version that was read, so only one of two competing candidates succeeds. Each
-/// waiter measures expiry on its own clock from when it first saw a version. That is later than the holder sent the
-/// version, so the holder's trust window ends first.
+/// Every write is conditional on the resource version that was read, so only one of two competing candidates succeeds.
+/// Each waiter measures expiry on its own clock from when it first saw a version of the Lease. That is later than the
+/// holder sent that version, so the holder's trust window ends first.
 /// </remarks>
 internal sealed class LeaderLease(
     LeaseApi api, string election, LeaseCache cache, MembersLease members, WaitQueue queue)
 {
-    /// <summary>An attempt fails only if it conflicts with another node's write.</summary>
+    /// <summary>The limit on write attempts. A write is retried only if it conflicts with another node's.</summary>
     private const int MaxAttempts = 10;
 
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken) =>
@@ -44,8 +44,8 @@ internal sealed class LeaderLease(
         cancellationToken);
 
     /// <summary>
-    /// Passes the reservation of a departing candidate to the next one, which would otherwise wait for it to expire.
-    /// This is common, because replicas are often stopped one after another.
+    /// Passes a lease reserved for a departing candidate to the next candidate, which would otherwise wait for the
+    /// reservation to expire. This is common, because replicas are often stopped one after another.
     /// </summary>
     public async ValueTask PassReservationAsync(CandidateId leaving, TimeSpan timeout)
     {
@@ -61,12 +61,13 @@ internal sealed class LeaderLease(
         }
         catch (StoreUnavailableException)
         {
-            // The reservation expires on its own.
+            // The departing candidate's reservation of the lease expires on its own.
         }
     }
 
     /// <returns>
-    /// Null if another candidate was faster or the leader is still alive. The cache is refreshed in that case.
+    /// The grant, or null if another candidate was faster or the leader is still alive. In that case the cached Lease
+    /// is refreshed.
     /// </returns>
     public async ValueTask<Grant?> TryAcquireAsync(
         LeaseView view, Candidacy candidacy, TimeSpan timeout, CancellationToken cancellationToken)
@@ -138,7 +139,7 @@ internal sealed class LeaderLease(
                     return true;
             }
 
-            // The cached version may be stale, either here or in the API server's cache.
+            // The Lease may be stale, either in this process's cache or in the API server's.
             view = await cache.ReadAsync(timeout, cancellationToken);
             if (!view.IsHeldUnder(term))
                 return false;

@@ -10,7 +10,8 @@ internal sealed record LedgerText(int Version, long Token, CandidateId Holder, L
     public const int CurrentVersion = 1;
 
     /// <summary>
-    /// Whether a term is stale: a higher token has written, or the same token with a different holder.
+    /// Whether a term is stale: the ledger was written with a higher fencing token, or with the same token by a
+    /// different holder.
     /// </summary>
     public bool Rejects(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
 }
@@ -29,7 +30,7 @@ internal sealed class LedgerLease(LeaseApi api, string election)
     /// <summary>Guards against a decompression bomb written by another client.</summary>
     private const int MaxDecompressedBytes = 16 * 1024 * 1024;
 
-    /// <summary>An attempt fails only if it conflicts with another node's write.</summary>
+    /// <summary>The limit on write attempts. A write is retried only if it conflicts with another node's.</summary>
     private const int MaxAttempts = 100;
 
     private readonly string _name = LeaseNames.Ledger(election);

@@ -16,7 +16,7 @@ public static class PostgresElectionExtensions
     /// Uses PostgreSQL as the store. All elections of the host that use the same data source share one store and its
     /// sessions.
     /// </summary>
-    /// <param name="election">The election.</param>
+    /// <param name="election">The election builder.</param>
     /// <param name="dataSource">
     /// An existing data source, which the store does not dispose. Defaults to the host's
     /// <see cref="NpgsqlDataSource"/>.
@@ -37,17 +37,17 @@ public static class PostgresElectionExtensions
     /// <summary>
     /// Uses PostgreSQL as the store, through the host's <see cref="NpgsqlDataSource"/> and with the given options.
     /// </summary>
-    /// <param name="election">The election.</param>
-    /// <param name="configure">Sets the options. It is called immediately.</param>
+    /// <param name="election">The election builder.</param>
+    /// <param name="configure">Sets the PostgreSQL store options. It is called immediately.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     [OverloadResolutionPriority(-1)]
     public static ElectionBuilder UsePostgres(this ElectionBuilder election, Action<PostgresStoreOptions> configure) =>
         UseDataSource(election, null, Configure(configure));
 
     /// <summary>Uses PostgreSQL as the store, through an existing data source and with the given options.</summary>
-    /// <param name="election">The election.</param>
+    /// <param name="election">The election builder.</param>
     /// <param name="dataSource">The data source. The host does not dispose it.</param>
-    /// <param name="configure">Sets the options. It is called immediately.</param>
+    /// <param name="configure">Sets the PostgreSQL store options. It is called immediately.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     [OverloadResolutionPriority(-1)]
     public static ElectionBuilder UsePostgres(
@@ -58,7 +58,7 @@ public static class PostgresElectionExtensions
     }
 
     /// <summary>Uses PostgreSQL as the store, through a named data source or connection string.</summary>
-    /// <param name="election">The election.</param>
+    /// <param name="election">The election builder.</param>
     /// <param name="name">
     /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string
     /// (<c>ConnectionStrings:name</c>). For a connection string, a data source is created and is disposed with the
@@ -71,7 +71,7 @@ public static class PostgresElectionExtensions
     /// Uses PostgreSQL as the store, through a named data source or connection string and with the tables in a separate
     /// schema.
     /// </summary>
-    /// <param name="election">The election.</param>
+    /// <param name="election">The election builder.</param>
     /// <param name="name">
     /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.
     /// </param>
@@ -82,11 +82,11 @@ public static class PostgresElectionExtensions
     /// <summary>
     /// Uses PostgreSQL as the store, through a named data source or connection string and with the given options.
     /// </summary>
-    /// <param name="election">The election.</param>
+    /// <param name="election">The election builder.</param>
     /// <param name="name">
     /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.
     /// </param>
-    /// <param name="configure">Sets the options. It is called immediately.</param>
+    /// <param name="configure">Sets the PostgreSQL store options. It is called immediately.</param>
     /// <exception cref="ArgumentException">An argument is null, or <paramref name="name"/> is empty.</exception>
     [OverloadResolutionPriority(-1)]
     public static ElectionBuilder UsePostgres(

@@ -35,7 +35,8 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
         SELECT count(*) FROM fence
         """;
 
-    // This is a separate statement in the same transaction, because only a new snapshot includes the appended entry.
+    // The log is trimmed by a separate statement in the same transaction, because only a new snapshot includes the
+    // appended log entry.
     private const string Trim = """
         DELETE FROM election_log WHERE election = $1 AND log = $2 AND position <= (
             SELECT position FROM election_log WHERE election = $1 AND log = $2 ORDER BY position DESC OFFSET $3 LIMIT 1)

@@ -82,13 +82,14 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
                 .. Create.Split(';').Select(statement => new NpgsqlBatchCommand(statement)),
             ]);
             create.Timeout = CreateTimeoutSeconds;
-            // One round trip, because the server would wait forever for a frozen client inside an open transaction.
+            // The tables are created in one round trip, because the server would wait forever for a frozen client
+            // inside an open transaction.
             await create.ExecuteNonQueryAsync(cancellationToken);
         }
         catch (PostgresException exception)
             when (found.HasRequiredTables && exception.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            // An older version created the tables, and this user may use them but not create the missing one.
+            // An older version created the required tables, and this user may use them but not create election_waiters.
         }
         catch (PostgresException exception)
             when (connections.Schema is { } name && !found.HasSchema &&
@@ -125,8 +126,8 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
 
     private Tables Read(NpgsqlDataReader row)
     {
-        // The table was restored or altered. Its row would survive a crash, so candidates would not wait for the terms
-        // that were lost in the crash to expire.
+        // election_marker is no longer UNLOGGED, because it was restored or altered. Its row would survive a crash, so
+        // candidates would not wait for the terms that were lost in the crash to expire.
         if (row[1] is true)
             throw errors.CreateException(
                 "the table election_marker is not UNLOGGED, so a server crash would go undetected; as its owner, " +

@@ -5,8 +5,8 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Sends requests to the server and enforces a timeout on each. The client cannot be relied on for this: one version
-/// has no timeout, and others send queued requests late.
+/// Sends requests to Redis and enforces a timeout on each. StackExchange.Redis cannot be relied on for this: one
+/// version has no timeout, and others send queued requests late.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
 internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider clock)
@@ -23,7 +23,9 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     private readonly ServerDiagnosis _diagnosis = ServerDiagnosis.For(connection, clock);
     private readonly SentinelPrimary? _sentinel = SentinelPrimary.For(connection, clock);
 
-    /// <summary>The client adds this prefix to its subscriptions, but not to the channels in a script.</summary>
+    /// <summary>
+    /// The Redis client adds its channel prefix to subscriptions, but not to the channels in a Lua script.
+    /// </summary>
     private readonly string _clientChannelPrefix = (string?)connection.CopyOptions().ChannelPrefix ?? "";
 
     private bool? _isCluster;
@@ -55,7 +57,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     }
 
     /// <summary>Runs a script that is built on <c>Lease.lua</c>.</summary>
-    /// <param name="script">The script.</param>
+    /// <param name="script">The Lua script to run.</param>
     /// <param name="election">The name of the election.</param>
     /// <param name="candidate">The candidate that the script acts for, or an empty string.</param>
     /// <param name="values">The remaining arguments of the script.</param>

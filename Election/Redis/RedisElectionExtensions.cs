@@ -27,7 +27,8 @@ public static class RedisElectionExtensions
         this ElectionBuilder election, IConnectionMultiplexer? connection = null, int confirmByReplicas = 0)
     {
         ArgumentNullException.ThrowIfNull(election);
-        // Validate now, so that the exception points to the caller instead of the later creation of the store.
+        // Validate the argument now, so that the exception points to the caller instead of the later creation of the
+        // store.
         ArgumentOutOfRangeException.ThrowIfNegative(confirmByReplicas);
         return connection is null
             ? election.UseRedis(null, "", confirmByReplicas)

@@ -51,7 +51,9 @@ internal static class RedisKeys
     public static string RoutedPrefix(string keyPrefix, string election, int database) =>
         $"{keyPrefix}election:{database}:{{{election}}}:";
 
-    /// <summary>Converts a plain channel to its routed counterpart in a cluster.</summary>
+    /// <summary>
+    /// Converts a channel name to its hash-tagged form, which a cluster routes to the election's server.
+    /// </summary>
     public static RedisChannel RoutedChannel(string keyPrefix, RedisChannel channel)
     {
         var parts = ((string)channel!)[keyPrefix.Length..].Split(':', 4);

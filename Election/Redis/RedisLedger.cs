@@ -3,7 +3,8 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Stores the ledger: values in one hash and each log in a list. One script checks the fence and writes.
+/// Stores the ledger in Redis: values in one hash and each log in a list. One script checks the fencing token and
+/// writes.
 /// </summary>
 internal sealed class RedisLedger(RedisCalls calls)
 {

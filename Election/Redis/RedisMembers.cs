@@ -48,8 +48,8 @@ internal sealed class RedisMembers(RedisCalls calls)
         {
             if (requestAll)
                 roster.EndRefresh();
-            // Free the roster if every response lists all members, because a process can have thousands of small
-            // elections.
+            // Free the cached member list if every response lists all members, because a process can have thousands of
+            // small elections.
             if (roster.IsRedundant)
                 _rosters.TryRemove(KeyValuePair.Create(self.Election, roster));
         }

@@ -153,8 +153,8 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
             ? null
             : await _confirmation.GetReplicationIdAsync(timeout, cancellationToken);
         RedisValue[] values = [term.Token, LeaseState.ToMilliseconds(leaseDuration)];
-        // Each term has a separate request, so that its trust window starts when that request is sent. The client
-        // batches requests that are due at the same time.
+        // Each term has a separate renewal request, so that its trust window starts when that request is sent. The
+        // client batches requests that are due at the same time.
         var result = await _calls.RunLeaseScriptAsync(
             connection is null ? RedisScript.Renew : RedisScript.RenewConnected,
             term.Election,

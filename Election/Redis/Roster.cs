@@ -35,7 +35,8 @@ internal sealed class Roster
     }
 
     /// <summary>
-    /// Whether the cache can be discarded: no refresh is in progress, and all members fit in one response.
+    /// Whether the member cache can be discarded: no refresh is in progress, and all members fit in one heartbeat
+    /// response.
     /// </summary>
     public bool IsRedundant
     {
@@ -54,7 +55,8 @@ internal sealed class Roster
     }
 
     /// <summary>
-    /// Makes the next heartbeat request all members, because one outside the head may have been removed.
+    /// Makes the next heartbeat request all members, because a removed member may rank too low for a partial response
+    /// to reveal its removal.
     /// </summary>
     public void Invalidate()
     {
@@ -84,8 +86,8 @@ internal sealed class Roster
     {
         lock (_lock)
         {
-            // A cached member that ranks within the head but is missing from it has left. Remove it, or a leader might
-            // yield to it.
+            // A cached member that belongs among the highest-ranked members but is missing from the response has left.
+            // Remove it, or a leader might yield to it.
             var received = rows.Select(r => r.Id).ToHashSet();
             var last = headCount > 0 ? rows[headCount - 1] : null;
             foreach (var row in _rows.Values.Where(r => r.Role != Role.Observer && !received.Contains(r.Id)).ToList())
@@ -109,8 +111,9 @@ internal sealed class Roster
     }
 
     /// <summary>
-    /// Detects a row from a delayed response, since the responses to several candidates of this process can arrive in
-    /// any order. A row that is older than the request timeout instead means that the server's clock was set back.
+    /// Detects a member row from a delayed heartbeat response, since the responses to several candidates of this
+    /// process can arrive in any order. A row that is older than the cached one by more than the request timeout
+    /// instead means that the server's clock was set back.
     /// </summary>
     private static bool IsOutOfOrder(Member row, Member cached) =>
         cached.LastHeartbeat > row.LastHeartbeat && cached.LastHeartbeat - row.LastHeartbeat < RequestTimeout.Max;

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// <summary>Reads the body of an error response, which comes from the API server or from a proxy.</summary>
 internal static class ErrorResponse
 {
-    /// <summary>A shorter token can be an ordinary word, which masking would reveal instead of hiding.</summary>
+    /// <summary>A shorter bearer token can be an ordinary word, which masking would reveal, not hide.</summary>
     private const int MinSecretLength = 8;
 
     /// <summary>Returns the message of a Kubernetes <c>Status</c>, or else the beginning of the body.</summary>
@@ -23,7 +23,7 @@ internal static class ErrorResponse
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
         {
-            // The body is not a Status.
+            // The response body is not a Kubernetes Status object.
         }
 
         return UntrustedText.Line(body.ReplaceLineEndings(" "), 200);

@@ -31,7 +31,7 @@ internal static class KubernetesErrors
         return new($"kubernetes {FormatAddress(server)} {Describe(server, namespaceName, failure, timeout)}", failure);
     }
 
-    /// <summary>Describes the result of an access review.</summary>
+    /// <summary>Creates the exception for an access review that denied one or more verbs.</summary>
     public static StoreUnavailableException Denied(Uri server, string namespaceName, string[] verbs, string? reason) =>
         new(
             $"kubernetes {FormatAddress(server)} does not allow this node to {string.Join(", ", verbs)} leases " +

@@ -64,7 +64,9 @@ internal sealed class LeaseApi(IKubernetes client, string namespaceName, TimePro
                         patch, name, namespaceName, cancellationToken: t),
                 timeout, isIdempotent, [HttpStatusCode.NotFound, HttpStatusCode.Conflict], cancellationToken);
 
-    /// <summary>Streams the changes after a version until the server ends the watch or the connection breaks.</summary>
+    /// <summary>
+    /// Streams a Lease's changes after a resource version until the server ends the watch or the connection breaks.
+    /// </summary>
     public async IAsyncEnumerable<(V1Lease Lease, bool IsDeleted)> WatchAsync(
         string name, string version, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

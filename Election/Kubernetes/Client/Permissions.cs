@@ -28,7 +28,7 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
         for (var retry = 0; ; retry++)
         {
             var startedAt = clock.GetTimestamp();
-            // Without a review, a missing verb would go unnoticed until this node first needs it.
+            // Without an access review, a missing RBAC verb would go unnoticed until this node first needs it.
             var review = _isReviewed ? null : await QueryAsync(ReviewAsync, cancellationToken);
             StoreUnavailableException denial;
             if (review is { Denied.Length: > 0 })
@@ -44,12 +44,14 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
                 catch (StoreUnavailableException exception) when (IsForbidden(exception.InnerException))
                 {
                     _isReviewed = false;
-                    // A campaign that ran this long had its permissions, so earlier denials do not apply to it.
+                    // A campaign that outlasted the request timeout had its permissions, so earlier denials do not
+                    // apply to it.
                     if (clock.GetElapsedTime(startedAt) > RequestTimeout.Max)
                         throw;
                     if (review is { IsForbidden: true } && !await QueryAsync(HasLoadedRolesAsync, cancellationToken))
                         throw;
-                    // If the review allows everything, the cause is a quota, an admission rule or a namespace deletion.
+                    // If the access review allows every verb, the 403 comes from a quota, an admission rule or a
+                    // namespace deletion.
                     if (retry == MaxRetries && review is not { IsForbidden: true })
                         throw;
                     denial = exception;
@@ -80,8 +82,8 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
         }
         catch (HttpOperationException httpError)
         {
-            // The review is optional: the campaign's own requests report what is wrong. Repeating it would add to
-            // the load of a server that is throttling or failing.
+            // The access review is optional: the campaign's own requests report what is wrong. Repeating the review
+            // would add to the load of a server that is throttling or failing.
             _isReviewed =
                 httpError.Response?.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden);
             return new Review([], null, IsForbidden(httpError));
@@ -103,7 +105,10 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
         return review.Status;
     }
 
-    /// <summary>A default cluster role lets every user read the version, including an anonymous one.</summary>
+    /// <summary>
+    /// Checks whether the API server has loaded its cluster roles. A default role lets every user, even an anonymous
+    /// one, read the server version.
+    /// </summary>
     private async Task<bool> HasLoadedRolesAsync(CancellationToken cancellationToken)
     {
         try
@@ -136,6 +141,6 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
 
     /// <param name="Denied">The verbs that the server denies.</param>
     /// <param name="Reason">The server's explanation, if it gave one.</param>
-    /// <param name="IsForbidden">Whether the server denied the review itself.</param>
+    /// <param name="IsForbidden">Whether the server denied the access review request itself.</param>
     private sealed record Review(string[] Denied, string? Reason, bool IsForbidden);
 }

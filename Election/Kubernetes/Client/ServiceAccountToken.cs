@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// </summary>
 internal sealed class ServiceAccountToken(string file) : ITokenProvider
 {
-    /// <summary>The path at which Kubernetes mounts the token in every pod.</summary>
+    /// <summary>The path at which Kubernetes mounts the service account token in every pod.</summary>
     public const string PodTokenPath = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
     public async Task<AuthenticationHeaderValue> GetAuthenticationHeaderAsync(CancellationToken cancellationToken) =>

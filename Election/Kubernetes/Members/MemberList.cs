@@ -88,7 +88,7 @@ internal sealed class MemberList(LeaseApi api, LeaseCache cache, MembersLease le
     private static string KeyOf(CandidateId id) => MembersLease.MemberPrefix + MembersLease.KeyOf(id);
 
     /// <summary>
-    /// Converts the key of a member to the key of its queue entry. Both prefixes have the same length.
+    /// Converts a member's annotation key to the key of its queue entry. Both key prefixes have the same length.
     /// </summary>
     private static string QueueKeyOf(string key) => MembersLease.WaiterPrefix + key[MembersLease.MemberPrefix.Length..];
 

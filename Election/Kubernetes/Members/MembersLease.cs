@@ -16,13 +16,14 @@ internal sealed class MembersLease(LeaseApi api, string name)
     public const string WaiterPrefix = "aspire-election/w.";
 
     /// <summary>
-    /// An attempt fails only if it conflicts with the creation of the Lease or with many concurrent writes.
+    /// The limit on write attempts. A write is retried only if it conflicts with the creation of the Lease or with many
+    /// concurrent writes.
     /// </summary>
     private const int MaxAttempts = 10;
 
     /// <summary>
-    /// The limit for members and waiters combined. A watch delivers all of them on every heartbeat of any member, which
-    /// is too much traffic beyond this size.
+    /// The most members and waiters, combined, for which the members Lease is watched. A watch delivers all of them on
+    /// every heartbeat of any member, which is too much traffic beyond this size.
     /// </summary>
     private const int MaxWatchedEntries = 200;
 
@@ -30,7 +31,7 @@ internal sealed class MembersLease(LeaseApi api, string name)
     private readonly MembersWatch _watch = new(api, name);
     private Snapshot _latest = new(null, 0, new Dictionary<string, string>());
 
-    /// <summary>All annotations of the latest version that this process has seen.</summary>
+    /// <summary>All annotations of the latest version of the members Lease that this process has seen.</summary>
     public IDictionary<string, string> Latest => Volatile.Read(ref _latest).Annotations;
 
     /// <summary>Whether a watch is keeping the annotations up to date.</summary>
@@ -39,7 +40,7 @@ internal sealed class MembersLease(LeaseApi api, string name)
     public HeartbeatTracker<string> Unresponsive { get; } = new(api.Clock);
 
     /// <summary>
-    /// Returns the key of a member or waiter. It is a hash, because annotation names are limited in length.
+    /// Returns the annotation key of a member or waiter. It is a hash, because annotation names are limited in length.
     /// </summary>
     public static string KeyOf(CandidateId id) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{id}")).AsSpan(0, 16));
@@ -95,11 +96,11 @@ internal sealed class MembersLease(LeaseApi api, string name)
                 return keys;
         }
 
-        // Frequent heartbeats conflicted with every attempt. The caller tries again later.
+        // Frequent heartbeats conflicted with every attempt to remove the annotations. The caller tries again later.
         return [];
     }
 
-    /// <summary>Starts watching for changes, unless there are too many entries.</summary>
+    /// <summary>Starts watching the members Lease, unless it holds too many members and waiters.</summary>
     public void StartWatch()
     {
         if (Latest.Count <= MaxWatchedEntries)
@@ -112,14 +113,16 @@ internal sealed class MembersLease(LeaseApi api, string name)
     public void RecordRenewal(CandidateId leader, long at) => Unresponsive.MarkAlive(MemberPrefix + KeyOf(leader), at);
 
     /// <summary>
-    /// Whether a key belongs to a member, or to a waiter that may have died before its first heartbeat.
+    /// Whether an annotation key belongs to a member, or to a waiter that may have died before its first heartbeat.
     /// </summary>
     private static bool CountsAsHeartbeat(string key, IDictionary<string, string> all) =>
         key.StartsWith(MemberPrefix, StringComparison.Ordinal) ||
         (key.StartsWith(WaiterPrefix, StringComparison.Ordinal) &&
             !all.ContainsKey(MemberPrefix + key[WaiterPrefix.Length..]));
 
-    /// <summary>Caches a version unless a newer one is already cached, and returns its annotations.</summary>
+    /// <summary>
+    /// Caches a version of the members Lease unless a newer one is cached, and returns its annotations.
+    /// </summary>
     private IDictionary<string, string> Update(V1Lease? lease)
     {
         var snapshot = new Snapshot(

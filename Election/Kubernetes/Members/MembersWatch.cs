@@ -15,7 +15,7 @@ internal sealed class MembersWatch(LeaseApi api, string name)
 
     /// <summary>Starts the watch unless it is already running.</summary>
     /// <param name="version">The latest known resource version.</param>
-    /// <param name="onChange">Called for each later version. Returning false stops the watch.</param>
+    /// <param name="onChange">Called for each later version of the Lease. Returning false stops the watch.</param>
     public void Start(long version, Func<V1Lease, bool> onChange)
     {
         var watching = new CancellationTokenSource();
@@ -37,7 +37,7 @@ internal sealed class MembersWatch(LeaseApi api, string name)
         }
         catch (Exception)
         {
-            // The next heartbeat encounters and reports the error.
+            // The next heartbeat encounters and reports the error that ended the watch.
         }
         finally
         {

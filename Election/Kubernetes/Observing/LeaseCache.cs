@@ -29,16 +29,16 @@ internal sealed class LeaseCache(LeaseApi api, string name)
     private bool _isCurrent;
 
     /// <summary>
-    /// The latest known version, or null before the first read. Without listeners it may be stale, in which case the
-    /// server rejects writes that are based on it.
+    /// The latest known version of the Lease, or null before the first read. Without listeners it may be stale, in
+    /// which case the server rejects writes that are based on it.
     /// </summary>
     public LeaseView? Latest => Volatile.Read(ref _latest);
 
     private TimeProvider Clock => api.Clock;
 
     /// <summary>
-    /// Signals the listener on every new version and when the server becomes unavailable. Does nothing if the listener
-    /// is already registered.
+    /// Signals the listener on every new version of the Lease and when the server becomes unavailable. Does nothing if
+    /// the listener is already registered.
     /// </summary>
     public void AddListener(WakeSignal listener)
     {
@@ -67,9 +67,9 @@ internal sealed class LeaseCache(LeaseApi api, string name)
     }
 
     /// <summary>
-    /// Returns the latest version, or null until the watch has started and from the end of a watch until the server
-    /// responds again. An attempt based on an older version would be futile, and a stalled server could apply it later,
-    /// long after the candidate has given up.
+    /// Returns the latest version of the Lease, or null until the watch has started and from the end of a watch until
+    /// the server responds again. An acquisition based on an older version would be futile, and a stalled server could
+    /// apply it later, long after the candidate has given up.
     /// </summary>
     /// <exception cref="StoreUnavailableException">
     /// The server is unavailable, and this listener receives no more updates.
@@ -87,7 +87,7 @@ internal sealed class LeaseCache(LeaseApi api, string name)
     /// <summary>
     /// Writes a term record to the Lease, on condition that the Lease still has the version that was seen.
     /// </summary>
-    /// <returns>The new version, or null if the Lease has changed.</returns>
+    /// <returns>The new version of the Lease, or null if the Lease changed after it was seen.</returns>
     public async ValueTask<LeaseView?> WriteAsync(
         LeaseView seen, TermRecord record, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -107,7 +107,8 @@ internal sealed class LeaseCache(LeaseApi api, string name)
     }
 
     /// <summary>
-    /// Caches a version if it is newer. A version that is already cached keeps the time when it was first seen.
+    /// Caches a version of the Lease if it is newer. A version that is already cached keeps the time when it was first
+    /// seen.
     /// </summary>
     /// <param name="lease">The Lease, or null if it does not exist.</param>
     /// <param name="version">The resource version.</param>
@@ -126,7 +127,8 @@ internal sealed class LeaseCache(LeaseApi api, string name)
                     return known;
                 if (number <= known.Version && requestedAt <= _updatedAt)
                     return known;
-                // The Lease is still missing. The version is that of the whole store, so it keeps increasing.
+                // The Lease is still missing. The resource version is then that of the whole cluster, so it keeps
+                // increasing.
                 if (known.Lease is null && lease is null)
                     return known;
             }
@@ -209,7 +211,8 @@ internal sealed class LeaseCache(LeaseApi api, string name)
         {
             await foreach (var (lease, isDeleted) in api.WatchAsync(name, version, linked.Token))
             {
-                // An event may be stale, so only its version decides whether it is newer than the cache.
+                // A watch event may be stale, so only its resource version decides whether it is newer than the cached
+                // Lease.
                 Update(isDeleted ? null : lease, lease.Metadata.ResourceVersion, long.MinValue);
                 idle.CancelAfter(IdleTimeout);
             }
@@ -222,14 +225,15 @@ internal sealed class LeaseCache(LeaseApi api, string name)
         }
         catch (k8s.Autorest.HttpOperationException httpError)
         {
-            // Without a watch no handover is seen, so the delay is limited like that of any other request.
+            // Without a watch no handover is seen, so the Retry-After delay is capped at the request timeout.
             var delay = RetryAfter.GetDelay(httpError, api.Time.Now, limit: RequestTimeout.ForLease(Latest!.Duration));
             await Task.Delay(delay, Clock, cancellationToken);
         }
         catch (Exception exception) when (KubernetesErrors.IsExpected(exception) ||
             (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            // The next read shows whether the server is available.
+            // The watch broke or was idle for too long. The next read of the Lease shows whether the server is
+            // available.
         }
     }
 

@@ -11,7 +11,7 @@ namespace AspireElection.Stores.Kubernetes;
 /// </remarks>
 internal static class LeaseTimes
 {
-    /// <param name="previous">The spec that the same term wrote last, or null for a new term.</param>
+    /// <param name="previous">The Lease spec that this term wrote last, or null for a new term.</param>
     /// <param name="termStart">When the term began.</param>
     /// <param name="now">The server's time, which is an estimate and can step back.</param>
     public static (DateTime AcquireTime, DateTime RenewTime) Next(
@@ -27,7 +27,10 @@ internal static class LeaseTimes
         return (acquired, renewed);
     }
 
-    /// <summary>The client serializes a whole second without a fraction, which the server rejects.</summary>
+    /// <summary>
+    /// Adds a microsecond to a whole second, which the Kubernetes client would serialize without a fraction and the API
+    /// server would reject.
+    /// </summary>
     private static DateTime WithFraction(DateTime time) =>
         time.Ticks % TimeSpan.TicksPerSecond < TimeSpan.TicksPerMicrosecond ? time.AddMicroseconds(1) : time;
 }

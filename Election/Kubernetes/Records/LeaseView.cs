@@ -10,13 +10,13 @@ namespace AspireElection.Stores.Kubernetes;
 /// </summary>
 internal sealed class LeaseView
 {
-    /// <summary>The duration that foreign electors assume if the Lease does not specify one.</summary>
+    /// <summary>The lease duration that other leader election libraries assume if the Lease specifies none.</summary>
     private const int DefaultDurationSeconds = 15;
 
     /// <param name="lease">The Lease, or null if it does not exist.</param>
     /// <param name="version">The resource version of the Lease, or the version at which it was found missing.</param>
     /// <param name="seenAt">
-    /// The timestamp at which this process first saw this version. Expiry is measured from it.
+    /// The timestamp at which this process first saw this version of the Lease. Expiry is measured from it.
     /// </param>
     public LeaseView(V1Lease? lease, long version, long seenAt)
     {
@@ -66,14 +66,15 @@ internal sealed class LeaseView
     public int Transitions { get; }
 
     /// <summary>
-    /// The fencing token of the last term. A foreign elector's term has none, so one is derived from its acquire time.
+    /// The fencing token of the last term. A term of another leader election library has none, so one is derived from
+    /// its acquire time.
     /// </summary>
     public long Token { get; }
 
-    /// <summary>The first token since the Lease was created.</summary>
+    /// <summary>The first fencing token since the Lease was created.</summary>
     public long FirstToken { get; }
 
-    /// <summary>The record of the last term if this library wrote it; otherwise null.</summary>
+    /// <summary>The last term's annotation on the Lease if this library wrote it; otherwise null.</summary>
     public TermRecord? OwnRecord { get; }
 
     private TermRecord? Record { get; }
@@ -98,8 +99,8 @@ internal sealed class LeaseView
         long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     /// <summary>
-    /// Derives the tokens for a foreign elector's term. Every node computes the same values, and this library's next
-    /// term gets a higher token.
+    /// Derives the fencing tokens for a term of another leader election library. Every node computes the same values,
+    /// and this library's next term gets a higher token.
     /// </summary>
     private (long Token, long FirstToken) DeriveForeignTokens(V1Lease lease)
     {

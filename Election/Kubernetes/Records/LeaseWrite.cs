@@ -5,14 +5,14 @@ using k8s.Models;
 namespace AspireElection.Stores.Kubernetes;
 
 /// <summary>
-/// A new version of the leader Lease, in a form that both this library and foreign electors understand.
+/// A new version of the leader Lease, in a form that both this library and other leader election libraries understand.
 /// </summary>
 internal sealed class LeaseWrite
 {
     private readonly string? _expectedVersion;
 
     /// <param name="record">The term that is being acquired, renewed or released.</param>
-    /// <param name="seen">The version that this write replaces.</param>
+    /// <param name="seen">The version of the Lease that this write replaces.</param>
     /// <param name="now">The server's time.</param>
     public LeaseWrite(TermRecord record, LeaseView seen, DateTimeOffset now)
     {

@@ -6,13 +6,16 @@ namespace AspireElection.Stores.Kubernetes;
 /// <summary>The data of a term that does not fit in the fields of a Lease. It is stored as an annotation.</summary>
 /// <param name="Version">The version of this format.</param>
 /// <param name="Token">The fencing token.</param>
-/// <param name="First">The first token since the Lease was created. A lower token belongs to a deleted Lease.</param>
+/// <param name="First">
+/// The first fencing token since the Lease was created. A lower token belongs to a deleted Lease.
+/// </param>
 /// <param name="Holder">The candidate that the term belongs to.</param>
 /// <param name="Address">The holder's URL, or null.</param>
 /// <param name="Milliseconds">The exact lease duration. The Lease itself stores only whole seconds.</param>
 /// <param name="Since">When the term started, for display.</param>
 /// <param name="Transitions">
-/// The Lease's transition count when the term started. A higher count means that a foreign elector has acquired it.
+/// The Lease's transition count when the term started. A higher count means that another leader election library has
+/// acquired the Lease.
 /// </param>
 /// <param name="Released">Whether the holder released the lease.</param>
 /// <param name="Successor">The key of the waiter that the lease is reserved for; null if none was waiting.</param>
@@ -32,7 +35,7 @@ internal sealed record TermRecord(
 
     private const int CurrentVersion = 1;
 
-    /// <summary>A longer address would be unusable, so it is not stored.</summary>
+    /// <summary>A longer leader address would be unusable, so it is not stored in the Lease.</summary>
     private const int MaxAddressLength = 500;
 
     public static TermRecord Create(
@@ -49,8 +52,8 @@ internal sealed record TermRecord(
     public TimeSpan LeaseDuration => TimeSpan.FromMilliseconds(Milliseconds);
 
     /// <summary>
-    /// Returns null if the annotation is missing or has an unknown format. Callers then rely on the fields of the
-    /// Lease.
+    /// Parses the term annotation. Returns null if it is missing or has an unknown format; callers then rely on the
+    /// fields of the Lease.
     /// </summary>
     public static TermRecord? Parse(IDictionary<string, string>? annotations)
     {

@@ -11,7 +11,8 @@ internal sealed class KubernetesQueueEntry(
     : IQueueEntry
 {
     /// <summary>
-    /// This many waiters each get their own short time slot. All waiters behind them try concurrently.
+    /// How many waiters each get a separate short time slot to acquire a free lease. All waiters behind them try
+    /// concurrently.
     /// </summary>
     private const int MaxRank = 10;
 
@@ -72,8 +73,8 @@ internal sealed class KubernetesQueueEntry(
 
     private AcquireWindow GetAcquireWindow(LeaseView seen)
     {
-        // Wait out known terms that belonged to a deleted Lease. This includes the terms of foreign electors, for which
-        // every node derives the same token.
+        // Wait until known terms that belonged to a deleted Lease have expired. This includes the terms of other leader
+        // election libraries, for which every node derives the same fencing token.
         var lostUntil = candidacy.KnownTerms.Where(k => k.Leader!.Term < seen.FirstToken || k.Leader.Term > seen.Token)
             .Max(k => (long?)k.EndsAt)
             ?? long.MinValue;

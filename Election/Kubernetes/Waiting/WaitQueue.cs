@@ -13,7 +13,7 @@ internal sealed class WaitQueue(MembersLease lease)
     private readonly SemaphoreSlim _writeLock = new(1);
 
     /// <summary>
-    /// Joins the queue. A failed write does not stop the wait, because a later heartbeat writes the entry.
+    /// Joins the wait queue. A failed write does not stop the wait, because a later heartbeat writes the queue entry.
     /// </summary>
     public async Task EnterAsync(Waiter waiter, TimeSpan timeout)
     {
@@ -39,7 +39,9 @@ internal sealed class WaitQueue(MembersLease lease)
 
     /// <summary>Leaves the queue.</summary>
     /// <param name="id">The candidate that leaves.</param>
-    /// <param name="missedSuccessor">A successor that missed its reservation, whose entry is also removed.</param>
+    /// <param name="missedSuccessor">
+    /// A waiter that did not acquire the lease reserved for it. Its queue entry is also removed.
+    /// </param>
     /// <param name="timeout">The request timeout.</param>
     public async Task LeaveAsync(CandidateId id, string? missedSuccessor, TimeSpan timeout)
     {
@@ -61,8 +63,8 @@ internal sealed class WaitQueue(MembersLease lease)
         {
             var all = lease.IsWatched ? lease.Latest : await lease.ReadAsync(timeout, cancellationToken);
             var ownKey = MembersLease.KeyOf(leaving);
-            // The entry was not removed after the grant. Remove it now, or a later release would reserve the lease for
-            // a candidate that is not waiting.
+            // The leader's queue entry was not removed when it acquired the lease. Remove it now, or a later release
+            // would reserve the lease for a candidate that is not waiting.
             if (all.ContainsKey(EntryKeyOf(ownKey)))
                 _ = LeaveAsync(leaving, null, timeout);
             return ParseWaiters(all).Where(w => w.Key != ownKey).OrderBy(w => w.Waiter).FirstOrDefault().Key;
@@ -75,7 +77,7 @@ internal sealed class WaitQueue(MembersLease lease)
 
     /// <summary>Counts the waiters ahead of a waiter in the cached queue.</summary>
     /// <param name="waiter">The waiter whose rank is needed.</param>
-    /// <param name="except">The key of a waiter to skip, because it has had its reservation.</param>
+    /// <param name="except">The key of a waiter to skip, because the lease was already reserved for it.</param>
     public int CountAhead(Waiter waiter, string? except) =>
         ParseWaiters(lease.Latest).Count(w => w.Key != except && w.Waiter.CompareTo(waiter) < 0);
 
@@ -88,7 +90,7 @@ internal sealed class WaitQueue(MembersLease lease)
         .Where(w => w.Item2 is not null);
 
     /// <summary>
-    /// Applies the changes of this process in order, so that an earlier write cannot restore a removed entry.
+    /// Applies this process's queue changes in order, so that an earlier write cannot restore a removed queue entry.
     /// </summary>
     private async Task ChangeAsync(Func<KeyValuePair<string, string?>[]> change, TimeSpan timeout)
     {
@@ -100,7 +102,7 @@ internal sealed class WaitQueue(MembersLease lease)
         }
         catch (StoreUnavailableException)
         {
-            // A leftover entry only delays the next candidate by one reservation, a fraction of a second.
+            // A leftover queue entry only delays the next candidate by one lease reservation, a fraction of a second.
         }
         finally
         {

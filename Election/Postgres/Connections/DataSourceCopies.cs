@@ -13,7 +13,7 @@ namespace AspireElection.Stores.Postgres;
 /// even if the application's data source has none, and must not log every renewal as a command.
 /// </remarks>
 /// <param name="source">The application's data source.</param>
-/// <param name="runsInitializer">Whether new connections run its physical connection initializer.</param>
+/// <param name="runsInitializer">Whether new connections run the data source's physical connection initializer.</param>
 internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitializer = true) : IDisposable
 {
     private const BindingFlags Internal = BindingFlags.Instance | BindingFlags.NonPublic;
@@ -46,7 +46,7 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
 
     public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(source) is not null;
 
-    /// <summary>A copy of the application's settings, without the password.</summary>
+    /// <summary>A copy of the application's connection settings, without the password.</summary>
     public NpgsqlConnectionStringBuilder CreateSettings() => new(source.ConnectionString) { Password = null };
 
     public async Task<NpgsqlConnection> OpenAsync(
@@ -88,7 +88,7 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
         }
 
         var copy = GetOrCreateCopy(connectionString);
-        // A periodic provider or the application may have changed the password since the last connection.
+        // A periodic password provider or the application may have changed the password since the last connection.
         if (PasswordProviders[0]!.GetValue(source) is null &&
             await (ValueTask<string?>)GetPassword!.Invoke(source, [true, cancellationToken])! is { } password)
         {

@@ -26,7 +26,7 @@ internal sealed class DedicatedSession(
         TimeSpan.FromTicks(
             Math.Clamp(leaseDuration.Ticks / 8, MinProbeDelay.Ticks, PrimaryLocator.DefaultProbeDelay.Ticks));
 
-    /// <param name="statements">Uses <see cref="Connection"/>.</param>
+    /// <param name="statements">Runs the SQL statements on <see cref="Connection"/>.</param>
     /// <param name="expected">How long the statements may legitimately block in the server.</param>
     public Task RunAsync(Func<Task> statements, TimeSpan expected = default) =>
         primary.Failure is { } failure
@@ -58,7 +58,7 @@ internal sealed class DedicatedSession(
         var first = await Task.WhenAny(signaled, read, primary.Replaced);
         if (first != signaled)
             wakeSignal.Set();
-        // This cancels only the read. The session stays open.
+        // This cancels only the pending read on the connection. The PostgreSQL session stays open.
         if (first != read)
             idle.Cancel();
         await Task.WhenAll(signaled, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

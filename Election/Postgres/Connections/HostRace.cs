@@ -12,9 +12,9 @@ internal static class HostRace
     /// <param name="hosts">The hosts in order of preference.</param>
     /// <param name="connect">Connects to one host, and throws if it is unsuitable.</param>
     /// <param name="delay">How long a host may take before the next one is tried too.</param>
-    /// <param name="clock">Measures the delay.</param>
+    /// <param name="clock">Measures the delay before the next host is tried.</param>
     /// <param name="createException">Creates the exception to throw when every host has failed.</param>
-    /// <param name="cancellationToken">Cancels all attempts.</param>
+    /// <param name="cancellationToken">Cancels all connection attempts.</param>
     public static async Task<HostConnection> RunAsync(
         IReadOnlyList<string> hosts,
         Func<string, CancellationToken, Task<HostConnection>> connect,
@@ -26,7 +26,7 @@ internal static class HostRace
         Queue<string> untried = new(hosts);
         Dictionary<Task<HostConnection>, string> pending = [];
         Dictionary<string, Exception> failures = [];
-        // The source is never disposed, because pending attempts keep using its token.
+        // The CancellationTokenSource is never disposed, because pending connection attempts keep using its token.
         var abandoned = new CancellationTokenSource();
         try
         {
@@ -70,12 +70,12 @@ internal static class HostRace
         }
         catch (Exception)
         {
-            // The race is decided, so the result of this attempt no longer matters.
+            // This connection attempt was abandoned, so its failure no longer matters.
         }
     }
 }
 
-/// <param name="Host">The entry of the connection string that was used.</param>
+/// <param name="Host">The host in the connection string that was reached.</param>
 /// <param name="Connection">The open connection.</param>
 /// <param name="ServerStart">The server's start time, which identifies it behind proxies and DNS names.</param>
 /// <param name="Timeline">

@@ -4,8 +4,8 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Represents one run of a primary server. It is replaced when a connection reaches a server with a different start
-/// time.
+/// Represents a primary server from its start to its shutdown. It counts as replaced when a connection reaches a server
+/// with a different start time.
 /// </summary>
 internal sealed class Primary(string serverStart, PrimaryLocator locator, TimeProvider clock)
 {
@@ -37,7 +37,7 @@ internal sealed class Primary(string serverStart, PrimaryLocator locator, TimePr
     /// Waits for a call to this server, and fails as soon as the server is replaced. Npgsql's own timeouts are too slow
     /// for a failover: after the command timeout, it waits again for the unresponsive server to accept a cancellation.
     /// </summary>
-    /// <param name="call">The call, which must have a timeout.</param>
+    /// <param name="call">The database call, which must have a timeout.</param>
     /// <param name="expected">How long the call may legitimately block in the server.</param>
     /// <param name="probeDelay">How much longer the call may take before the store probes for a new primary.</param>
     public async Task WaitAsync(Task call, TimeSpan expected, TimeSpan probeDelay)

@@ -46,7 +46,7 @@ internal sealed class PrimaryLocator : IDisposable
     {
         var settings = _copies.CreateSettings();
         (settings.Host, settings.TargetSessionAttributes, settings.Enlist) = (host, null, false);
-        // Multiplexed connections are never reset, so an initializer may rely on that.
+        // Multiplexed connections are never reset, so the application's connection initializer may rely on that.
         settings.NoResetOnClose |= settings.Multiplexing;
         settings.Multiplexing = false;
         return settings;
@@ -60,7 +60,7 @@ internal sealed class PrimaryLocator : IDisposable
         Action<NpgsqlConnectionStringBuilder>? configure, TimeSpan probeDelay, CancellationToken cancellationToken)
     {
         var known = _current;
-        // The first connection of a process is slow, and must not skip a host because of that.
+        // The first connection of a process is always slow, so it gets the default delay before the next host is tried.
         var reached = await RaceAsync(
             [.. _hosts.OrderBy(host => host != known?.Host)],
             known,

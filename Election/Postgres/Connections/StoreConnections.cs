@@ -53,7 +53,7 @@ internal sealed class StoreConnections : IDisposable
         void Configure(NpgsqlConnectionStringBuilder settings)
         {
             settings.KeepAlive = 0;
-            // An earlier probe could end a session whose leader is still within its trust window.
+            // An earlier TCP keepalive probe could end a session whose leader is still within its trust window.
             settings.TcpKeepAlive = true;
             settings.TcpKeepAliveTime = Sql.Seconds(leaseDuration);
             settings.TcpKeepAliveInterval = Sql.Seconds(leaseDuration / 3);

@@ -73,7 +73,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StaleTermException">
-    /// A newer term, or another holder with the same token, has already written.
+    /// A newer term, or another holder with the same fencing token, has already written.
     /// </exception>
     /// <exception cref="NpgsqlException">
     /// The database returned an error, or a predecessor's statement is still running (55P03).
@@ -115,8 +115,8 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
                 }
                 catch (PostgresException exception) when (PostgresErrors.ShouldRetry(exception, retries))
                 {
-                    // The previous transaction wrote the row while this one was waiting for it. The retry sees that
-                    // write.
+                    // The previous transaction wrote the fence row while this transaction was waiting for it. The retry
+                    // sees that write.
                     await transaction.DisposeAsync();
                 }
             }

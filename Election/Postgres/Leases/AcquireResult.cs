@@ -29,7 +29,7 @@ internal abstract record AcquireResult
     /// <summary>The store has lost a term that the candidate has seen.</summary>
     public sealed record TermLost : AcquireResult;
 
-    /// <summary>Another session has locked the row, or the holder's session is terminating.</summary>
+    /// <summary>Another session has locked the lease row, or the lease holder's session is terminating.</summary>
     public sealed record Busy : AcquireResult;
 }
 
@@ -42,6 +42,8 @@ internal abstract record AcquireResult
 /// The term whose expiry the candidate has already waited for, such as after a restart. Empty if there is none.
 /// </param>
 /// <param name="LastTerm">The last term at the time when the lease was seen to be free.</param>
-/// <param name="ElapsedSlots">How many higher-ranked candidates have had time to acquire the lease since then.</param>
+/// <param name="ElapsedSlots">
+/// How many higher-ranked candidates have had time to acquire the lease since it was seen to be free.
+/// </param>
 internal sealed record AcquireRequest(
     Candidacy Candidacy, long OldestTrustedTerm, string ExpiredTerm, long LastTerm, int ElapsedSlots);

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Postgres;
 /// The leases that one session holds. A single heartbeat renews all of them, and each is released when its term ends.
 /// </summary>
 /// <param name="clock">Measures lease expiry.</param>
-/// <param name="onChanged">Called outside all locks when there is work to do.</param>
+/// <param name="onChanged">Called outside all locks when a renewal or a release is pending.</param>
 internal sealed class HeldLeases(TimeProvider clock, Action onChanged)
 {
     private readonly Lock _gate = new();
@@ -132,7 +132,7 @@ internal sealed class HeldLeases(TimeProvider clock, Action onChanged)
         }
     }
 
-    /// <summary>Returns the timestamp at which there is next work to do.</summary>
+    /// <summary>Returns the timestamp at which the next heartbeat, release or lease expiry is due.</summary>
     public long GetNextDueAt()
     {
         lock (_gate)

@@ -6,14 +6,19 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 internal sealed class HolderWatches(LeaseKeeper keeper, LeaseQueues queues)
 {
-    /// <summary>The waiting sessions by holder key. A value is null while its session is being opened.</summary>
+    /// <summary>
+    /// The sessions that wait for a lease holder, by the key of the holder's advisory lock. A value is null while its
+    /// session is being opened.
+    /// </summary>
     private readonly Dictionary<long, ILeaseSession?> _sessions = [];
 
     private enum Outcome { Continue, HolderEnded, Failed }
 
     public bool IsEmpty => _sessions.Count == 0;
 
-    /// <summary>Starts waiting for the current holders, and aborts the waits for all others.</summary>
+    /// <summary>
+    /// Starts waiting for the current holders of the wanted leases, and aborts the waits for former holders.
+    /// </summary>
     public void Reconcile()
     {
         foreach (var (_, obsolete) in _sessions.Where(s => !queues.ByHolder.ContainsKey(s.Key)))
@@ -22,7 +27,9 @@ internal sealed class HolderWatches(LeaseKeeper keeper, LeaseQueues queues)
             _ = StepAsync(holder, keeper.TryLendSession());
     }
 
-    /// <summary>Opens the session if there is none, or else runs one wait statement.</summary>
+    /// <summary>
+    /// Opens a session if there is none, or else runs one statement that waits for the holder's lock.
+    /// </summary>
     private async Task StepAsync(long holder, ILeaseSession? session)
     {
         _sessions[holder] = session;

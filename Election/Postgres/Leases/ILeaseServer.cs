@@ -3,8 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// The server operations that leases need. The simulation replaces this interface, and all code above it is production
-/// code.
+/// The PostgreSQL operations that leases need. The simulation tests replace this interface and run the production code
+/// that calls it.
 /// </summary>
 internal interface ILeaseServer
 {
@@ -25,8 +25,8 @@ internal interface ILeaseServer
 }
 
 /// <summary>
-/// A session that either acquires and holds leases, or waits for another such session to end. It never waits while it
-/// holds a lease, because the server's idle timeout cannot end a session that is running a statement.
+/// A database session that either acquires and holds leases, or waits for a lease holder's session to end. It never
+/// waits while it holds a lease, because the server's idle timeout cannot end a session that is running a statement.
 /// </summary>
 internal interface ILeaseSession : IAsyncDisposable
 {
@@ -51,7 +51,8 @@ internal interface ILeaseSession : IAsyncDisposable
     Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections);
 
     /// <summary>
-    /// Renews all leases with one heartbeat. Returns false if a different backend, which holds none of them, responded.
+    /// Renews all of this session's leases with one heartbeat. Returns false if a different server backend, which holds
+    /// none of them, responded.
     /// </summary>
     Task<bool> HeartbeatAsync(TimeSpan leaseDuration);
 
@@ -63,7 +64,7 @@ internal interface ILeaseSession : IAsyncDisposable
 
     /// <summary>
     /// Waits until the signal is set or the deadline passes. If the session ends, returns the error immediately. The
-    /// error is not thrown, because there may be two leaders for as long as throwing takes.
+    /// error is not thrown, because throwing is slow and would delay stepping down while another node may already lead.
     /// </summary>
     Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until);
 

@@ -19,7 +19,9 @@ internal sealed class InterruptedWaits(TimeProvider clock)
             candidacy.Saw(_sightings[candidacy.Election] = seen with { EndsAt = until });
     }
 
-    /// <summary>Passes the remembered term on to a candidate that starts a new campaign.</summary>
+    /// <summary>
+    /// Passes the term that was active when a wait was interrupted on to a candidate that starts a new campaign.
+    /// </summary>
     public void ApplyTo(Candidacy candidacy)
     {
         if (!_sightings.TryGetValue(candidacy.Election, out var known))

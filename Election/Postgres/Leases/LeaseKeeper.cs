@@ -35,7 +35,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         Candidacy first, ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads)
     {
         (_first, _server, _clock, _threads) = (first, server, clock, threads);
-        // The loop continues inline, so the thread that detects the end of a killed leader also acquires its lease.
+        // The keeper's loop continues inline, so the thread that detects the end of a killed leader also acquires its
+        // lease.
         _wakeSignal = new WakeSignal(clock, TimeSpan.FromSeconds(1), runsInline: true);
         Held = new HeldLeases(clock, _wakeSignal.Set);
         _outbox = new NotificationOutbox(clock);
@@ -57,7 +58,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
 
         void Leave(object? state)
         {
-            // The removal is queued first, so that it runs before the next campaign, which follows the cancellation.
+            // The waiter's removal is queued before its task is canceled, so that it runs before the next campaign
+            // joins.
             _posted.Enqueue(() => _queues.Leave(waiter));
             waiter.TrySetCanceled(cancellationToken);
             _wakeSignal.Set();
@@ -75,7 +77,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         _session?.Abort();
     }
 
-    /// <summary>Queues an action to run on the loop. Can be called from any thread.</summary>
+    /// <summary>Queues an action to run on the lease keeper's loop. Can be called from any thread.</summary>
     public void Post(Action change)
     {
         _posted.Enqueue(change);
@@ -85,8 +87,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     public void Listen() => _server.Listen(OnReleased);
 
     /// <summary>
-    /// Hands out the loop's session if its only work is to wait for one lease, or else returns null. With several
-    /// queues, the loop keeps its session to acquire leases that are released individually.
+    /// Lends out the keeper's database session if its only work is to wait for one lease, or else returns null. When it
+    /// waits for several leases, the keeper retains its session to acquire those that are released individually.
     /// </summary>
     public ILeaseSession? TryLendSession() =>
         _queues.Count == 1 && Held.IsEmpty && _worker.NextDueAt == long.MaxValue
@@ -94,7 +96,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
             : null;
 
     /// <summary>
-    /// Makes the session the loop's session. Returns false if the loop already has one or cannot use it.
+    /// Adopts a database session as the keeper's own. Returns false if the keeper already has one or cannot use it.
     /// </summary>
     public bool TryAdoptSession(ILeaseSession session)
     {
@@ -144,7 +146,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
             }
         }
 
-        // Without this notification, observers would see the last release only with their next poll.
+        // Without flushing the pending notifications, observers would see the last release only with their next poll.
         if (_session is not null && Held.IsEmpty && _outbox.NextDueAt != long.MaxValue)
             await IgnoreErrorsAsync(_outbox.FlushAsync(_session));
         await AbandonSessionAsync();
@@ -184,8 +186,8 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits in a separate task, so that the loop never continues in the synchronization context of the caller that
-    /// wakes it.
+    /// Waits for the wake signal in a separate task, so that the keeper's loop never continues in the synchronization
+    /// context of the caller that wakes it.
     /// </summary>
     private async Task WaitForSignalAsync(long until) => await _wakeSignal.WaitUntilAsync(until);
 

@@ -2,7 +2,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>A candidacy that is waiting for its grant.</summary>
+/// <summary>A candidate that is waiting to be granted a lease.</summary>
 internal sealed class LeaseWaiter(Candidacy candidacy)
     : TaskCompletionSource<Grant>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
@@ -22,7 +22,8 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(1);
 
     /// <summary>
-    /// How long a session that does not lead may lock the row or hold the advisory lock before an error is reported.
+    /// How long a session that does not lead may lock the lease row or hold the advisory lock before an error is
+    /// reported.
     /// </summary>
     private static readonly TimeSpan MaxBusyDuration = TimeSpan.FromSeconds(5);
 
@@ -41,7 +42,9 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
     /// <summary>The lease while this process holds it; otherwise null.</summary>
     public HeldLease? Lease { get; set; }
 
-    /// <summary>The key of the holder lock that this queue is waiting for, or 0 if there is none.</summary>
+    /// <summary>
+    /// The key of the lease holder's advisory lock that this queue is waiting for, or 0 if there is none.
+    /// </summary>
     public long Holder { get; set; }
 
     /// <summary>
@@ -58,7 +61,9 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
         _seenFree.Term,
         (int)(clock.GetElapsedTime(_seenFree.Since) / PrioritySlot));
 
-    /// <summary>Returns when to retry after a failed attempt, unless a notification arrives sooner.</summary>
+    /// <summary>
+    /// Returns when to retry after a failed attempt to acquire the lease, unless a notification arrives sooner.
+    /// </summary>
     public long GetNextAttemptAt(AcquireResult result)
     {
         _busySince = result is AcquireResult.Busy ? _busySince ?? clock.GetTimestamp() : null;
@@ -67,12 +72,14 @@ internal sealed class LeaseQueue(string election, TimeProvider clock)
             case AcquireResult.Held:
                 return clock.After(First.RetryPeriod);
             case AcquireResult.Outranked outranked:
-                // The head starts are counted again from zero each time the lease becomes free.
+                // The head starts of higher-ranked candidates are counted again from zero each time the lease becomes
+                // free.
                 if (_seenFree.Term != outranked.LastTerm)
                     _seenFree = (outranked.LastTerm, clock.GetTimestamp());
                 return _seenFree.Since + (PrioritySlot * outranked.Count).ToTicksOf(clock);
             case AcquireResult.Unexpired unexpired:
-                // Each response is an upper bound for the same lease, so a later attempt must not extend the wait.
+                // Each response gives an upper bound for the same lease's expiry, so a later attempt must not extend
+                // the wait.
                 _awaitedExpiry = (
                     unexpired.Term,
                     Math.Min(

@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Postgres;
 internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, TimeProvider clock)
 {
     /// <summary>
-    /// Each watched holder costs a session. The leases of any further holders are polled once per retry period.
+    /// Watching a lease holder costs one database session. Leases of holders beyond this limit are polled once per
+    /// retry period.
     /// </summary>
     private const int MaxWatchedHolders = 8;
 
@@ -56,7 +57,9 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
             Schedule(queue, 0);
     }
 
-    /// <summary>Fails the first candidate in the queue with the error that prevented the attempt.</summary>
+    /// <summary>
+    /// Fails the first candidate in the queue with the error that prevented it from acquiring the lease.
+    /// </summary>
     public void Fail(LeaseQueue queue, Exception reason)
     {
         queue.Waiters[0].TrySetException(reason);
@@ -91,7 +94,8 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
         // There is no new term yet to signal the end of the old one, so observers would keep showing the old leader.
         if (result is AcquireResult.Unexpired && queue.First.WaitsForExpiry)
             outbox.Add(queue.Election);
-        // A session cannot publish anything while it is blocked in a wait, so the outbox is flushed first.
+        // A session cannot publish anything while it waits for the lease holder, so pending notifications are sent
+        // first.
         if (queue.Holder != 0)
             outbox.MakeDueNow();
     }

@@ -35,7 +35,7 @@ internal sealed class NotificationOutbox(TimeProvider clock)
         NextDueAt = Math.Min(NextDueAt, clock.After(Delay));
     }
 
-    /// <summary>Makes any pending updates due immediately.</summary>
+    /// <summary>Makes any buffered waiter changes and lease notifications due immediately.</summary>
     public void MakeDueNow() => NextDueAt = NextDueAt == long.MaxValue ? NextDueAt : 0;
 
     /// <summary>

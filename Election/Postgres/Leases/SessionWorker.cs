@@ -3,8 +3,8 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Performs a session's work in each iteration of the keeper's loop: it renews, releases and acquires leases, and
-/// publishes updates.
+/// Performs a database session's work in each iteration of the lease keeper's loop: it renews, releases and acquires
+/// leases, and publishes waiter changes and lease notifications.
 /// </summary>
 internal sealed class SessionWorker(
     LeaseQueues queues, HeldLeases held, NotificationOutbox outbox, PostgresErrors errors, TimeProvider clock)
@@ -19,10 +19,13 @@ internal sealed class SessionWorker(
 
     private int _failures;
 
-    /// <summary>The timestamp at which there is next work to do.</summary>
+    /// <summary>The timestamp at which the next renewal, release, acquisition or notification is due.</summary>
     public long NextDueAt => Math.Min(queues.NextDueAt, Math.Min(held.GetNextDueAt(), outbox.NextDueAt));
 
-    /// <summary>Runs the work that is due. Throws if the session must be abandoned.</summary>
+    /// <summary>
+    /// Runs the renewals, releases, acquisitions and notifications that are due. Throws if the session must be
+    /// abandoned.
+    /// </summary>
     public async Task RunDueWorkAsync(ILeaseSession session)
     {
         if (held.DequeueHeartbeat() is var (completion, leaseDuration))
@@ -36,7 +39,9 @@ internal sealed class SessionWorker(
             await outbox.FlushAsync(session);
     }
 
-    /// <summary>Fails the first candidate of each due queue after a session could not be opened.</summary>
+    /// <summary>
+    /// Fails the first candidate for each lease that is due to be acquired, after a session could not be opened.
+    /// </summary>
     public void Fail(Exception exception)
     {
         queues.GetDue(int.MaxValue).ForEach(queue => queues.Fail(queue, errors.Translate(exception)));

@@ -12,8 +12,8 @@ internal sealed class PostgresMembership(PooledStatements pool, PiggybackedHeart
         """;
 
     /// <summary>
-    /// The status to record. A leader that was frozen may report itself as the leader after it was replaced, so it is
-    /// recorded as a follower if a newer term exists.
+    /// The member status to record. A leader that was frozen may report itself as the leader after it was replaced, so
+    /// it is recorded as a follower if a newer term exists.
     /// </summary>
     private const string Status = """
         CASE WHEN b.status = 'leader' AND EXISTS (
@@ -97,7 +97,8 @@ internal sealed class PostgresMembership(PooledStatements pool, PiggybackedHeart
         (await _removals.QueryAsync((election, nodeTimeout), cancellationToken))[election].Count();
 
     /// <summary>
-    /// Creates the statements that are sent ahead of a wait: the member's heartbeat and the query for all members.
+    /// Creates the statements that are sent ahead of a wait for the lease: the member's heartbeat and the query for all
+    /// members.
     /// </summary>
     public static NpgsqlBatchCommand[] CreateCommandsBeforeWait(Member self) =>
         [CreateMemberCommand(UpdateHeartbeat, [self]), CreateListCommand([self.Election])];

@@ -16,7 +16,7 @@ internal sealed class SharedRequest<TItem, TRow>(
     private Request? _pending;
 
     /// <summary>
-    /// Adds an item to the current request and returns the rows for all of its callers, grouped by election.
+    /// Adds an item to the pending shared request and returns the rows for all of its callers, grouped by election.
     /// </summary>
     public async ValueTask<ILookup<string, TRow>> QueryAsync(TItem item, CancellationToken cancellationToken)
     {
@@ -62,7 +62,7 @@ internal sealed class SharedRequest<TItem, TRow>(
         return request.Items;
     }
 
-    /// <summary>Removes one caller from the request, and cancels the request if no caller is left.</summary>
+    /// <summary>Removes one caller from the shared request, and cancels the request if no caller is left.</summary>
     private void Abandon(Request request)
     {
         lock (_gate)
@@ -83,7 +83,9 @@ internal sealed class SharedRequest<TItem, TRow>(
 
         public Task<ILookup<string, TRow>>? Response { get; set; }
 
-        /// <summary>Never disposed, because the last caller may cancel just as the response arrives.</summary>
+        /// <summary>
+        /// Cancels the shared request. Never disposed, because the last caller may cancel just as the response arrives.
+        /// </summary>
         public CancellationTokenSource Abandoned { get; } = new();
     }
 }

@@ -31,10 +31,10 @@ internal static class AppliedMigrations
     }
 
     /// <summary>
-    /// Adds a row within the connection's transaction. If another transaction is adding the same name, this waits for
-    /// its outcome.
+    /// Records a migration as applied, within the connection's transaction. If another transaction is recording the
+    /// same name, this method waits for its outcome.
     /// </summary>
-    /// <returns>False if the name is already recorded.</returns>
+    /// <returns>False if the migration's name is already recorded.</returns>
     public static async Task<bool> TryAddAsync(
         NpgsqlConnection connection, string name, string checksum, Term term, CancellationToken cancellationToken)
     {

@@ -6,21 +6,21 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Labels each session that applies files with its term. A frozen or partitioned node cannot cancel its statement,
-/// which would keep its locks, so the next holder of the lease terminates that session.
+/// Labels each session that applies migration files with its term, in application_name. A frozen or partitioned node
+/// cannot cancel its statement, which would keep its locks, so the next holder of the lease terminates that session.
 /// </summary>
 internal static class MigrationSessions
 {
-    // CASE keeps the planner from terminating a session before it has checked the label.
+    // CASE keeps the planner from terminating a session before it has checked the session's application_name.
     private const string Terminate = """
         SELECT CASE WHEN application_name !~ ('^' || $1 || '[0-9]{1,18}$') THEN false
             WHEN substr(application_name, length($1) + 1)::bigint < $2 THEN pg_terminate_backend(pid) END
         FROM pg_stat_activity WHERE datname = current_database() AND usename = session_user
         """;
 
-    /// <param name="connection">The session.</param>
+    /// <param name="connection">The database session to label.</param>
     /// <param name="term">The term of the migration lease.</param>
-    /// <param name="isLocal">Whether the label ends with the transaction.</param>
+    /// <param name="isLocal">Whether the application_name label is reset when the transaction ends.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public static Task LabelAsync(
         NpgsqlConnection connection, Term term, bool isLocal, CancellationToken cancellationToken) =>
@@ -38,11 +38,12 @@ internal static class MigrationSessions
         }
         catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            // The fence still makes this run wait for the older one.
+            // The older session cannot be terminated, but the fenced transaction still makes this migration run wait
+            // for it.
         }
     }
 
-    /// <summary>The election's name is hashed, because the server keeps only 63 bytes of a label.</summary>
+    /// <summary>The election's name is hashed, because the server keeps only 63 bytes of application_name.</summary>
     private static string PrefixOf(Term term) =>
         "AspireElection migration " +
         $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(term.Election)), 0, 6)} ";

@@ -7,15 +7,15 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Applies a file that has the <see cref="SqlScript.Marker"/>. Such a file cannot be atomic, so each step (a single
-/// statement or an explicit transaction in the file) is recorded when it succeeds, and a retry resumes after the last
-/// recorded step.
+/// Applies a migration file that has the no-transaction <see cref="SqlScript.Marker"/>. Such a file cannot be atomic,
+/// so each step (a single statement or an explicit transaction in the file) is recorded when it succeeds, and a retry
+/// resumes after the last recorded step.
 /// </summary>
 internal sealed partial class NonTransactionalScript(
     SqlScript script, NpgsqlDataSource database, Term term, TimeSpan leaseDuration)
 {
-    // A blocking wait for the lock would hold a snapshot, and CREATE INDEX CONCURRENTLY in the other session would wait
-    // for that snapshot.
+    // A blocking wait for the advisory lock would hold a snapshot, and CREATE INDEX CONCURRENTLY in the session that
+    // holds the lock would wait for that snapshot.
     private const string Lock = """
         SELECT pg_try_advisory_lock(hashtextextended('AspireElection migration ' || $1, 0)),
             CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', false) END
@@ -38,7 +38,8 @@ internal sealed partial class NonTransactionalScript(
 
     public async Task ApplyAsync(CancellationToken cancellationToken)
     {
-        // The file's lock and settings last as long as the session, so no other client may get that session.
+        // The migration file's advisory lock and settings last as long as the session, so no other client may get that
+        // session.
         var errors = new PostgresErrors(database.ConnectionString);
         using var connections =
             new StoreConnections(database, errors, BootClock.Instance) { BehindSessionPooler = true };
@@ -64,11 +65,12 @@ internal sealed partial class NonTransactionalScript(
     {
         var session = new ScriptSession(connection, leaseDuration);
         Dictionary<string, int> occurrences = [];
-        // A stale term is refused here, and again when each step is recorded.
+        // A former leader is refused here, and again when each migration step is recorded in applied_migrations.
         await FencedAsync(_ => Task.CompletedTask, cancellationToken);
         foreach (var step in Steps())
         {
-            // Steps are named by their text, so that fixing or inserting one does not repeat the others.
+            // The steps of a migration file are named by a hash of their SQL, so that fixing or inserting one does not
+            // repeat the others.
             var checksum = new SqlMigration(
                 File, string.Join(';', step.Select(statement => statement.Text + statement.CopyData))).Checksum;
             var name = FormattableString.Invariant(
@@ -78,7 +80,7 @@ internal sealed partial class NonTransactionalScript(
             await DropInvalidIndexAsync(connection, session, step[0], cancellationToken);
             foreach (var statement in step)
                 await session.RunAloneAsync(statement, cancellationToken);
-            // The step has taken effect, so it is recorded even during a shutdown.
+            // The migration step has taken effect, so it is recorded even during a shutdown.
             using var limit = new CancellationTokenSource(leaseDuration, BootClock.Instance);
             await FencedAsync(
                 fenced => AppliedMigrations.TryAddAsync(fenced, name, checksum, term, limit.Token), limit.Token);
@@ -98,7 +100,7 @@ internal sealed partial class NonTransactionalScript(
         statement.Is("SET") || statement.Is("RESET") || SetConfig().IsMatch(statement.Text);
 
     /// <summary>
-    /// A failed concurrent build leaves an invalid index, which IF NOT EXISTS would accept as a success.
+    /// A failed CREATE INDEX CONCURRENTLY leaves an invalid index, which IF NOT EXISTS would accept as a success.
     /// </summary>
     private static async Task DropInvalidIndexAsync(
         NpgsqlConnection connection, ScriptSession session, SqlStatement statement, CancellationToken cancellationToken)
@@ -132,7 +134,9 @@ internal sealed partial class NonTransactionalScript(
     private async Task SetIdleTimeoutsAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         await connection.RunAsync([Sql.Command(Timeouts, Sql.Milliseconds(leaseDuration * 3))], cancellationToken);
 
-    /// <summary>Runs a fenced write on a second connection, which the file's settings do not affect.</summary>
+    /// <summary>
+    /// Runs a fenced write on a second connection, which the migration file's SET statements do not affect.
+    /// </summary>
     private async Task FencedAsync(Func<NpgsqlConnection, Task> write, CancellationToken cancellationToken)
     {
         await using var fenced =

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Sends the statements of a file over one connection.</summary>
+/// <summary>Sends the statements of a migration file over one connection.</summary>
 /// <param name="connection">An open connection.</param>
 /// <param name="leaseDuration">How long a transaction may be idle before the server aborts it.</param>
 internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseDuration)
@@ -24,13 +24,14 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
                 await CopyAsync(statement, cancellationToken);
         }
 
-        // Settings must not outlive the file: a pooler would pass them on to another client.
+        // Session settings must not outlive the migration file: a pooler would pass them on to another client.
         batch.AddRange([new("RESET SESSION AUTHORIZATION"), new("RESET ROLE"), new("RESET ALL")]);
         await FlushAsync();
 
         async Task FlushAsync()
         {
-            // pg_dump output disables this timeout, without which a frozen process would hold its locks forever.
+            // pg_dump output disables the idle-in-transaction timeout, without which a frozen process would hold its
+            // locks forever.
             batch.Add(
                 Sql.Command(
                     "SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', $1, true)",
@@ -56,15 +57,16 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
 
     private async Task CopyAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
-        // Npgsql 10 changed this method's return type, so a direct call would bind to only one of the supported
-        // versions.
+        // Npgsql 10 changed the return type of BeginTextImportAsync, so a direct call would bind to only one of the
+        // supported versions.
         var begin = typeof(NpgsqlConnection).GetMethod(
             nameof(NpgsqlConnection.BeginTextImportAsync), [typeof(string), typeof(CancellationToken)])!;
         var started =
             begin.CreateDelegate<Func<string, CancellationToken, Task>>(connection)(statement.Text, cancellationToken);
         await started;
         await using var rows = (TextWriter)begin.ReturnType.GetProperty(nameof(Task<>.Result))!.GetValue(started)!;
-        // Disposing completes the COPY, so the rows must not be cut short.
+        // Disposing the writer completes the COPY, so the write is not cancelable: a partial set of rows would be
+        // imported.
         await rows.WriteAsync(statement.CopyData.AsMemory(), CancellationToken.None);
     }
 }

@@ -14,8 +14,8 @@ public sealed partial record SqlMigration(string File, string Sql)
     private const int NumberWidth = 40;
 
     /// <summary>
-    /// Detects a change after the file was applied. The marker line is excluded, so that it can be added to a file that
-    /// some databases have already applied.
+    /// A hash that detects a change after the file was applied. The no-transaction marker line is excluded, so that it
+    /// can be added to a file that some databases have already applied.
     /// </summary>
     internal string Checksum =>
         Convert.ToHexStringLower(
@@ -60,7 +60,7 @@ public sealed partial record SqlMigration(string File, string Sql)
     /// <summary>
     /// Reads the embedded <c>.sql</c> resources of an assembly, ordered by name with numbers compared by value.
     /// </summary>
-    /// <param name="assembly">The assembly that embeds them.</param>
+    /// <param name="assembly">The assembly that embeds the SQL files.</param>
     /// <param name="prefix">
     /// The part of each resource name before the file name, such as <c>Shop.Migrations.</c>
     /// </param>

@@ -44,7 +44,7 @@ internal sealed class SqlMigrationStep(
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
-            // The migration run will hit the same error and record it.
+            // The migration run will hit the same database error and record it.
             return false;
         }
     }
@@ -87,7 +87,8 @@ internal sealed class SqlMigrationStep(
     }
 
     /// <summary>
-    /// Rejects different files with the same name, because all steps share one table whose key is the file name.
+    /// Rejects different migration files with the same name, because all SQL migration steps share one table whose key
+    /// is the file name.
     /// </summary>
     private static void ThrowIfAmbiguous(IEnumerable<SqlMigration> all)
     {
@@ -112,7 +113,7 @@ internal sealed class SqlMigrationStep(
         }
     }
 
-    /// <summary>Checks every file before any is applied.</summary>
+    /// <summary>Validates the migration files and parses the pending ones before any is applied.</summary>
     private List<SqlScript> ParsePending(Dictionary<string, string> applied)
     {
         ThrowIfAmbiguous(files);
@@ -129,8 +130,8 @@ internal sealed class SqlMigrationStep(
         await using var fenced =
             await PostgresFencedTransaction.BeginAsync(Database, term, leaseDuration, cancellationToken);
         await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
-        // The row is inserted first, before the file can change the search path or the role. Its primary key also
-        // excludes a leader of an earlier release, which migrates under a different lease.
+        // The applied_migrations row is inserted before the file can change the search path or the role. Its primary
+        // key also excludes a leader of an earlier release, which migrates under a different lease.
         if (!await AppliedMigrations.TryAddAsync(
             fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
             return;

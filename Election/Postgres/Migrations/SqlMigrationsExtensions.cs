@@ -30,7 +30,7 @@ public static class SqlMigrationsExtensions
     /// <see cref="SqlMigration.InAssembly"/>, once and in the given order.
     /// </summary>
     /// <param name="election">The election, which may use any store.</param>
-    /// <param name="files">Called once, when the election is created.</param>
+    /// <param name="files">Returns the migration files. Called once, when the election is created.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     public static ElectionBuilder AddSqlMigrations(
         this ElectionBuilder election, Func<IServiceProvider, IReadOnlyList<SqlMigration>> files)
@@ -47,7 +47,8 @@ public static class SqlMigrationsExtensions
     }
 
     /// <summary>
-    /// The data source is resolved only for a run, so that an invalid connection string fails the job and not the host.
+    /// The data source is resolved only when migrations run, so that an invalid connection string fails the job and not
+    /// the host.
     /// </summary>
     private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election) =>
         services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource))

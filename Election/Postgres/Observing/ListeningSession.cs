@@ -77,7 +77,8 @@ internal sealed class ListeningSession(
 
     private async Task ListenAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        // A backend that other clients share must not be changed, so its observers only poll.
+        // A server backend that a pooler shares with other clients must not be reconfigured, so observers poll instead
+        // of using LISTEN.
         if (await pooler.FindExclusiveBackendAsync(connection, cancellationToken) is not null)
         {
             await TableLocation.ApplyAsync(connection, connections, cancellationToken);

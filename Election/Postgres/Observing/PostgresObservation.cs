@@ -25,7 +25,8 @@ internal sealed class PostgresObservation(
     public ILeaseWatch CreateWatch(ObservedLease lease) => new Watch(this, lease);
 
     /// <summary>
-    /// Reports a lease that a waiting session has read. That session reads it again soon, so the next poll is skipped.
+    /// Reports to observers a lease that a waiting candidate's session has read. That session reads the lease again
+    /// soon, so the next poll is skipped.
     /// </summary>
     public void Report(LeaseSnapshot snapshot)
     {
@@ -45,8 +46,8 @@ internal sealed class PostgresObservation(
 
     public async ValueTask DisposeAsync()
     {
-        // The cancellation is not awaited and the wait for the loop is bounded, because canceling a statement needs a
-        // response from the server, which may be unresponsive.
+        // The cancellation is not awaited and the wait for the listening loop is bounded, because canceling a statement
+        // needs a response from the server, which may be unresponsive.
         _ = _closing.CancelAsync();
         _wakeSignal.Set();
         await (_listening ?? Task.CompletedTask).WaitAsync(LeaseKeeper.CloseTimeout, clock)
@@ -96,7 +97,8 @@ internal sealed class PostgresObservation(
     }
 
     /// <summary>
-    /// Returns the elections to read now, or null if the session is no longer needed and should close.
+    /// Returns the elections whose leases must be read now, or null if the listening session is no longer needed and
+    /// should close.
     /// </summary>
     private List<string>? GetDueElections(ref long pollAt)
     {

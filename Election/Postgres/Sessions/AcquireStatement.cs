@@ -10,8 +10,8 @@ namespace AspireElection.Stores.Postgres;
 internal sealed class AcquireStatement(
     NpgsqlConnection connection, int backend, AdvisoryLockKeys keys, string serverStart, TimeSpan leaseDuration)
 {
-    // If a shared lock cannot be acquired, its owner is alive. A token is at least the server's time in microseconds.
-    // server_epoch has the form start/timeline/marker.
+    // If a shared lock cannot be acquired, its owner is alive. A fencing token is at least the server's time in
+    // microseconds. server_epoch has the form start/timeline/marker.
     // $1 to $12: one array per field of the requests (see AcquireRequest). "seen" is the highest token that the
     // candidate has observed.
     // $13: this session's holder key. $14: the lease duration in milliseconds. $15: the server's start time and
@@ -104,8 +104,8 @@ internal sealed class AcquireStatement(
     private Task? _prepared;
 
     /// <summary>
-    /// Returns the result of each request, in order. The release of the lock <paramref name="holder"/> later signals to
-    /// other sessions that the acquired leases are free.
+    /// Tries to acquire the requested leases and returns the results in request order. The release of the advisory lock
+    /// <paramref name="holder"/> later signals to other sessions that the acquired leases are free.
     /// </summary>
     public async Task<AcquireResult[]> RunAsync(
         IReadOnlyList<AcquireRequest> requests,

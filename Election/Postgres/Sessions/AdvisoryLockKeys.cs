@@ -10,13 +10,13 @@ namespace AspireElection.Stores.Postgres;
 /// elections in one database could collide by chance with 32 bits.
 /// </summary>
 /// <remarks>
-/// A key is the first eight bytes, big-endian, of a SHA-256 hash. In <c>pg_locks</c> it appears as <c>classid</c> (high
-/// half), <c>objid</c> (low half) and <c>objsubid = 1</c>. Among 5,000 names, the probability of a collision is below
-/// 10⁻¹². Two elections with the same key could not have leaders at the same time.
+/// A lock key is the first eight bytes, big-endian, of a SHA-256 hash. In <c>pg_locks</c> it appears as <c>classid</c>
+/// (high half), <c>objid</c> (low half) and <c>objsubid = 1</c>. Among 5,000 election names, the probability of a
+/// collision is below 10⁻¹². Two elections with the same key could not have leaders at the same time.
 /// </remarks>
 internal sealed class AdvisoryLockKeys(string schema)
 {
-    // The keys are cached, so that a failover of thousands of leases does not have to hash their names.
+    // The advisory lock keys are cached, so that a failover of thousands of leases does not have to hash their names.
     private readonly ConditionalWeakTable<Candidacy, Keys> _cache = [];
 
     /// <summary>The key of the lock that serializes the creation of the tables.</summary>
@@ -28,8 +28,8 @@ internal sealed class AdvisoryLockKeys(string schema)
     public static long For(string election, string schema) => Hash($"AspireElection seat:{election}:{schema}");
 
     /// <summary>
-    /// Returns the key of the legacy lock, which is the same for all schemas. Versions up to 1 use only this lock, and
-    /// leaders of all versions hold it.
+    /// Returns the key of the legacy advisory lock, which is the same for all schemas. Library versions up to 1 use
+    /// only this lock, and leaders of all versions hold it.
     /// </summary>
     public static long LegacyKeyFor(string election) => Hash("AspireElection:" + election);
 

@@ -11,8 +11,9 @@ internal sealed class LeaseServer(
     PostgresErrors errors,
     TimeProvider clock) : ILeaseServer
 {
-    // These locks show other nodes that the session is alive. The keys are new each time, because an old key would
-    // revive an old row. A pooled backend that already has a presence lock belongs to another node.
+    // Two advisory locks (presence and holder) show other nodes that the session is alive. Their keys are new each
+    // time, because a reused key would make a dead session's row valid again. A pooled backend that already has a
+    // presence lock belongs to another node.
     private const string Claim = """
         WITH drawn AS MATERIALIZED (
             SELECT floor(random() * 2147483647)::int AS presence, floor(random() * 9e18)::bigint AS holder)
@@ -22,11 +23,12 @@ internal sealed class LeaseServer(
                 ELSE true END
         """;
 
-    // After a crash, or on a promoted standby, the unlogged table is empty, and the first session inserts a new marker.
+    // After a crash, or on a promoted standby, the unlogged election_marker table is empty, and the first session
+    // inserts a new row.
     private const string InsertMarker = "INSERT INTO election_marker DEFAULT VALUES ON CONFLICT DO NOTHING";
 
-    // The update is flushed to disk before it takes effect, because after a crash the duration in the row is the upper
-    // bound for all terms that were lost.
+    // A longer lease duration is flushed to disk before it takes effect, because after a crash the duration in the
+    // lease row is the upper bound for all terms that were lost.
     private const string UpdateLeaseDuration = """
         UPDATE election_terms SET lease_ms = $5 WHERE election = $1 AND token = $2 AND node_id = $3 AND incarnation = $4
         RETURNING CASE WHEN current_setting('synchronous_commit') = 'off'
@@ -85,7 +87,7 @@ internal sealed class LeaseServer(
             tables.Schema
             ?? throw errors.CreateException(
                 "the table election_terms was dropped; it is re-created on the next attempt"));
-        // A follower notices an unresponsive primary only when its wait is overdue.
+        // A follower notices an unresponsive primary only when its statement that waits for the lease is overdue.
         var maxWait = connections.HasSeveralHosts && leaseDuration / 2 < WaitStatement.MaxDuration
             ? leaseDuration / 2
             : WaitStatement.MaxDuration;

@@ -13,7 +13,8 @@ internal sealed class LeaseSession(
     long holderKey,
     TimeSpan idleTimeout) : ILeaseSession
 {
-    // If a pooler was switched to transaction mode, another client's backend may run this, and must stay unchanged.
+    // If a pooler was switched to transaction mode, another client's backend may run this heartbeat, and that backend's
+    // settings must stay unchanged.
     private const string Heartbeat =
         "SELECT pg_backend_pid(), CASE WHEN pg_backend_pid() = $2 THEN " +
         "set_config('idle_session_timeout', $1, false) END";
@@ -84,8 +85,8 @@ internal sealed class LeaseSession(
 
     public async Task<bool> WaitAsync(long holder, IReadOnlyList<Candidacy> waiting)
     {
-        // A candidate that left during its reservation never tried to acquire the lease, so the reservation is still
-        // held.
+        // A candidate that left while the legacy lock was reserved for it never tried to acquire the lease, so this
+        // session may still hold that lock.
         await session.RunAsync(() => _legacyLock.EndAsync(holdsLease: false, _abort.Token));
         return waiting is [var candidacy] && holder == AdvisoryLockKeys.LegacyKeyFor(candidacy.Election)
             ? await session.QueryAsync(

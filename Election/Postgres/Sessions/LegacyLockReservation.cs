@@ -3,24 +3,25 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Waits for a leader of an older version to end its term, and then keeps the legacy lock reserved until this session
-/// has tried to acquire the lease.
+/// Waits for a leader that runs an older library version to end its term, and then keeps the legacy advisory lock
+/// reserved until this session has tried to acquire the lease.
 /// </summary>
 /// <remarks>
-/// Followers of that version queue for the legacy lock. If the reservation ended with the wait, the lock would pass to
-/// them before this session could acquire the lease. Old leaders would then keep yielding to a higher-priority new
-/// candidate, and only other old nodes would ever take over.
+/// Followers that run the older version queue for the legacy lock. If the reservation ended with the wait, the lock
+/// would pass to them before this session could acquire the lease. Old leaders would then keep yielding to a
+/// higher-priority new candidate, and only other old nodes would ever take over.
 /// </remarks>
 internal sealed class LegacyLockReservation(NpgsqlConnection connection)
 {
-    // If the process freezes during its reservation, the idle timeout ends the session and releases the lock.
+    // If the process freezes while it reserves the legacy lock, the idle timeout ends the session and releases the
+    // lock.
     private const string Wait = """
         SELECT pg_advisory_lock_shared($1)::text, set_config('idle_session_timeout', $3, false)
             FROM set_config('lock_timeout', $4, true)
         WHERE EXISTS (SELECT FROM election_terms WHERE election = $2 AND lock_key = $1 AND token <> released_token)
         """;
 
-    // The lock may have been granted just as the timeout expired.
+    // The advisory lock may have been granted just as lock_timeout expired.
     private const string UnlockIfGranted = """
         SELECT pg_advisory_unlock_shared($1) FROM pg_locks
         WHERE pid = pg_backend_pid() AND locktype = 'advisory' AND objsubid = 1
@@ -58,8 +59,8 @@ internal sealed class LegacyLockReservation(NpgsqlConnection connection)
     }
 
     /// <summary>
-    /// Ends the reservation, if there is one, so that the next waiter gets the lock. It never unlocks twice, which
-    /// would release the lock of a held lease.
+    /// Releases the legacy lock if this session has reserved it, so that the next waiter gets it. It never unlocks
+    /// twice, which would release the lock of a held lease.
     /// </summary>
     public async Task EndAsync(bool holdsLease, CancellationToken cancellationToken)
     {
@@ -72,7 +73,8 @@ internal sealed class LegacyLockReservation(NpgsqlConnection connection)
         }
         catch
         {
-            // The session would otherwise block older versions for as long as it stays open.
+            // The session would otherwise keep the legacy lock, and block nodes of older versions, for as long as it
+            // stays open.
             await connection.CloseAsync();
             throw;
         }

@@ -8,7 +8,8 @@ namespace AspireElection.Stores.Postgres;
 internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors errors)
 {
     /// <summary>
-    /// The first check uses many connections, because a load balancer may send most of them to other pooler instances.
+    /// The first check for a shared backend uses many connections, because a load balancer may send most of them to
+    /// other pooler instances.
     /// </summary>
     private const int FirstCheckConnections = 24;
     private const int RecheckConnections = 1;
@@ -41,9 +42,10 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
         (int)(await connection.RunAsync([new("SELECT pg_backend_pid()")], cancellationToken))!;
 
     /// <summary>
-    /// In transaction mode, the backend returns to the pool after each statement. A pooler that reuses the most recent
-    /// backend then gives it to the other connection, and one that rotates gives this connection a different one.
-    /// Other clients can hide both by chance in one round, but not in all of them.
+    /// Detects a pooler in transaction mode, where the backend returns to the pool after each statement. A pooler that
+    /// reuses the most recent backend then gives it to a second connection, and one that rotates gives this connection
+    /// a different backend. Other clients can hide both effects by chance in one round of queries, but not in all
+    /// rounds.
     /// </summary>
     private async Task<bool> KeepsBackendAsync(
         NpgsqlConnection connection, int backend, CancellationToken cancellationToken)

@@ -6,9 +6,9 @@ namespace AspireElection.Stores.Postgres;
 /// Releases leases: marks their terms as released, unlocks their advisory locks, and wakes the waiting sessions.
 /// </summary>
 /// <remarks>
-/// Only the unlocking must succeed. A row that another session has locked is left unmarked, and a failed notification
-/// does not prevent any candidate from acquiring the lease. The mark is committed asynchronously, because no release is
-/// trusted after a crash.
+/// Only the unlocking must succeed. A lease row that another session has locked is not marked as released, and a failed
+/// notification does not prevent any candidate from acquiring the lease. The row update is committed asynchronously,
+/// because no release is trusted after a crash.
 /// </remarks>
 internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend, AdvisoryLockKeys keys)
 {
@@ -22,8 +22,8 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
             WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
         """;
 
-    // The holder lock is kept until the commit, so the sessions that it wakes see the mark. Unlocking a lock that is
-    // not held only raises a warning.
+    // The holder's advisory lock is kept until the commit, so the sessions that it wakes see the terms marked as
+    // released. Unlocking a lock that is not held only raises a warning.
     private const string Unlock = $"""
         SELECT count(pg_advisory_unlock(lease_key)), count(pg_advisory_unlock_shared(old_key)),
             {Sql.AsynchronousCommit},
@@ -37,8 +37,8 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
     private Task? _prepared;
 
     /// <summary>
-    /// Releases the leases. With its last lease, the session also releases the lock <paramref name="holder"/>, which
-    /// wakes the waiting sessions, and locks the next key.
+    /// Releases the leases. With its last lease, the session also releases the advisory lock <paramref name="holder"/>,
+    /// which wakes the waiting sessions, and locks the next higher key as its new holder lock.
     /// </summary>
     public async Task RunAsync(
         IReadOnlyList<HeldLease> leases, long holder, bool isLast, CancellationToken cancellationToken)

@@ -27,8 +27,8 @@ internal static class ServerCheck
     }
 
     /// <summary>
-    /// Returns the timeline as eight hexadecimal digits that increase with each promotion, or "-" if the server does
-    /// not expose it.
+    /// Returns the WAL timeline as eight hexadecimal digits that increase with each promotion, or "-" if the server
+    /// does not expose it.
     /// </summary>
     public static async Task<string> TimelineOfAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
@@ -39,7 +39,8 @@ internal static class ServerCheck
         }
         catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
-            // Amazon Aurora does not expose its log position. There, only the marker table reveals a promotion.
+            // Amazon Aurora does not expose its WAL position. There, only the election_marker table reveals a
+            // promotion.
             return "-";
         }
     }

@@ -5,7 +5,8 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>Points a dedicated session at the election's tables.</summary>
 internal static class TableLocation
 {
-    // The warm-up of every lease session writes to the table, so an empty file means that no node has used it.
+    // The warm-up of every lease session writes to election_terms, so a table size of zero means that no node has used
+    // it.
     private const string InUse = """
         SELECT terms::oid::bigint FROM to_regclass('election_terms') AS terms
         WHERE has_table_privilege(terms, 'UPDATE') AND pg_relation_size(terms) > 0
@@ -35,7 +36,7 @@ internal static class TableLocation
                 "set the store's Schema option to the one in which this election's other nodes run");
         }
 
-        // Rolling back restores what the initializer set.
+        // Rolling back restores the role and search path that the connection initializer set.
         await connection.RunAsync(
             [new(loginTable is not null && initializerTable is null ? "COMMIT" : "ROLLBACK")], cancellationToken);
     }

@@ -4,8 +4,8 @@ using Npgsql;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Waits inside the server for a holder's lock to be released. If only one follower is waiting, its heartbeat and its
-/// lease query are sent in the same batch, so an idle follower needs no other round trip.
+/// Waits inside the server for a lease holder's advisory lock to be released. If only one follower is waiting, its
+/// heartbeat and its lease query are sent in the same batch, so an idle follower needs no other round trip.
 /// </summary>
 internal sealed class WaitStatement(
     NpgsqlConnection connection,
@@ -14,10 +14,13 @@ internal sealed class WaitStatement(
     PostgresObservation observation,
     TimeProvider clock)
 {
-    /// <summary>The maximum duration of one wait, because a blocked statement holds back vacuum.</summary>
+    /// <summary>
+    /// The maximum duration of one wait for the lease, because a blocked statement holds back vacuum.
+    /// </summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
 
-    // The lock is shared, so that all waiters wake together. It ends with the transaction, so it needs no release.
+    // The wait uses a shared advisory lock, so that all waiters wake together. The lock ends with the transaction, so
+    // it needs no release.
     private const string Text = """
         SELECT pg_advisory_xact_lock_shared($1) FROM set_config('lock_timeout', $3, true)
         WHERE cardinality($2::text[]) = (SELECT count(*) FROM election_terms
@@ -26,14 +29,14 @@ internal sealed class WaitStatement(
 
     private bool _piggybackFailed;
 
-    /// <summary>How long one statement waits.</summary>
+    /// <summary>How long one statement waits for the lease holder's lock.</summary>
     public TimeSpan Limit => limit;
 
     /// <inheritdoc cref="ILeaseSession.WaitAsync"/>
     public async Task<bool> RunAsync(long holder, IReadOnlyList<Candidacy> waiting, CancellationToken cancellationToken)
     {
         var wait = Sql.Command(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit));
-        // With a shorter lease duration, the waits are too far apart to carry the heartbeats.
+        // With a lease duration under 10 s, the wait statements are too far apart to carry the member's heartbeats.
         var self = !_piggybackFailed && waiting is [var candidacy] && candidacy.LeaseDuration >= MaxDuration
             ? piggybacked.GetPending(candidacy)
             : null;
@@ -66,8 +69,8 @@ internal sealed class WaitStatement(
         }
         catch (NpgsqlException) when (self is not null && connection.State == ConnectionState.Open)
         {
-            // A piggybacked statement failed, and the holder may still have ended. Returning true makes the caller
-            // check the lease, and the next wait is sent alone.
+            // The heartbeat or lease query that was sent with the wait failed, and the holder's session may still have
+            // ended. Returning true makes the caller check the lease, and the next wait statement is sent alone.
             return _piggybackFailed = true;
         }
     }

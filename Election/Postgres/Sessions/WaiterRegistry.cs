@@ -13,7 +13,7 @@ internal static class WaiterRegistry
     public static readonly int LockClass =
         BinaryPrimitives.ReadInt32BigEndian(SHA256.HashData("AspireElection presence"u8)) & int.MaxValue;
 
-    /// <summary>Deletes the rows of sessions that have ended.</summary>
+    /// <summary>Deletes the waiting candidates' rows that were written by sessions that have ended.</summary>
     public static NpgsqlBatchCommand Sweep() => Sql.Command("""
         DELETE FROM election_waiters WHERE ctid = ANY (ARRAY(
             SELECT ctid FROM election_waiters WHERE pg_try_advisory_xact_lock_shared($1, presence)

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Reads the two things that the store needs from a multiplexer and that StackExchange.Redis does not expose. Both are
-/// absent if the application wraps the multiplexer, or if a later client version renames the members.
+/// Reads a multiplexer's live options and Sentinel connection, which StackExchange.Redis does not expose. Both are
+/// unavailable if the application wraps the multiplexer, or if a later client version renames the members.
 /// </summary>
 internal static class ClientInternals
 {
@@ -17,7 +17,9 @@ internal static class ClientInternals
     public static ConnectionMultiplexer? Sentinels(this IConnectionMultiplexer connection) =>
         Read(connection, static client => SentinelConnection(client));
 
-    /// <summary>A copy of the options. If it has to be parsed from the connection string, it lacks callbacks.</summary>
+    /// <summary>
+    /// A copy of the client's options. If it has to be parsed from the connection string, it lacks callbacks.
+    /// </summary>
     public static ConfigurationOptions CopyOptions(this IConnectionMultiplexer connection)
     {
         if (connection.LiveOptions() is { } options)

@@ -31,18 +31,20 @@ internal sealed class DeadConnectionTimeout
         connection.ConnectionRestored += (_, e) => Restore(e.ConnectionType);
     }
 
-    /// <summary>The instance for a client's options; null if they are inaccessible.</summary>
+    /// <summary>
+    /// The instance shared by all users of a Redis client's options; null if the options are inaccessible.
+    /// </summary>
     public static DeadConnectionTimeout? For(IConnectionMultiplexer connection) =>
         connection.LiveOptions() is { } options ? Shared.GetValue(options, o => new(connection, o)) : null;
 
-    /// <summary>Registers the lease duration of an election. The shortest one determines the timeout.</summary>
+    /// <summary>Registers an election's lease duration. The shortest one determines the lowered AsyncTimeout.</summary>
     public void Register(TimeSpan leaseDuration)
     {
         lock (_lock)
             _milliseconds = (int)Math.Clamp(leaseDuration.TotalMilliseconds / 2, MinMilliseconds, _milliseconds);
     }
 
-    /// <summary>Lowers the timeout after a request timed out.</summary>
+    /// <summary>Lowers the Redis client's AsyncTimeout after a request timed out.</summary>
     public void Lower(ConnectionType connection)
     {
         lock (_lock)
@@ -53,7 +55,10 @@ internal sealed class DeadConnectionTimeout
         }
     }
 
-    /// <summary>Restores the timeout, unless the client's other connection is still unresponsive.</summary>
+    /// <summary>
+    /// Restores the Redis client's AsyncTimeout once neither its interactive nor its subscription connection is
+    /// unresponsive.
+    /// </summary>
     public void Restore(ConnectionType connection)
     {
         if (_unresponsive == 0)

@@ -36,7 +36,7 @@ internal static class ErrorResponses
 
     public static (string Problem, string Advice) Explain(string response)
     {
-        // In the error of a script, the code of the cause can be any word of the line.
+        // In the error of a Lua script, the underlying error code can be any word of the line, not only the first.
         var words = " " + response.Replace('-', ' ').Replace('(', ' ');
         foreach (var (markers, problem, advice) in Known)
         {

@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Redis;
 /// server and can throw while the server is unavailable. The host starts regardless, and its candidates are followers
 /// until the server is available.
 /// </summary>
-/// <param name="connect">Creates the client. It is called again after it throws.</param>
+/// <param name="connect">Creates the Redis client. It is called again after it throws.</param>
 /// <param name="createStore">Creates the store for the client.</param>
 /// <param name="confirmByReplicas">See <see cref="RedisStore"/>.</param>
 internal sealed class LazyRedisStore(

@@ -14,8 +14,10 @@ internal sealed class NamedClient(string connectionString) : IAsyncDisposable
     private readonly Lock _lock = new();
     private IConnectionMultiplexer? _client;
 
-    /// <summary>Looks up the connection string. Used if the host has no client with that service key.</summary>
-    /// <exception cref="InvalidOperationException">The connection string does not exist either.</exception>
+    /// <summary>
+    /// Looks up a named connection string. Used if the host has no Redis client with that name as its service key.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The host has no connection string with that name.</exception>
     public static NamedClient FromConfiguration(IServiceProvider services, string name) => new(
         services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
             $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor " +

@@ -48,7 +48,7 @@ internal static class RedisErrors
     }
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>
-    /// <param name="connection">The client.</param>
+    /// <param name="connection">The Redis client.</param>
     /// <param name="error">An error response, starting with a minus sign, or the message of an exception.</param>
     public static string DescribeLeaderConnectionError(IConnectionMultiplexer connection, string error)
     {

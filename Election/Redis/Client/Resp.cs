@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
-/// <summary>Encodes commands for the connections that the store opens without the client.</summary>
+/// <summary>Encodes RESP commands for the connections that the store opens without StackExchange.Redis.</summary>
 internal static class Resp
 {
     public static byte[] Command(params string[] words) => Encoding.UTF8.GetBytes(

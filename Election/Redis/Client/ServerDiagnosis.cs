@@ -15,7 +15,9 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 internal sealed class ServerDiagnosis
 {
-    /// <summary>All stores of a client share one instance, so that failing elections do not flood the server.</summary>
+    /// <summary>
+    /// All stores of a Redis client share one diagnosis, so that failing elections do not flood the server.
+    /// </summary>
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, ServerDiagnosis> Shared = [];
 
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(1);
@@ -32,17 +34,19 @@ internal sealed class ServerDiagnosis
     public static ServerDiagnosis For(IConnectionMultiplexer connection, TimeProvider clock) =>
         Shared.GetValue(connection, c => new ServerDiagnosis(c, clock));
 
-    /// <summary>Describes the problem and its fix; null if the server is unreachable or shows no problem.</summary>
+    /// <summary>
+    /// Describes why the client cannot connect, and the fix; null if the server is unreachable or shows no problem.
+    /// </summary>
     /// <param name="server">The server to connect to.</param>
     /// <param name="options">The client's options.</param>
     /// <param name="service">The service name if the server is a Sentinel; otherwise null.</param>
-    /// <param name="clock">The clock for the timeout of each step.</param>
+    /// <param name="clock">The clock for the timeout of each connection attempt.</param>
     public static async Task<string?> RunAsync(
         EndPoint server, ConfigurationOptions options, string? service, TimeProvider clock)
     {
         try
         {
-            // The empty line makes a web server respond.
+            // The empty line after PING makes a web server respond, which reveals a wrong address.
             var response = await SendAsync(server, "PING\r\n\r\n"u8.ToArray(), clock);
             if (options.Ssl)
                 return IsTls(response) ? await HandshakeAsync(server, options, clock) : Explain(response, options);
@@ -65,7 +69,9 @@ internal sealed class ServerDiagnosis
         }
     }
 
-    /// <summary>Returns the latest result, and starts a new diagnosis in the background if one is due.</summary>
+    /// <summary>
+    /// Returns the latest diagnosis of the connection problem, and starts a new one in the background if due.
+    /// </summary>
     public string? Latest()
     {
         var next = Interlocked.Read(ref _nextAt);
@@ -97,7 +103,7 @@ internal sealed class ServerDiagnosis
     {
         using var limit = new CancellationTokenSource(StepTimeout, clock);
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        // Socket.Connected is also false after a reset, so it cannot distinguish the two cases.
+        // Socket.Connected is also false after a reset, so it cannot distinguish a failed connect from a disconnect.
         var connected = false;
         try
         {
@@ -117,7 +123,7 @@ internal sealed class ServerDiagnosis
         }
     }
 
-    /// <summary>Returns null if the handshake succeeds.</summary>
+    /// <summary>Tries a TLS handshake and describes its failure, or returns null if it succeeds.</summary>
     private static async Task<string?> HandshakeAsync(EndPoint server, ConfigurationOptions options, TimeProvider clock)
     {
         using var limit = new CancellationTokenSource(StepTimeout, clock);

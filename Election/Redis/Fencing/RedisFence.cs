@@ -23,7 +23,7 @@ public static class RedisFence
     /// <param name="value">The new value.</param>
     /// <param name="expiry">The time to live, at least 1 ms; null for no expiry.</param>
     /// <param name="cancellationToken">
-    /// Cancels the wait, not the write. The client may have no timeout.
+    /// Cancels the wait, not the write. The Redis client may have no timeout.
     /// </param>
     /// <exception cref="StaleTermException">The term is stale. Nothing was written.</exception>
     /// <exception cref="RedisException">
@@ -45,7 +45,7 @@ public static class RedisFence
     /// The keys and values to set. They are written by one script, so avoid passing thousands.
     /// </param>
     /// <param name="expiry">The time to live, at least 1 ms; null for no expiry.</param>
-    /// <param name="cancellationToken">Cancels the wait, not the write. The client may have no timeout.</param>
+    /// <param name="cancellationToken">Cancels the wait, not the write. The Redis client may have no timeout.</param>
     /// <exception cref="StaleTermException">The term is stale. Nothing was written.</exception>
     /// <exception cref="RedisException">
     /// The server was unreachable or returned an error. The write may have been applied.

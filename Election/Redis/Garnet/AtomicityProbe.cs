@@ -10,7 +10,9 @@ namespace AspireElection.Stores.Redis;
 /// </remarks>
 internal static class AtomicityProbe
 {
-    /// <summary>A stalled server thread can make one read miss the key, so one pass is not sufficient.</summary>
+    /// <summary>
+    /// A stalled server thread can make one read miss the probe key, so the atomicity probe must pass several times.
+    /// </summary>
     private const int RequiredPasses = 3;
 
     private const string ReadTime = "local time = redis.call('TIME') return time[1] * 1000000 + time[2]";
@@ -25,8 +27,8 @@ internal static class AtomicityProbe
         Inconclusive,
     }
 
-    /// <summary>Returns whether scripts are atomic.</summary>
-    /// <exception cref="StoreUnavailableException">The probe failed or was inconclusive.</exception>
+    /// <summary>Returns whether the server runs Lua scripts atomically.</summary>
+    /// <exception cref="StoreUnavailableException">The atomicity probe failed or was inconclusive.</exception>
     public static async Task<bool> RunAsync(IConnectionMultiplexer connection, RedisKey key, TimeProvider clock)
     {
         var options = connection.CopyOptions();
@@ -62,13 +64,13 @@ internal static class AtomicityProbe
         var microseconds = (long)hold.TotalMicroseconds;
         var holding = writer.EvaluateAsync(RedisScript.HoldKey, [key], [microseconds]);
         await Task.Delay(hold / 5, clock);
-        // The second key only routes the request to the same server of a cluster.
+        // The ":time" key only routes the request to the cluster server that holds the probe key.
         var time = reader.ExecuteAsync("EVAL", ReadTime, 1, key.Append(":time"));
         var value = reader.StringGetAsync(key);
         await Task.WhenAll(holding, time, value);
         if (!(await value).IsNull)
             return Outcome.Visible;
-        // A missing key proves isolation only if the read arrived while the script was running.
+        // A missing probe key proves that scripts are isolated only if the read arrived while the script was running.
         var readAfter = (long)await time - (long)await holding;
         return readAfter > 0 && readAfter < microseconds / 2 ? Outcome.Isolated : Outcome.Inconclusive;
     }

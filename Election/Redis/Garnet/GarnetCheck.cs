@@ -23,17 +23,17 @@ internal sealed class GarnetCheck
     private GarnetCheck(IConnectionMultiplexer connection, TimeProvider clock) =>
         (_connection, _clock) = (connection, clock);
 
-    /// <summary>The run IDs of the processes that passed the probe, separated by commas.</summary>
+    /// <summary>The run IDs of the Garnet processes that run scripts atomically, separated by commas.</summary>
     public string Verified => _verified;
 
-    /// <summary>The instance that all stores of a client share.</summary>
+    /// <summary>The Garnet check that all stores of a Redis client share.</summary>
     public static GarnetCheck For(IConnectionMultiplexer connection, TimeProvider clock) =>
         Shared.GetValue(connection, c => new(c, clock));
 
-    /// <summary>Probes a process unless its result is known.</summary>
+    /// <summary>Probes whether a Garnet process runs scripts atomically, unless that is already known.</summary>
     /// <param name="runId">The run ID that the acquire script returned.</param>
     /// <param name="key">The prefix for temporary keys, in the hash slot of the election.</param>
-    /// <param name="cancellationToken">Cancels the wait, not the probe.</param>
+    /// <param name="cancellationToken">Cancels the wait, not the atomicity probe.</param>
     /// <exception cref="StoreUnavailableException">Scripts are not atomic, or the probe failed.</exception>
     public async Task VerifyAsync(string runId, RedisKey key, CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ namespace AspireElection.Stores.Redis;
 /// A lease that was acquired through this store. Its candidate renews immediately when the connection is lost or
 /// restored, because the server may have restarted without its data or been replaced.
 /// </summary>
-/// <param name="candidacy">The holder.</param>
+/// <param name="candidacy">The candidate that holds the lease.</param>
 /// <param name="connection">The connection whose closing ends the term; null if only lease expiry ends it.</param>
 internal sealed class HeldLease(Candidacy candidacy, LeaderConnection? connection) : IConnectionListener
 {

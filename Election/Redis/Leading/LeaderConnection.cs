@@ -31,7 +31,7 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     private volatile bool _hasSubscribed;
     private volatile bool _hasClosed;
 
-    /// <summary>Whether the connection has closed and thereby ended the term.</summary>
+    /// <summary>Whether the leader's dedicated connection has closed and thereby ended the term.</summary>
     public bool HasClosed => _hasClosed;
 
     public void Start() => new Thread(Run) { IsBackground = true, Name = "leader's connection" }.UnsafeStart();
@@ -79,7 +79,8 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
                 return;
             }
 
-            // No other node has seen the subscription, so only lease expiry can end the term.
+            // The leader's dedicated connection never subscribed, so no other node can detect a disconnect, and only
+            // lease expiry can end the term.
             if (!hasReported)
                 candidacy.CannotReplace(error);
             _disposed.Wait(candidacy.LeaseDuration);
@@ -87,7 +88,8 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     }
 
     /// <summary>
-    /// Subscribes and blocks until the connection closes. Returns a description of the error, if any.
+    /// Subscribes to the leader's channel and blocks until the connection closes. Returns a description of the error,
+    /// if any.
     /// </summary>
     private string Listen()
     {
@@ -101,8 +103,8 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             var retries = Math.Clamp(
                 candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, MinKeepAliveRetries, MaxKeepAliveRetries);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, (int)retries);
-            // This must be a full fence. Dispose sets the flag and then reads the socket, so at least one thread sees
-            // the other's write.
+            // This must be a full memory fence. Dispose sets _disposed and then reads _socket, so at least one thread
+            // sees the other's write.
             Interlocked.Exchange(ref _socket, socket);
             if (_disposed.IsSet)
                 return "";

@@ -10,9 +10,9 @@ namespace AspireElection.Stores.Redis;
 /// </summary>
 /// <remarks>
 /// WAIT only prompts the replicas to acknowledge; their offsets are read from INFO. WAIT covers the last write on its
-/// own connection, and the client may have reconnected in the meantime, even to a promoted server. Each round therefore
-/// writes before WAIT and compares replication IDs. Concurrent callers share a round, because WAIT blocks the commands
-/// behind it.
+/// own connection, and the client may have reconnected in the meantime, even to a promoted server. Each confirmation
+/// round therefore writes before WAIT and compares replication IDs. Concurrent callers share a round, because WAIT
+/// blocks the commands behind it.
 /// </remarks>
 internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, int replicas) : IConnectionListener
 {
@@ -24,7 +24,9 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
     private Round? _next;
     private volatile string? _replicationId;
 
-    /// <summary>Returns the instance that all stores of a client share. Each election has a separate store.</summary>
+    /// <summary>
+    /// Returns the replica confirmation that all stores of a Redis client share. Each election has a separate store.
+    /// </summary>
     public static ReplicaConfirmation For(
         IConnectionMultiplexer connection, RedisCalls calls, TimeProvider clock, int replicas) =>
         Shared.GetValue(connection, static _ => new())
@@ -38,7 +40,7 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
 
     /// <summary>Completes when all replicas have every write that the server has acknowledged so far.</summary>
     /// <param name="replicationId">The result of <see cref="GetReplicationIdAsync"/> before the write.</param>
-    /// <param name="timeout">How long to wait.</param>
+    /// <param name="timeout">How long to wait for the replicas.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="StoreUnavailableException">The writes could not be confirmed.</exception>
     public async ValueTask ConfirmAsync(string replicationId, TimeSpan timeout, CancellationToken cancellationToken)
@@ -74,7 +76,10 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
 
     public void OnConnectionRestored() => _replicationId = null;
 
-    /// <summary>Joins the next round, because the current one may have started before the caller's write.</summary>
+    /// <summary>
+    /// Joins the next round of replica confirmation, because the current one may have started before the caller's
+    /// write.
+    /// </summary>
     private Task<RoundResult> Join(TimeSpan timeout)
     {
         Round attempt;
@@ -103,7 +108,7 @@ internal sealed class ReplicaConfirmation(RedisCalls calls, TimeProvider clock, 
             }
             catch (Exception exception)
             {
-                // Only the callers of this round fail. Later rounds still run.
+                // Only the callers of this round of replica confirmation fail. Later rounds still run.
                 attempt.Completion.SetException(exception);
                 _ = attempt.Completion.Task.Exception;
             }

@@ -4,7 +4,9 @@ namespace AspireElection.Stores.Redis;
 
 /// <summary>The <c>replication</c> section of a server's INFO response.</summary>
 /// <param name="IsPrimary">Whether the server accepts writes.</param>
-/// <param name="ReplicationId">The replication ID of its data set. A promotion or a restart creates a new one.</param>
+/// <param name="ReplicationId">
+/// The replication ID of the server's data set. A promotion or a restart creates a new one.
+/// </param>
 /// <param name="Offset">The server's own replication offset.</param>
 /// <param name="ReplicaOffsets">The offset of each replica, excluding replicas that are still synchronizing.</param>
 internal sealed record ReplicationState(

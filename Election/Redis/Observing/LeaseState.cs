@@ -14,13 +14,13 @@ internal enum LeaseStatus
 /// </summary>
 /// <param name="Status">Whether the lease is free, reserved for a successor, or held.</param>
 /// <param name="Remaining">The time until the lease or reservation expires; zero if the lease is free.</param>
-/// <param name="Token">The token of the current or last term; 0 if there has been none.</param>
+/// <param name="Token">The fencing token of the current or last term; 0 if there has been none.</param>
 /// <param name="Holder">The holder or the designated successor, as <c>node#incarnation</c>.</param>
 /// <param name="Address">The last leader's address, or null.</param>
 /// <param name="Since">When the last term was granted, by the server's clock.</param>
 /// <param name="LeaseDuration">The lease duration of the last term; zero if there has been none.</param>
-/// <param name="ReleasedToken">The token of the last term that was released.</param>
-/// <param name="Sequence">The sequence number of the last message.</param>
+/// <param name="ReleasedToken">The fencing token of the last term that was released.</param>
+/// <param name="Sequence">The sequence number of the last pub/sub message about the lease.</param>
 /// <param name="QueueLength">The number of candidates in the queue.</param>
 /// <param name="QueueHead">The first few candidates in the queue.</param>
 internal sealed record LeaseState(
@@ -41,9 +41,9 @@ internal sealed record LeaseState(
     /// <summary>Whether the last term is known to have been released rather than lost.</summary>
     public bool WasReleased => Token > 0 && ReleasedToken == Token;
 
-    /// <param name="fields">The fields of a script result or a message.</param>
+    /// <param name="fields">The fields of a script result or a pub/sub message.</param>
     /// <param name="last">
-    /// The previous state, whose strings are reused if they are unchanged. A renewal changes only the expiry, and
+    /// The previous lease state, whose strings are reused if they are unchanged. A renewal changes only the expiry, and
     /// 10,000 elections receive 3,000 renewals per second.
     /// </param>
     public static LeaseState Parse(string[] fields, LeaseState? last = null)
@@ -62,7 +62,10 @@ internal sealed record LeaseState(
             fields.Length == FixedFields ? [] : fields[FixedFields..]);
     }
 
-    /// <summary>Returns null if the message is not from this store. Any client can publish on the channel.</summary>
+    /// <summary>
+    /// Parses a published lease state. Returns null if the message has another format, since any client can publish on
+    /// the channel.
+    /// </summary>
     public static LeaseState? FromMessage(string? message, LeaseState? last) =>
         message?.Split('\n') is { Length: >= FixedFields } fields ? Parse(fields, last) : null;
 

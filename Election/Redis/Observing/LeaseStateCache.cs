@@ -3,7 +3,7 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// The latest known state of a lease. Messages and responses arrive on two connections, in any order.
+/// The latest known state of a lease. Pub/sub messages and script responses arrive on two connections, in any order.
 /// </summary>
 internal sealed class LeaseStateCache(TimeProvider clock)
 {
@@ -20,11 +20,11 @@ internal sealed class LeaseStateCache(TimeProvider clock)
         }
     }
 
-    /// <summary>Stores a state that was just received, unless a newer one is already stored.</summary>
-    /// <param name="state">The received state.</param>
+    /// <summary>Stores a lease state that was just received, unless a newer one is already stored.</summary>
+    /// <param name="state">The received lease state.</param>
     /// <param name="requestedAt">
-    /// When the request was sent, or <see cref="long.MinValue"/> for a published message. Anything received before that
-    /// time is older.
+    /// When the request was sent, or <see cref="long.MinValue"/> for a published message. Any lease state received
+    /// before that time is older.
     /// </param>
     public bool TryUpdate(LeaseState state, long requestedAt)
     {
@@ -33,8 +33,8 @@ internal sealed class LeaseStateCache(TimeProvider clock)
         {
             if (_state is { } last && _updatedAt >= requestedAt && IsOlder(state, last))
                 return false;
-            // Joining the queue publishes no message, so a response that overtook this message has the more recent
-            // queue.
+            // Joining the wait queue publishes no message, so a script response that overtook this pub/sub message has
+            // the more recent queue.
             if (requestedAt == long.MinValue && _state is { } cached &&
                 (state.Token, state.Sequence) == (cached.Token, cached.Sequence))
                 state = state with { QueueLength = cached.QueueLength, QueueHead = cached.QueueHead };
@@ -44,8 +44,8 @@ internal sealed class LeaseStateCache(TimeProvider clock)
     }
 
     /// <summary>
-    /// A state without a token is never older: it means that the server lost its data, which invalidates all earlier
-    /// states.
+    /// A lease state without a fencing token is never older: it means that the server lost its data, which invalidates
+    /// all earlier states.
     /// </summary>
     private static bool IsOlder(LeaseState state, LeaseState last) =>
         state.Token > 0 && (state.Token, state.Sequence).CompareTo((last.Token, last.Sequence)) < 0;

@@ -5,9 +5,9 @@ namespace AspireElection.Stores.Redis;
 
 /// <summary>Observes one election: reads the lease once and then follows the published changes.</summary>
 /// <remarks>
-/// It reads again only if no message arrives before the last known expiry, for example when the leader died without a
-/// successor. It keeps running while this process leads: if the server loses its data and grants another term, the
-/// watch sees that long before the next renewal is rejected.
+/// The watch reads the lease again only if no message arrives before the last known expiry, for example when the leader
+/// died without a successor. It keeps running while this process leads: if the server loses its data and grants another
+/// term, the watch sees that long before the next renewal is rejected.
 /// </remarks>
 internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
     : LeaseWatch(observed, calls.Clock), IConnectionListener
@@ -15,8 +15,8 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
     private static readonly TimeSpan IdlePollInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Waiting candidates try right after expiry and publish their success, so the watch waits this long before it
-    /// polls.
+    /// Waiting candidates try to acquire a lease right after it expires and publish their success, so the watch waits
+    /// this long before it polls.
     /// </summary>
     private static readonly TimeSpan FailoverGrace = TimeSpan.FromMilliseconds(50);
 
@@ -66,7 +66,8 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
     };
 
     /// <summary>
-    /// Runs a request that a message can interrupt, so that an update does not wait for a lost response to time out.
+    /// Runs a request that a pub/sub message can interrupt, so that a lease update does not wait for a lost response to
+    /// time out.
     /// </summary>
     private async ValueTask RunInterruptibleAsync(Func<CancellationToken, ValueTask> request)
     {
@@ -78,7 +79,7 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
         }
         catch (OperationCanceledException) when (_hasUpdate)
         {
-            // A message delivered the state instead.
+            // A pub/sub message delivered the lease state, so the request is no longer needed.
         }
     }
 

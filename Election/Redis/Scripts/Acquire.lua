@@ -26,7 +26,7 @@ for number in string.gmatch(known_tokens, '%d+') do
   if released ~= token and not (first <= token and released > token) then known_terms_ended = false end
 end
 if known_terms_ended and (is_own or not current) then
-  -- The last token is stored in two keys, because either may have been evicted.
+  -- The last fencing token is read from both the term key and the fence key, because either may have been evicted.
   local stored = tonumber(redis.call('HGET', term_key, 'token') or '0')
   local fenced = tonumber(string.match(redis.call('GET', fence) or '', '^%d+') or '0')
   local token = format_int(math.max(stored + 1, fenced + 1, tonumber(highest_seen) + 1, tonumber(orphan) + 1, now))

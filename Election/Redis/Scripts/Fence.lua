@@ -1,5 +1,5 @@
 -- The fencing check, prepended to every script that writes under a term. It also compares the holder, because two terms
--- could get the same token after the server loses its data.
+-- could get the same fencing token after the server loses its data.
 local function pass_fence(fence, token, holder)
   local last = redis.call('GET', fence)
   if last then

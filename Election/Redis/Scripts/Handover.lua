@@ -10,8 +10,8 @@ local function hand_over()
     redis.call('ZREM', queue_key, best)
     local receivers = publish('turn:' .. best, '')
     if receivers ~= 0 then
-      -- A candidate that cannot be notified polls within a lease duration. Until then the old leader must not
-      -- reacquire.
+      -- A candidate that cannot be notified polls within a lease duration. Until then the old leader must not reacquire
+      -- the lease.
       redis.call('SET', lease_key, 'reserved:' .. best, 'PX', receivers and grace or format_int(lease_ms))
       return publish_state()
     end

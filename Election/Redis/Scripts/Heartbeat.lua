@@ -11,7 +11,7 @@ local now = format_int(math.floor(microseconds() / 1000))
 local previous = redis.call('HGET', members, candidate)
 local joined = previous and string.match(previous, '^%d+') or now
 redis.call('HSET', members, candidate, table.concat({joined, now, role, priority, member_term, address}, '\n'))
--- Observers are not ranked, because they would displace members that can lead from the response.
+-- Observers are not ranked, because they would displace members that can lead from the heartbeat response.
 if is_observer then
   redis.call('ZREM', ranks, candidate)
 else

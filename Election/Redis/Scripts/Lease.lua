@@ -13,7 +13,7 @@ if routed ~= '' then routed = client_prefix .. routed end
 local candidate = ARGV[2]
 local QUEUE_HEAD = 8
 
--- tostring() would turn a token into 1.79e+15.
+-- tostring() would turn a fencing token into 1.79e+15.
 local function format_int(number)
   return string.format('%.0f', number)
 end
@@ -23,7 +23,8 @@ local function microseconds()
   return tonumber(time[1]) * 1000000 + tonumber(time[2])
 end
 
--- Returns the state that waiting and observing nodes need. Script results and messages use the same fields.
+-- Returns the lease state that waiting and observing nodes need. Script results and pub/sub messages use the same
+-- fields.
 local function state()
   local current = redis.call('GET', lease_key)
   local last = redis.call('HMGET', term_key, 'token', 'address', 'since', 'lease', 'released', 'seq')

@@ -10,7 +10,8 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Sentinels that missed the timeout, each with its last query. Rounds skip them until one is on time.
+    /// Sentinels that missed the response timeout, each with its last query. Their reports are ignored until they
+    /// respond in time again.
     /// </summary>
     private readonly ConcurrentDictionary<EndPoint, Task<SentinelReport?>> _unresponsive = new();
 
@@ -18,7 +19,9 @@ internal sealed class SentinelPoll(IConnectionMultiplexer sentinels, string serv
     private Task _current = Task.CompletedTask;
     private Task<SentinelReport[]>? _next;
 
-    /// <summary>The reports of a round that starts after this call; empty if no Sentinel responds.</summary>
+    /// <summary>
+    /// The Sentinels' reports from a round of queries that starts after this call; empty if none responds.
+    /// </summary>
     public Task<SentinelReport[]> NextAsync()
     {
         lock (_lock)

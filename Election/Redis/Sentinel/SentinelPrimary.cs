@@ -15,8 +15,8 @@ internal sealed class SentinelPrimary
     private static readonly ConditionalWeakTable<IConnectionMultiplexer, SentinelPrimary> Shared = [];
 
     /// <summary>
-    /// How long an epoch is remembered. It is longer than an old primary accepts writes, but finite, because re-created
-    /// Sentinels restart at epoch 0.
+    /// How long a Sentinel configuration epoch is remembered. It is longer than an old primary accepts writes, but
+    /// finite, because re-created Sentinels restart at epoch 0.
     /// </summary>
     private static readonly TimeSpan EpochMemory = TimeSpan.FromSeconds(30);
 
@@ -33,7 +33,9 @@ internal sealed class SentinelPrimary
     /// <summary>The primary that the Sentinels named last; null before the first response.</summary>
     public EndPoint? Last => _last?.Primary;
 
-    /// <summary>The instance that all stores of a client share; null if the client does not use Sentinel.</summary>
+    /// <summary>
+    /// The primary resolver that all stores of a Redis client share; null if the client does not use Sentinel.
+    /// </summary>
     public static SentinelPrimary? For(IConnectionMultiplexer connection, TimeProvider clock) =>
         connection.Sentinels() is { } sentinels && connection.CopyOptions().ServiceName is { } service
             ? Shared.GetValue(connection, c => new(c, new SentinelPoll(sentinels, service, clock), clock))
@@ -60,7 +62,8 @@ internal sealed class SentinelPrimary
             // A Sentinel that has missed the failover must not lead the store back to the old primary.
             var epoch = reports.Select(r => r.Epoch).Append(isRecent ? _last!.Epoch : 0).Max();
             var newest = Array.FindAll(reports, r => r.Epoch == epoch);
-            // An outage of the Sentinels must not end the election. If it outlasts the primary, the client selects one.
+            // An outage of the Sentinels must not end the election. If the last known primary is lost too, the Redis
+            // client selects the server.
             if (newest.Length == 0)
                 return isRecent || (Last is { } last && Find(last) is { IsConnected: true, IsReplica: false })
                     ? Last

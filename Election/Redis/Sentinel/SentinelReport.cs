@@ -7,7 +7,9 @@ namespace AspireElection.Stores.Redis;
 /// <summary>What one Sentinel reports about a monitored primary.</summary>
 /// <param name="Primary">The address of the primary.</param>
 /// <param name="Epoch">The configuration epoch, which every failover increases.</param>
-/// <param name="IsPromoting">Whether a replica may already be promoted, although the address is the old one.</param>
+/// <param name="IsPromoting">
+/// Whether a replica may already be promoted, although Sentinel still reports the old primary's address.
+/// </param>
 internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromoting)
 {
     /// <summary>Queries a Sentinel. Returns null if it does not know the service or the query fails.</summary>
@@ -15,7 +17,8 @@ internal sealed record SentinelReport(EndPoint Primary, long Epoch, bool IsPromo
     {
         try
         {
-            // The state is read first, so that the address is at least as new as the epoch.
+            // SENTINEL MASTER is sent first, so that the primary's address is at least as new as the configuration
+            // epoch.
             var reading = ReadStateAsync(sentinel, service);
             var address = sentinel.SentinelGetMasterAddressByNameAsync(service);
             await Task.WhenAll(reading, address);

@@ -3,8 +3,9 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Decides when a queued candidate next tries to acquire the lease. Responses and messages arrive on two connections
-/// and several threads, so each is applied atomically. Otherwise an earlier response could undo a later message.
+/// Decides when a queued candidate next tries to acquire the lease. Script responses and pub/sub messages arrive on two
+/// connections and several threads, so each is applied atomically. Otherwise an earlier response could undo a later
+/// message.
 /// </summary>
 internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
 {
@@ -14,7 +15,7 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
     private readonly LeaseStateCache _cache = new(clock);
     private readonly string _candidateId = candidacy.Id.ToString();
 
-    // The first attempt is always immediate, because it adds the candidate to the queue.
+    // The first attempt to acquire the lease is always immediate, because it adds the candidate to the queue.
     private bool _isDueNow = true;
     private Rejection _rejection;
     private int _rank;
@@ -31,7 +32,9 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
         /// <summary>The lease was free, but the server may have lost its data.</summary>
         Free,
 
-        /// <summary>The lease was reserved for this candidate, or held by its orphaned term.</summary>
+        /// <summary>
+        /// The lease was reserved for this candidate, or held by its own term whose grant response was lost.
+        /// </summary>
         Own,
     }
 
@@ -58,7 +61,7 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
     private TimeSpan Slot =>
         TimeSpan.FromMilliseconds(Math.Clamp(candidacy.LeaseDuration.TotalMilliseconds / 50, 2, 5));
 
-    /// <summary>Starts an attempt, which consumes the notifications received so far.</summary>
+    /// <summary>Starts an attempt to acquire the lease, which consumes the notifications received so far.</summary>
     /// <returns>
     /// The tokens of the terms that another node may still trust, and the token of this candidate's orphaned term (one
     /// whose grant it never received), or 0. Only the server knows which of the terms it has forgotten, so a denied
@@ -76,8 +79,8 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
     }
 
     /// <summary>
-    /// Makes the next attempt immediate, because the lease is reserved for this candidate or messages may have been
-    /// missed.
+    /// Makes the next attempt to acquire the lease immediate, because the lease is reserved for this candidate or
+    /// pub/sub messages may have been missed.
     /// </summary>
     public void ScheduleNow()
     {
@@ -88,7 +91,9 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
     /// <summary>Records an attempt that did not acquire the lease.</summary>
     /// <param name="state">The state of the lease in the response.</param>
     /// <param name="requestedAt">When the request was sent.</param>
-    /// <param name="orphan">The orphaned token that the request named.</param>
+    /// <param name="orphan">
+    /// The fencing token that the request named as this candidate's term whose grant response was lost, or 0.
+    /// </param>
     /// <param name="rank">The number of waiters ahead of this candidate.</param>
     public void OnRejected(LeaseState state, long requestedAt, long orphan, int rank)
     {
@@ -106,19 +111,22 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
         }
     }
 
-    /// <summary>Applies a published state. Returns true if the waiter must wake up to recompute its due time.</summary>
+    /// <summary>
+    /// Applies a published lease state. Returns true if the waiter must wake up to reschedule its next attempt.
+    /// </summary>
     public bool OnMessage(LeaseState state)
     {
         lock (this)
         {
-            // A renewal only postpones the due time, which the waiter rechecks periodically anyway.
+            // A renewal only postpones the next attempt to acquire the lease, whose time the waiter rechecks
+            // periodically anyway.
             return TryApply(state, long.MinValue, Rejection.None) && (state.Status != LeaseStatus.Held || _isDueNow);
         }
     }
 
     private bool TryApply(LeaseState state, long requestedAt, Rejection rejection)
     {
-        // A rejection that is older than the latest message no longer applies.
+        // A rejected acquisition that is older than the latest published lease state no longer applies.
         if (!_cache.TryUpdate(state, requestedAt))
             return false;
         _rejection = rejection;
@@ -131,8 +139,8 @@ internal sealed class AcquireSchedule(TimeProvider clock, Candidacy candidacy)
             // orphaned term.
             if (state.Status == LeaseStatus.Held)
                 _orphan = state.Token;
-            // Try immediately, unless that was just denied. In that case, wait for the term that another node may still
-            // trust to expire.
+            // Try to acquire the lease immediately, unless that was just denied. In that case, wait until the term that
+            // another node may still trust has expired.
             _isDueNow |= rejection != Rejection.Own;
         }
 

@@ -14,8 +14,8 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Le
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// The time that a leader has to notice that its connection closed. Only a second poll that finds it closed
-    /// triggers the failover.
+    /// The time that a leader has to notice that its dedicated connection closed. Only a second poll that finds the
+    /// connection closed triggers the failover.
     /// </summary>
     private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(50);
 
@@ -27,7 +27,10 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Le
     private bool _isFailoverDeclined;
     private bool _hasReportedError;
 
-    /// <summary>Never disposed, because it may be canceled just as a response arrives.</summary>
+    /// <summary>
+    /// Stops the polling of the leader's connection. Never disposed, because it may be canceled just as a response
+    /// arrives.
+    /// </summary>
     private CancellationTokenSource Stopping { get; } = new();
 
     public void Start() => _ = RunAsync(Stopping.Token);
@@ -74,7 +77,8 @@ internal sealed class LeaderWatch(RedisCalls calls, Candidacy candidacy, Func<Le
         }
         catch (StoreUnavailableException error)
         {
-            // A failed poll observed nothing, so the connection must again be seen closed twice.
+            // A failed poll observed nothing, so the leader's connection must again be seen closed twice before a
+            // failover.
             _closed = false;
             if (!_hasReportedError)
                 candidacy.CannotReplace(error.Message);

@@ -5,9 +5,9 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// A candidate's wait for the lease in Redis. The first attempt adds it to the queue, and messages then report a
-/// reservation for it or the lease's new expiry. It tries again only when it is notified, when the last reported expiry
-/// passes, or when its connection is restored.
+/// A candidate's wait for the lease in Redis. The first attempt adds the candidate to the queue, and pub/sub messages
+/// then report that the lease is reserved for it or has a new expiry. The candidate tries again only when it is
+/// notified, when the last reported expiry passes, or when its connection is restored.
 /// </summary>
 internal sealed class RedisQueueEntry(
     RedisCalls calls, TimeProvider clock, ReplicaConfirmation? confirmation, Candidacy candidacy)
@@ -21,7 +21,8 @@ internal sealed class RedisQueueEntry(
     private bool _wasLate;
 
     /// <summary>
-    /// Resumes the waiter inline, so the thread that receives the reservation sends the acquire request.
+    /// Resumes the waiter inline, so the thread that learns that the lease is reserved for it also sends the acquire
+    /// request.
     /// </summary>
     public WakeSignal Wake { get; } = new(clock, candidacy.LeaseDuration / 10, runsInline: true);
 
@@ -80,8 +81,8 @@ internal sealed class RedisQueueEntry(
             return null;
         }
 
-        // The second field is the server time in a rejection, and the token in a grant. A token is never below the
-        // server time.
+        // The second response field is the server time in a rejection, and the fencing token in a grant. A fencing
+        // token is never below the server time.
         calls.ServerClock.Update(long.Parse(response[1], CultureInfo.InvariantCulture), sentAt);
         if (GrantedTerm(response) is { } term)
         {
@@ -104,16 +105,16 @@ internal sealed class RedisQueueEntry(
     }
 
     /// <summary>
-    /// Does nothing. The attempt at the last known expiry fails and reports the error, unless the connection is
-    /// restored first.
+    /// Does nothing when the connection is lost. The attempt to acquire the lease at its last known expiry fails and
+    /// reports the error, unless the connection is restored first.
     /// </summary>
     public void OnConnectionLost()
     {
     }
 
     /// <summary>
-    /// Retries immediately, because messages may have been missed and a release may have dropped this candidate as
-    /// dead.
+    /// Tries to acquire the lease immediately after a reconnect, because pub/sub messages may have been missed and a
+    /// release may have dropped this candidate from the queue as dead.
     /// </summary>
     public void OnConnectionRestored()
     {
@@ -147,7 +148,8 @@ internal sealed class RedisQueueEntry(
     }
 
     /// <summary>
-    /// Waits for the replicas. An unconfirmed term is released, so that it does not block others for a lease duration.
+    /// Waits for the replicas to confirm a new term. An unconfirmed term is released, so that it does not block other
+    /// candidates for a lease duration.
     /// </summary>
     private async ValueTask ConfirmAsync(Term term, string replicationId, CancellationToken cancellationToken)
     {
@@ -203,8 +205,8 @@ internal sealed class RedisQueueEntry(
         }
         catch (StoreUnavailableException)
         {
-            // The candidate unsubscribes from its channel, so no reservation is wasted on it. A lease that it still
-            // holds expires.
+            // The cleanup is optional: the candidate unsubscribes from its channel, so the lease is not reserved for
+            // it, and a lease that it still holds expires.
         }
     }
 }

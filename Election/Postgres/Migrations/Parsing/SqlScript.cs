@@ -3,9 +3,9 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Jobs;
 
 /// <summary>A SQL file that has been checked and is ready to apply.</summary>
-/// <param name="Migration">The file.</param>
+/// <param name="Migration">The migration file's name and text.</param>
 /// <param name="Statements">The statements to send.</param>
-/// <param name="IsTransactional">False if the file has the <see cref="Marker"/>.</param>
+/// <param name="IsTransactional">False if the file has the no-transaction <see cref="Marker"/>.</param>
 internal sealed partial record SqlScript(
     SqlMigration Migration, IReadOnlyList<SqlStatement> Statements, bool IsTransactional)
 {
@@ -14,7 +14,7 @@ internal sealed partial record SqlScript(
     public const string MarkerAdvice = $"To run the file outside a transaction, make '{Marker}' its first line";
 
     /// <exception cref="InvalidOperationException">
-    /// The file cannot be applied as written. The message names the file.
+    /// The migration file cannot be applied as written. The message names the file.
     /// </exception>
     public static SqlScript Parse(SqlMigration migration)
     {
@@ -64,7 +64,7 @@ internal sealed partial record SqlScript(
         || statement.Is("VACUUM") || statement.Is("ALTER SYSTEM") || statement.Is("CREATE DATABASE")
         || statement.Is("DROP DATABASE");
 
-    /// <summary>Matches the marker anywhere among the comment lines at the top of the file.</summary>
+    /// <summary>Matches the no-transaction marker anywhere among the comment lines at the top of a SQL file.</summary>
     [GeneratedRegex(
         @"\A\uFEFF?\s*(--[^\n]*\n\s*)*--[ \t]*aspire-election:[ \t]*no-transaction\b",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

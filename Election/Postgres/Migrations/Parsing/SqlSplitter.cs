@@ -97,7 +97,7 @@ internal sealed partial class SqlSplitter
             return;
         }
 
-        // After a dot, and after AS, a keyword is a name.
+        // A word inside parentheses, after a dot or after AS is not treated as a SQL keyword.
         if (_parentheses > 0 || (start > 0 && _sql[start - 1] == '.'))
             return;
         if ((word == "ATOMIC" && _previousWord == "BEGIN") || (_blocks > 0 && word == "CASE" && _previousWord != "AS"))
