@@ -15,8 +15,8 @@ internal sealed class EarlyStop : IHostedService, IDisposable
     ];
 
     /// <summary>
-    /// Unregisters the handlers. The host handles signals from now on and resigns before it stops; elections start only
-    /// after all hosted services have started.
+    /// Unregisters the early stop-signal handlers. The host handles signals from now on and resigns before it stops;
+    /// elections start only after all hosted services have started.
     /// </summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {

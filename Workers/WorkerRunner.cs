@@ -13,7 +13,7 @@ internal static class WorkerRunner
     /// <summary>The exit code if settings are invalid. Each error is written to standard error.</summary>
     public const int InvalidSettingsExitCode = 2;
 
-    // Disposal flushes telemetry. An unresponsive telemetry endpoint must not keep the process alive.
+    // Disposing the host flushes telemetry. An unresponsive telemetry endpoint must not keep the process alive.
     private static readonly TimeSpan DisposeTimeout = TimeSpan.FromSeconds(1);
 
     public static async Task<int> RunUntilShutdownAsync(this WebApplication app, WorkerSettings settings)

@@ -21,8 +21,8 @@ public static class EtcdElectionExtensions
     {
         ArgumentNullException.ThrowIfNull(election);
         ArgumentNullException.ThrowIfNull(connectionString);
-        // Names of connection strings do not contain these characters, so this is an address, although possibly an
-        // invalid one.
+        // Names of connection strings do not contain the characters :/;=, so the argument is an etcd address, although
+        // possibly an invalid one.
         if (connectionString.AsSpan().ContainsAny(":/;=,"))
             return election.UseEtcd(EtcdOptions.Parse(connectionString).WithPrefix(keyPrefix));
         return election.UseStore(services => new EtcdStore(

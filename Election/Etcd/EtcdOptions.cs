@@ -35,7 +35,7 @@ public sealed class EtcdOptions
     /// </summary>
     public string? CertificateFile { get; init; }
 
-    /// <summary>A PEM file with the client certificate's key. Default: <see cref="CertificateFile"/>.</summary>
+    /// <summary>A PEM file with the client certificate's private key. Default: <see cref="CertificateFile"/>.</summary>
     public string? KeyFile { get; init; }
 
     /// <summary>
@@ -108,7 +108,9 @@ public sealed class EtcdOptions
         };
     }
 
-    /// <summary>The addresses, without credentials: <c>127.0.0.1:2379, 127.0.0.1:2389</c>.</summary>
+    /// <summary>
+    /// Returns the etcd endpoints without credentials, such as <c>127.0.0.1:2379, 127.0.0.1:2389</c>.
+    /// </summary>
     public override string ToString() => string.Join(", ", Endpoints.Select(e => e.Authority));
 
     private static bool IsKnown(string name) =>

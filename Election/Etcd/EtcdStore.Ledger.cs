@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <content>The ledger: one key per value and one per log. Each write checks the fence in the same
-/// transaction.</content>
+/// <content>The ledger: one etcd key per value and one per log. Each write checks the fence (the newest term that may
+/// write) in the same transaction.</content>
 public sealed partial class EtcdStore
 {
-    /// <summary>An attempt only fails if a concurrent write changed the fence or the target key.</summary>
+    /// <summary>A ledger write is only retried if a concurrent write changed the fence key or the target key.</summary>
     private const int MaxWriteAttempts = 100;
 
     /// <inheritdoc/>
@@ -51,7 +51,8 @@ public sealed partial class EtcdStore
     }
 
     /// <summary>
-    /// Writes a value that is computed from the current one, unless a newer term has fenced this term off.
+    /// Writes a ledger value that is computed from the key's current value, unless a newer term has fenced this term
+    /// off.
     /// </summary>
     private async ValueTask WriteAsync(
         Term term, string target, Func<string?, string> value, bool isIdempotent, CancellationToken cancellationToken)
@@ -71,7 +72,7 @@ public sealed partial class EtcdStore
                 throw new StaleTermException(term);
             var write = new Txn()
                 .IfModified(fenceKey, fence.Modified)
-                // A write that hung on one member and was retried on another can still arrive after later writes.
+                // A write that hung on one etcd member and was retried on another can still arrive after later writes.
                 .IfModified(target, previous.Modified)
                 .Then(Txn.Put(target, value(previous.Value)))
                 .Else(Txn.Get(fenceKey), Txn.Get(target));

@@ -19,7 +19,7 @@ public sealed partial class EtcdStore
         var key = EtcdKeys.Member(self.Election, self.Id);
         if (!_joined.TryGetValue((self.Election, self.Id), out var joined))
         {
-            // Another client of this incarnation may have joined before.
+            // Another store instance may already have registered this incarnation as a member, so keep its join time.
             var before = await _client.ExecuteAsync(Txn.Of(Txn.Get(key)), cancellationToken);
             joined =
                 _joined[(self.Election, self.Id)] = Parse(self.Election, before.KeyOf(0))?.Joined ?? _client.Time.Now;
@@ -72,7 +72,8 @@ public sealed partial class EtcdStore
         await ListAsync(election, cancellationToken);
         foreach (var (key, modified) in GetUnresponsiveMembers(election).GetStale(nodeTimeout))
         {
-            // The member may have sent a heartbeat in the meantime.
+            // Delete the member's key only if it is unchanged, because the member may have sent a heartbeat since it
+            // was found stale.
             var removal = new Txn().IfModified(key, modified).Then(Txn.Delete(key));
             if ((await _client.ExecuteAsync(removal, cancellationToken)).Content.Succeeded)
                 removed++;

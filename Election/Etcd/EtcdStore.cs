@@ -103,7 +103,7 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
             return;
         }
 
-        // The term belongs to another process that has exited. Release it as its holder would have.
+        // The term to release belongs to another process, which has exited. Release the term as its holder would have.
         var response = await _client.ExecuteAsync(Txn.Of(Txn.Get(EtcdKeys.Term(term.Election))), cancellationToken);
         if (TermRecord.Parse(response.KeyOf(0).Value) is { Released: false } record &&
             record.Holder == term.Candidate && record.Token == term.Token)

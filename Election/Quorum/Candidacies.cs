@@ -13,7 +13,10 @@ internal sealed class WaitingCandidacy(Candidacy candidacy)
     /// <summary>Whether the candidacy was granted, canceled or failed, and so no longer campaigns.</summary>
     public bool IsCompleted => Granted.Task.IsCompleted;
 
-    /// <summary>The bid submitted to Raft for this candidacy; null until it first campaigns.</summary>
+    /// <summary>
+    /// The bid (priority, lease duration and identity) submitted to Raft for this candidacy; null until it first
+    /// campaigns.
+    /// </summary>
     public Bid? Bid { get; set; }
 }
 

@@ -3,7 +3,7 @@ using AspireElection.Stores.Quorum.StateMachine;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <content>Posts calls to the Raft loop and completes the pending ones.</content>
+/// <content>Posts calls to the Raft loop and completes the pending calls.</content>
 internal sealed partial class Group
 {
     /// <summary>The next timestamp at which unconfirmed reads are retried or the published lease expires.</summary>
@@ -17,7 +17,7 @@ internal sealed partial class Group
             ExtendLease(round.Term, round.SentAt + round.LeaseDuration);
         if (_renewals.Remove(round.Round, out var renewal))
             renewal.TrySetResult(RenewAnswer.Renewed);
-        // A round later than the one started for these reads confirms them too.
+        // A heartbeat round later than the one started for the pending ledger reads confirms those reads too.
         if (_reads.Count == 0 || round.Round < _readRound)
             return;
         foreach (var read in _reads)
@@ -38,7 +38,8 @@ internal sealed partial class Group
         foreach (var renewal in _renewals.Values)
             renewal.TrySetResult(RenewAnswer.Lost);
         _renewals.Clear();
-        // The outcome is unknown however the term ended: the next leader may still commit entries already sent.
+        // The outcome of pending ledger writes is unknown however the term ended: the next leader may still commit log
+        // entries already sent.
         foreach (var (_, response) in _proposals.Values)
             response.TrySetResult(LedgerResponse.Unknown);
         _proposals.Clear();

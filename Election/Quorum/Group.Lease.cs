@@ -25,7 +25,7 @@ internal sealed partial class Group
         }
         catch (OperationCanceledException)
         {
-            // Wake the loop so that it selects another candidacy.
+            // Wake the Raft loop so that it selects another candidacy.
             TryPost(static () => { }, static _ => { });
             throw;
         }

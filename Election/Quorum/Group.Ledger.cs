@@ -7,14 +7,18 @@ namespace AspireElection.Stores.Quorum;
 /// leader.</content>
 internal sealed partial class Group
 {
-    /// <summary>How long reads wait for a confirmation before another heartbeat round is sent.</summary>
+    /// <summary>
+    /// How long ledger reads wait for a majority to confirm the leader before another heartbeat round is sent.
+    /// </summary>
     private static readonly TimeSpan ReadRetryInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<long, (long Term, TaskCompletionSource<LedgerResponse> Response)> _proposals = [];
     private List<PendingRead> _reads = [];
     private List<PendingRead> _nextReads = [];
 
-    /// <summary>The first heartbeat round started for <see cref="_reads"/>.</summary>
+    /// <summary>
+    /// The first heartbeat round started to confirm the pending ledger reads in <see cref="_reads"/>.
+    /// </summary>
     private long _readRound;
     private TimeSpan _readRoundAt;
 
@@ -45,8 +49,8 @@ internal sealed partial class Group
         }, cancellationToken);
 
     /// <summary>
-    /// Reads once a majority has confirmed that this peer is the leader (ReadIndex). A follower redirects to the
-    /// leader.
+    /// Reads the ledger once a majority has confirmed that this peer is the leader (ReadIndex). A follower redirects to
+    /// the leader.
     /// </summary>
     public Task<LedgerResponse> ReadAsync(LedgerQuery query, CancellationToken cancellationToken) =>
         CallAsync<LedgerResponse>(response =>
@@ -98,7 +102,7 @@ internal sealed partial class Group
     }
 
     /// <summary>
-    /// Batches the queued reads into one heartbeat round, which starts after all of them were requested.
+    /// Batches the queued ledger reads into one heartbeat round, which starts after all of them were requested.
     /// </summary>
     private void StartReadRounds()
     {

@@ -16,7 +16,7 @@ namespace AspireElection.Stores.Quorum;
 /// </remarks>
 internal sealed partial class Group : IAsyncDisposable
 {
-    /// <summary>The maximum number of calls and messages queued for the loop.</summary>
+    /// <summary>The maximum number of calls and messages queued for the Raft loop.</summary>
     private const int MaxQueuedWork = 4096;
 
     /// <summary>
@@ -115,7 +115,7 @@ internal sealed partial class Group : IAsyncDisposable
             }
             catch (Exception failure)
             {
-                // Catch every exception: if the loop exited silently, all callers would wait forever.
+                // Catch every exception: if the Raft loop exited silently, all callers would wait forever.
                 Fail(failure as StoreUnavailableException ?? new StoreUnavailableException(
                     failure is IOException or UnauthorizedAccessException
                         ? $"quorum: the log '{_path}' cannot be written: {failure.Message.ReplaceLineEndings(" ")}"
@@ -270,7 +270,8 @@ internal sealed partial class Group : IAsyncDisposable
 
     private void OnElected(Elected elected)
     {
-        // Winning clears the bid in Raft, so the next waiting candidacy must be submitted again.
+        // Winning an election clears the candidate's bid in Raft, so the next waiting candidacy must be submitted
+        // again.
         _currentBid = null;
         var holder = Holder.Parse(elected.Holder)!;
         if (_candidacies.Remove(holder) is { } waiting &&

@@ -24,7 +24,8 @@ internal sealed record LeaseView(long Term, Holder? Holder, TimeSpan Remaining, 
     });
 
     /// <summary>
-    /// Returns the more recent of two views: the later term, then the one that is released, then the later expiry.
+    /// Returns the more recent of two views of the lease: the later term, then the one that is released, then the later
+    /// expiry.
     /// </summary>
     public LeaseView Newer(LeaseView other) =>
         other.Term != Term ? other.Term > Term ? other : this

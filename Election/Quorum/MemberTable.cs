@@ -10,11 +10,12 @@ namespace AspireElection.Stores.Quorum;
 internal sealed class MemberTable(string election, TimeProvider clock)
 {
     /// <summary>
-    /// The maximum number of rows. More than this indicates an error, and further members are not listed.
+    /// The maximum number of rows in the member table. More than this indicates an error, and further members are not
+    /// listed.
     /// </summary>
     private const int MaxRows = 10_000;
 
-    /// <summary>How long a tombstone is kept. Every live peer has received it by then.</summary>
+    /// <summary>How long the tombstone of a departed member is kept. Every live peer has received it by then.</summary>
     private static readonly TimeSpan TombstoneRetention = TimeSpan.FromMinutes(10);
 
     /// <summary>
@@ -82,7 +83,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
         }
     }
 
-    /// <summary>Returns all rows, including tombstones that have not expired.</summary>
+    /// <summary>Returns all rows of the member table, including tombstones that have not expired.</summary>
     public IReadOnlyList<MemberRow> Rows()
     {
         lock (_gate)
@@ -106,7 +107,7 @@ internal sealed class MemberTable(string election, TimeProvider clock)
 
     public byte[] ToBytes() => Bytes.Write(w => w.WriteList(Rows(), row => row.Write(w)));
 
-    /// <summary>Merges a table received from another peer. Returns false if the bytes are malformed.</summary>
+    /// <summary>Merges a member table received from another peer. Returns false if the bytes are malformed.</summary>
     public bool TryMerge(byte[] bytes)
     {
         if (Bytes.TryRead(bytes, r => r.ReadList(() => MemberRow.Read(r, election))) is not { } rows)

@@ -67,7 +67,7 @@ public sealed class QuorumClient : IAsyncDisposable
                 view = view.Newer(other);
                 return true;
             }, cancellationToken);
-            // Report a renewal, but not a lease that is merely running down.
+            // Report a renewal, but not a lease whose remaining time is merely decreasing.
             if (previous is null || view.Term != previous.Term || view.Released != previous.Released ||
                 view.Remaining > previous.Remaining - PollInterval / 2 ||
                 view.Remaining == TimeSpan.Zero != (previous.Remaining == TimeSpan.Zero))

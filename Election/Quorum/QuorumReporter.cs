@@ -21,7 +21,7 @@ internal sealed class QuorumReporter(
     /// <summary>The total number of refused connections.</summary>
     public long Refusals => Interlocked.Read(ref _refused);
 
-    /// <summary>Reports that an observation was dropped because an observer is too slow.</summary>
+    /// <summary>Reports that a lease update was dropped because an observer is too slow.</summary>
     public void SightingDropped(string election) => dropped?.Invoke(election);
 
     /// <summary>Reports how many voters were recently reachable, including this peer.</summary>

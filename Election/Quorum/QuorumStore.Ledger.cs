@@ -12,7 +12,7 @@ public sealed partial class QuorumStore
     private const int MaxValueLength = 256 * 1024;
 
     /// <summary>
-    /// How long one call keeps trying to reach a leader, or a majority that can determine the result.
+    /// How long one ledger call keeps trying to reach a leader, or a majority that can determine the result.
     /// </summary>
     private static readonly TimeSpan LedgerTimeout = RequestTimeout.Max;
 
@@ -189,8 +189,8 @@ public sealed partial class QuorumStore
     }
 
     /// <summary>
-    /// Reads from the local group with a timeout, because a leader without a majority would not respond until its lease
-    /// expires.
+    /// Reads the ledger from this peer's Raft group with a timeout, because a leader without a majority would not
+    /// respond until its lease expires.
     /// </summary>
     private async Task<LedgerResponse> ReadLocalAsync(
         string election, LedgerQuery query, CancellationToken cancellationToken)

@@ -28,7 +28,7 @@ public sealed partial class QuorumStore
     public async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        // Fetch the other peers' rows first, because only a known member can be marked as having left.
+        // Fetch the other peers' member tables first, because only a known member can be marked as having left.
         await ExchangeAsync(election, cancellationToken);
         GetMembers(election).Leave(id);
         await ExchangeAsync(election, cancellationToken);

@@ -34,8 +34,8 @@ public sealed partial class QuorumStore
     }
 
     /// <summary>
-    /// Returns the election's group, or null if the name is invalid, the election limit is reached, or the store is
-    /// disposed.
+    /// Returns the election's Raft group, or null if the name is invalid, the election limit is reached, or the store
+    /// is disposed.
     /// </summary>
     private Group? TryGetGroup(string election)
     {
@@ -82,7 +82,7 @@ public sealed partial class QuorumStore
     private async Task<byte[]?> HandleRequestAsync(
         PeerMessage.Request request, bool isFromClient, CancellationToken cancellationToken)
     {
-        // A read-only client must not create groups, which count toward this peer's election limit.
+        // A read-only client must not create Raft groups, which count toward this peer's election limit.
         if (isFromClient && !IsKnownElection(request.Election))
             return CreateEmptyResponse(request);
         var group = GetGroup(request.Election);

@@ -46,7 +46,8 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     /// </summary>
     /// <param name="options">This peer's identity and the peer list.</param>
     /// <param name="clock">
-    /// Measures leases. Its wall-clock time keeps new terms above earlier ones and timestamps members.
+    /// The clock that measures leases. Its wall-clock time keeps new terms above earlier ones and timestamps member
+    /// heartbeats.
     /// </param>
     /// <param name="logger">The logger. By default nothing is logged.</param>
     /// <exception cref="ArgumentException">One or more options are invalid. The message lists all problems.</exception>

@@ -16,8 +16,8 @@ internal static class ListenUrls
         var port = given[SharedSettings.Port];
         if (urls is { Precedence: 2 } && port is { Precedence: 2 })
             problems.Add($"{port.Source} is '{port.Text}' together with {urls.Source}; specify only one of them");
-        // Among variables, the ASP.NET Core ones take precedence. Aspire and container images set them deliberately,
-        // whereas PORT may be inherited from the parent process.
+        // Among environment variables, the ASP.NET Core ones take precedence over PORT. Aspire and container images set
+        // them deliberately, whereas PORT may be inherited from the parent process.
         var selected =
             new[] { urls, given[SharedSettings.HttpPorts], port }.OfType<SettingValue>().MaxBy(v => v.Precedence);
         if (selected is null)
@@ -46,7 +46,8 @@ internal static class ListenUrls
     /// <summary>Configures the web server to listen only on the specified URLs.</summary>
     public static void Listen(this IWebHostBuilder host, string urls) => host
         .UseUrls(urls)
-        // These ports are either included in the URLs or overridden. Kestrel would log a warning about them.
+        // Clear ASPNETCORE_HTTP_PORTS, whose ports are either included in the URLs or overridden. Kestrel would log a
+        // warning about them.
         .UseSetting(WebHostDefaults.HttpPortsKey, "");
 
     private static string FromPort(SettingValue port, List<string> problems)

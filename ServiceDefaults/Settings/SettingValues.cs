@@ -2,13 +2,15 @@ namespace AspireElection.ServiceDefaults.Settings;
 
 /// <summary>The raw value of a setting and its source.</summary>
 /// <param name="Source">The flag or variable, spelled as the user supplied it.</param>
-/// <param name="Text">The raw value.</param>
+/// <param name="Text">The setting's unparsed value.</param>
 /// <param name="Precedence">
 /// The precedence of the source: 2 for a flag, 1 for the environment, 0 for appsettings.json.
 /// </param>
 internal sealed record SettingValue(string Source, string Text, int Precedence)
 {
-    /// <summary>Omits the value, which may be a secret. The generated record method would print it.</summary>
+    /// <summary>
+    /// Omits the setting's value, which may be a secret and which the record's generated ToString would print.
+    /// </summary>
     public override string ToString() => Source;
 }
 
@@ -90,8 +92,8 @@ internal sealed class SettingValues
     }
 
     /// <summary>
-    /// Formats the repeated value for an error message, unless it is a secret or may contain one, such as a URL with
-    /// credentials.
+    /// Formats the second value of a flag that was specified twice, for an error message, unless it is a secret or may
+    /// contain one, such as a URL with credentials.
     /// </summary>
     private static string DescribeRepeatedValue(Setting setting, string? value) =>
         value is null || setting.IsSecret || value.Contains('@', StringComparison.Ordinal)

@@ -54,7 +54,7 @@ internal sealed class ConnectionStrings(
         {
             if (text is not null && ConfigurationOptions.Parse(text).EndPoints.Count > 0)
             {
-                // By default the client fails permanently if the server is unavailable at startup.
+                // By default the Redis client fails permanently if the server is unavailable at startup.
                 return text.Contains("abortConnect", StringComparison.OrdinalIgnoreCase)
                     ? text
                     : text + ",abortConnect=false";
@@ -67,7 +67,7 @@ internal sealed class ConnectionStrings(
         }
         catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException)
         {
-            // The client's error message may contain the password, so the generic message below is used instead.
+            // The Redis client's error message may contain the password, so a generic message is reported instead.
         }
 
         problems.Add(
@@ -84,8 +84,8 @@ internal sealed class ConnectionStrings(
     }
 
     /// <summary>
-    /// Returns whether the text is safe to print: it must be a parameter name, and not the tail of a password that
-    /// contains the separator.
+    /// Returns whether text from a connection string is safe to print: it must be a parameter name, and not the tail of
+    /// a password that contains the parameter separator.
     /// </summary>
     private static bool IsSafeToPrint(string? name, string[] parts) =>
         name is not null && name.All(char.IsAsciiLetter)

@@ -44,8 +44,8 @@ internal static partial class DatabaseUrl
     };
 
     /// <summary>
-    /// Parameters that are accepted and ignored. The store derives the keep-alive settings of each session from the
-    /// lease duration, and it detects a connection pooler itself.
+    /// Database URL parameters that are accepted and ignored. The PostgreSQL store derives the keep-alive settings of
+    /// each session from the lease duration, and it detects a connection pooler itself.
     /// </summary>
     private static readonly HashSet<string> IgnoredKeywords = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -56,7 +56,7 @@ internal static partial class DatabaseUrl
     /// <summary>
     /// Returns the Npgsql connection string, or null if the text is not valid in any supported format.
     /// </summary>
-    /// <param name="text">The configured value.</param>
+    /// <param name="text">The configured PostgreSQL URI, libpq keyword string or Npgsql connection string.</param>
     /// <param name="unknown">The name of the unknown parameter that caused the failure, if it is safe to print.</param>
     public static string? Parse(string text, out string? unknown)
     {
@@ -74,7 +74,7 @@ internal static partial class DatabaseUrl
         catch (Exception exception)
             when (exception is ArgumentException or FormatException or OverflowException or InvalidCastException)
         {
-            // The client's error message may contain the password, so the caller reports the accepted formats instead.
+            // Npgsql's error message may contain the password, so the caller reports the accepted formats instead.
             return null;
         }
     }
@@ -101,7 +101,8 @@ internal static partial class DatabaseUrl
         {
             var parts = pair.Split('=', 2);
             var name = Decode(parts[0]);
-            // If an @ follows, the question mark was part of an unescaped password, which must not be printed.
+            // If an @ follows in the URI's query, the question mark was part of an unescaped password, which must not
+            // be printed.
             if (!IsKnown(name) && parts.Length == 2 && !query.Contains('@', StringComparison.Ordinal) &&
                 ParameterNamePattern().IsMatch(name))
                 throw new UnknownParameterException(name);
@@ -134,7 +135,7 @@ internal static partial class DatabaseUrl
     /// </summary>
     private static NpgsqlConnectionStringBuilder? ParseKeywords(string text)
     {
-        // "Host=a;Username=b" is an Npgsql connection string, but would parse here as a single pair.
+        // "Host=a;Username=b" is an Npgsql connection string, but would parse here as a single libpq key=value pair.
         if (NpgsqlPattern().IsMatch(QuotedPattern().Replace(text, string.Empty)))
             return null;
         var rest = text.Trim();

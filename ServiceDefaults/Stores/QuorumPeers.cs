@@ -18,7 +18,7 @@ internal sealed record QuorumPeers(
     public IReadOnlyDictionary<string, Uri> Addresses =>
         Peers.ToDictionary(p => p.Key, p => p.Value, StringComparer.Ordinal);
 
-    /// <summary>Omits the cluster key, which the generated record method would print.</summary>
+    /// <summary>Omits the secret cluster key, which the record's generated ToString would print.</summary>
     public override string ToString() => string.Join(", ", Ids);
 
     /// <summary>

@@ -13,7 +13,7 @@ internal static class RedisUrl
     /// </summary>
     public static bool IsUrl(string text) => text.Split(',')[0].Contains("://", StringComparison.Ordinal);
 
-    /// <summary>Returns the configuration string, or null if the URL is invalid.</summary>
+    /// <summary>Returns the StackExchange.Redis configuration string, or null if the Redis URL is invalid.</summary>
     public static string? Parse(string text)
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("redis" or "rediss") ||

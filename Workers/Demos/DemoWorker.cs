@@ -104,7 +104,7 @@ internal sealed class DemoWorker : IDisposable
         if (!_process.HasExited)
         {
             _process.Kill();
-            // The folder is deleted next, so the worker must no longer be writing to it.
+            // The demo's folder is deleted next, so the worker must no longer be writing to it.
             _process.WaitForExit(s_killTimeout);
         }
 

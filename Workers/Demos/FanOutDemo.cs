@@ -17,12 +17,13 @@ internal static class FanOutDemo
     private static readonly TimeSpan StepDelay = TimeSpan.FromSeconds(2.2);
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(15);
 
-    // This gives followers on a busy machine enough time to acknowledge a heartbeat.
+    // This delay gives followers on a busy machine enough time to acknowledge a heartbeat.
     private static readonly TimeSpan AcknowledgementDelay = TimeSpan.FromMilliseconds(50);
 
     public static async Task<int> RunAsync(DemoScreen screen, TimeProvider clock, CancellationToken stopping)
     {
-        // All nodes share one fan-out and one store. Each listener buffers up to four announcements.
+        // All nodes share one store and one channel for leader announcements. Each listener buffers up to four
+        // announcements.
         var announcements = new Announcements(Election, capacity: 4);
         await using var store = new InProcessStore(clock);
         var nodes =
@@ -50,7 +51,7 @@ internal static class FanOutDemo
                 $"The leader {second.Candidate.Id.NodeId} becomes unresponsive: its renewals fail, " +
                 "and its heartbeats stop.");
             // A paused leader would release its lease when its trust window ends, before the followers had missed
-            // heartbeats for long. A cut prevents the release.
+            // heartbeats for long. Cutting the leader off from the store prevents the release.
             second.Drill.Cut(LeaseDuration * 3);
             start = clock.GetTimestamp();
             await WaitUntilAsync(

@@ -12,7 +12,7 @@ internal static class FileDemo
     private static readonly TimeSpan StepDelay = TimeSpan.FromSeconds(3.2);
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    // This is longer than a worker needs to resign, deregister and exit.
+    // This timeout is longer than a worker needs to resign, deregister and exit.
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(10);
 
     public static async Task<int> RunAsync(DemoScreen screen, CancellationToken stopping)
@@ -26,7 +26,7 @@ internal static class FileDemo
             for (var number = 1; number <= WorkerCount; number++)
                 workers.Add(DemoWorker.Start(number, folder.FullName, screen));
             await Task.WhenAll(workers.Select(w => w.LeaderKnown)).WaitAsync(WaitTimeout, stopping);
-            // Other workers may report the new leader before it prints its own event line.
+            // Other workers may report the new leader before that leader prints its own BECAME LEADER line.
             var leader = await (await Task.WhenAny(workers.Select(WhenLeaderAsync)).WaitAsync(WaitTimeout, stopping));
             await Task.Delay(StepDelay, stopping);
 

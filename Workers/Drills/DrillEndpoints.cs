@@ -23,7 +23,8 @@ internal static class DrillEndpoints
         commands.MapPost("/kill", (HttpContext http) => AdminEndpoints.WithCandidate(http, _ => Kill(http)));
         commands.MapPost("/eligible", MakeEligibleAsync);
 
-        // A quorum peer is part of the store, so a cut must also block its traffic with the other peers.
+        // A quorum peer is part of the store, so a failover test that cuts the node off from the store must also block
+        // its traffic with the other peers.
         if (app.Services.GetService<QuorumStore>() is { } peer)
         {
             var drill = app.Services.GetRequiredKeyedService<Drill>(settings.LockName);

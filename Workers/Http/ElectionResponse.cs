@@ -82,7 +82,8 @@ internal sealed record JobResponse(
 }
 
 /// <summary>
-/// Source-generated serialization. With reflection, a process's first response would exceed its latency target.
+/// Source-generated JSON serialization for the status endpoints. With reflection, a process's first response would
+/// exceed its latency target.
 /// </summary>
 [JsonSerializable(typeof(ElectionResponse[]))]
 [JsonSerializable(typeof(JobResponse[]))]

@@ -11,7 +11,7 @@ namespace AspireElection.Workers.Http;
 /// </summary>
 internal sealed class HttpWarmUp(IServer server)
 {
-    /// <summary>The warm-up only speeds up the first response, so it must not delay startup for long.</summary>
+    /// <summary>The HTTP warm-up only speeds up the first response, so it must not delay startup for long.</summary>
     private static readonly TimeSpan WarmUpTimeout = TimeSpan.FromSeconds(1);
 
     // Raw requests avoid HttpClient, which would need JIT compilation as well.

@@ -6,8 +6,8 @@ namespace AspireElection.Workers.Http;
 internal static class QuorumEndpoint
 {
     /// <summary>
-    /// The interval is long because each ping wakes the process. The accepting side only cleans up dead connections;
-    /// the connecting peer detects them and reconnects.
+    /// The WebSocket keep-alive interval is long because each ping wakes the process. The accepting side only cleans up
+    /// dead connections; the connecting peer detects them and reconnects.
     /// </summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(20);
 

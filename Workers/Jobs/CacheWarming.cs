@@ -17,7 +17,7 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
-    // The entries outlive a leader change, so that the cache stays warm during a failover.
+    // The cached products outlive a leader change, so that the cache stays warm during a failover.
     private static readonly TimeSpan TimeToLive = TimeSpan.FromMinutes(5);
 
     public string Name => "cache-warming";
@@ -26,13 +26,14 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
-        // The reason is the same whichever server is missing, because clients parse job states.
+        // The job reports the same skip reason whether PostgreSQL or Redis is missing, because clients parse job
+        // states.
         if (services.GetService<NpgsqlDataSource>() is not { } database || !HasRedis())
             return JobOutcome.Skipped("no database");
         var products = await ReadAsync(database, context.Term, stopping);
         if (products.Count == 0)
             return JobOutcome.Done;
-        // Creating the client blocks until it has connected, which must not delay resigning.
+        // Creating the Redis client blocks until it has connected, which must not delay resigning.
         var redis = await Task.Run(services.GetRequiredService<IConnectionMultiplexer>, stopping).WaitAsync(stopping);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         timeout.CancelAfter(Interval);
@@ -41,7 +42,8 @@ internal sealed class CacheWarming(IServiceProvider services) : ILeaderJob
     }
 
     /// <summary>
-    /// The braces are a Redis Cluster hash tag: all keys of a script must be in the same slot as the fencing key.
+    /// Returns a product's Redis key. The braces are a Redis Cluster hash tag: all keys of a script must be in the same
+    /// slot as the fencing key.
     /// </summary>
     public static string KeyOf(string election, long product) => $"election:{{{election}}}:product:{product}";
 

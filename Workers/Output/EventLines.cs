@@ -15,7 +15,8 @@ internal sealed class EventLines(
             lines.Write(text.LostLeadership(leadership.EndedAt ?? clock.GetUtcNow(), leadership.Token, reason));
         callbacks.NewLeader = leader =>
         {
-            // The leader has already printed BECAME LEADER. Another process with the same node ID is a different node.
+            // If this node is the new leader, it has already printed BECAME LEADER. Another process with the same node
+            // ID is a different node.
             var self = services.GetRequiredKeyedService<Candidate>(settings.LockName).Id;
             if (leader.Incarnation != self.Incarnation || leader.NodeId != self.NodeId)
                 lines.Write(text.NewLeader(clock.GetUtcNow(), leader));

@@ -19,8 +19,8 @@ internal static class OutputExtensions
         // A suspended terminal must not block threads that log.
         builder.Services.Configure<ConsoleLoggerOptions>(console =>
             console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
-        // The drain limit bounds the jobs. Other services get little extra time, so that the process exits before it is
-        // killed.
+        // The drain limit bounds how long leader jobs take to stop. Other services get little extra time, so that the
+        // process exits before it is killed.
         builder.Services.Configure<HostOptions>(host =>
             host.ShutdownTimeout = settings.Election.DrainLimit + TimeSpan.FromSeconds(0.5));
 

@@ -25,8 +25,8 @@ internal static class StandardStreams
     public static Stream OpenOutput() => IsClosed(Output) ? Stream.Null : Console.OpenStandardOutput();
 
     /// <summary>
-    /// An inherited descriptor cannot have the close-on-exec flag, so a descriptor that has it was opened by this
-    /// process.
+    /// Returns whether the parent process closed a standard stream. An inherited file descriptor cannot have the
+    /// close-on-exec flag, so a descriptor that has it was opened by this process.
     /// </summary>
     private static bool IsClosed(int descriptor)
     {

@@ -3,7 +3,9 @@ using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Output;
 
-/// <summary>Prints the worker's address, election and start line before any election event.</summary>
+/// <summary>
+/// Prints the worker's address, its election and the "Leader election started" line before any election event.
+/// </summary>
 internal sealed class StartupBanner(
     WorkerSettings settings,
     OwnAddress address,

@@ -18,8 +18,8 @@ internal static class PeerSlot
     private static readonly List<FileStream> LockFiles = [];
 
     /// <summary>
-    /// Returns the configured node ID, or else the machine name if it is a peer. Returns null if the process must claim
-    /// a free peer.
+    /// Returns the configured node ID, or else the machine name if it is a peer ID. Returns null if the process must
+    /// claim a quorum peer that no other process on this machine runs as.
     /// </summary>
     public static string? ResolveId(QuorumSettings quorum, SettingValue? given, List<string> problems)
     {
@@ -54,8 +54,8 @@ internal static class PeerSlot
     }
 
     /// <summary>
-    /// Claims the peer that has this node's ID, or else the first free peer on this machine. Adds an error to
-    /// <paramref name="problems"/> if none can be claimed.
+    /// Makes this process the quorum peer that has this node's ID, or else the first peer on this machine that no other
+    /// process has claimed. Adds an error to <paramref name="problems"/> if none can be claimed.
     /// </summary>
     public static void Claim(WorkerSettings settings, List<string> problems)
     {
@@ -66,7 +66,7 @@ internal static class PeerSlot
         try
         {
             Directory.CreateDirectory(quorum.DataDirectory);
-            // Retry, because the process that this one replaces may still be exiting.
+            // Retry the peer's lock file, because the process that this one replaces may still be exiting.
             for (var waited = TimeSpan.Zero;
                 waited < ClaimTimeout;
                 waited += RetryInterval, Thread.Sleep(RetryInterval))
@@ -95,7 +95,8 @@ internal static class PeerSlot
     }
 
     /// <summary>
-    /// Locks the slot of an explicitly configured peer, so that a process without a node ID cannot claim it.
+    /// Acquires the lock file of an explicitly configured quorum peer, so that a process without a node ID cannot claim
+    /// that peer.
     /// </summary>
     public static void Reserve(WorkerSettings settings)
     {
@@ -106,7 +107,7 @@ internal static class PeerSlot
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The store uses the same folder and reports the error.
+            // The quorum store uses the same data folder and reports the error.
         }
     }
 
@@ -119,7 +120,7 @@ internal static class PeerSlot
         }
         catch (IOException) when (File.Exists(path))
         {
-            // Another process has claimed this peer.
+            // Another process holds the lock file and runs as this quorum peer.
             return false;
         }
     }

@@ -45,8 +45,8 @@ internal sealed class SettingsReader
         var store = StoreChoice.Read(_values, SupportedStores, _problems);
         var quorum = QuorumSettings.Read(_values, store, _problems);
         var peer = quorum is null ? null : PeerSlot.ResolveId(quorum, _values[SettingsTable.NodeId], _problems);
-        // Find the setting that determined the URLs; the other may be set but overridden. ASPNETCORE_HTTP_PORTS is
-        // excluded, because a container image's default port must not override the peer list.
+        // Find which of --urls and --port determined the listen URLs; the other may be set but overridden.
+        // ASPNETCORE_HTTP_PORTS is excluded, because a container image's default port must not override the peer list.
         var given = new[] { _values[SharedSettings.Urls], _values[SharedSettings.Port] }
             .FirstOrDefault(value => value?.Source == urlsSource);
         var settings = new WorkerSettings
@@ -152,7 +152,7 @@ internal sealed class SettingsReader
             return null;
         if (given.Text.Length < MinSecretLength)
             _problems.Add($"{given.Source} has {given.Text.Length} characters; allowed: at least {MinSecretLength}");
-        // HTTP headers drop surrounding whitespace, so no client could send such a token.
+        // HTTP headers drop surrounding whitespace, so no client could send an admin token that has any.
         else if (given.Text != given.Text.Trim())
             _problems.Add($"{given.Source} has leading or trailing whitespace; remove it");
         return given.Text;

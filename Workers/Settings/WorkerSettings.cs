@@ -42,7 +42,10 @@ internal sealed class WorkerSettings
     /// <summary>The quorum settings, or null if another store is selected.</summary>
     public QuorumSettings? Quorum { get; init; }
 
-    /// <summary>Whether this process must claim a free quorum peer on this machine because it has no node ID.</summary>
+    /// <summary>
+    /// Whether this process has no node ID, and must therefore take the ID of a quorum peer on this machine that no
+    /// other process runs as.
+    /// </summary>
     public bool ClaimsPeer { get; init; }
 
     /// <summary>Whether the listen URLs were configured explicitly.</summary>

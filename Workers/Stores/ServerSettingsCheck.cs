@@ -3,12 +3,12 @@ using AspireElection.Workers.Settings;
 namespace AspireElection.Workers.Stores;
 
 /// <summary>
-/// Stops the worker if the server rejects its lease duration or denies a permission. These settings cannot be validated
-/// before startup, and the worker would otherwise campaign forever and report the error only in its log.
+/// Stops the worker if the store's server rejects its lease duration or denies a permission. These settings cannot be
+/// validated before startup, and the worker would otherwise campaign forever and report the error only in its log.
 /// </summary>
 /// <remarks>
-/// A worker that has been the leader keeps running. Its settings were accepted once, so the server's configuration
-/// has changed and may be changed back.
+/// A worker that has been the leader keeps running when the store's server rejects its settings. They were accepted
+/// once, so the server's configuration has changed and may be changed back.
 /// </remarks>
 internal sealed class ServerSettingsCheck(WorkerSettings settings, IHostApplicationLifetime lifetime)
 {

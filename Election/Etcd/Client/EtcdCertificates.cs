@@ -4,7 +4,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>The certificate files of a store. They are read for every new connection, to follow rotations.</summary>
+/// <summary>
+/// The TLS certificate files of an etcd store. They are read for every new connection, so that rotated certificates
+/// take effect.
+/// </summary>
 internal sealed class EtcdCertificates
 {
     private readonly ReloadingPem<X509ChainPolicy>? _trust;
@@ -27,15 +30,17 @@ internal sealed class EtcdCertificates
             throw new ArgumentException($"etcd {options}: {failure.Message}", nameof(options), failure);
     }
 
-    /// <summary>Why the latest read of the files failed, or null if it succeeded.</summary>
+    /// <summary>Why the latest read of the certificate files failed, or null if it succeeded.</summary>
     public IOException? LastFailure => _trust?.LastFailure ?? _client?.LastFailure;
 
-    /// <summary>Returns the settings for one handshake, from the latest valid contents of the files.</summary>
+    /// <summary>
+    /// Returns the settings for one TLS handshake, from the latest valid contents of the certificate files.
+    /// </summary>
     public SslClientAuthenticationOptions Load() => new()
     {
         CertificateChainPolicy = _trust?.Load().Clone(),
         ClientCertificateContext = _client?.Load(),
-        // A resumed session would keep the certificates of the handshake that created it.
+        // A resumed TLS session would keep the certificates of the handshake that created it.
         AllowTlsResume = false,
     };
 
@@ -45,7 +50,8 @@ internal sealed class EtcdCertificates
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
-            // Validates at the time of each handshake, not at the time when the policy was created.
+            // Validates certificates at the time of each TLS handshake, not at the time when the chain policy was
+            // created.
             VerificationTimeIgnored = true,
         };
         policy.CustomTrustStore.AddRange(ParseCertificates(pem));
@@ -57,7 +63,7 @@ internal sealed class EtcdCertificates
         var intermediates = ParseCertificates(certificatePem);
         intermediates.RemoveAt(0);
         using var ephemeral = X509Certificate2.CreateFromPem(certificatePem, keyPem);
-        // The TLS implementations of Windows and macOS reject a key that exists only in memory.
+        // The TLS implementations of Windows and macOS reject a private key that exists only in memory.
         var leaf = X509CertificateLoader.LoadPkcs12(ephemeral.Export(X509ContentType.Pkcs12), null);
         return SslStreamCertificateContext.Create(leaf, intermediates, offline: true);
     }
@@ -66,7 +72,8 @@ internal sealed class EtcdCertificates
     {
         var certificates = new X509Certificate2Collection();
         certificates.ImportFromPem(pem);
-        // The import skips an unterminated block, so a half-written chain would pass for a shorter one.
+        // ImportFromPem skips an unterminated PEM block, so a half-written certificate chain would pass for a shorter
+        // one.
         if (certificates.Count < pem.AsSpan().Count("-----BEGIN CERTIFICATE-----"))
             throw new CryptographicException("The file contains an incomplete PEM certificate.");
         if (certificates.Count == 0)

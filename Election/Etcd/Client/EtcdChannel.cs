@@ -2,7 +2,7 @@ using Grpc.Net.Client;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>A connection over HTTP/2.</summary>
+/// <summary>A connection to one etcd member over HTTP/2.</summary>
 internal sealed class EtcdChannel : EtcdConnection
 {
     private readonly HttpClient _http;
@@ -26,7 +26,7 @@ internal sealed class EtcdChannel : EtcdConnection
     private EtcdChannel(int member, HttpClient http, GrpcChannel channel)
         : base(member, channel.CreateCallInvoker()) => (_http, _channel) = (http, channel);
 
-    /// <summary>Reads the member's time from the Date header of a plain HTTP response.</summary>
+    /// <summary>Reads the etcd member's time from the Date header of a plain HTTP response.</summary>
     public override async Task<DateTimeOffset?> GetTimeAsync(TimeSpan timeout, TimeProvider clock)
     {
         using var timeoutSource = new CancellationTokenSource(timeout, clock);
@@ -57,8 +57,8 @@ internal sealed class EtcdChannel : EtcdConnection
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
-            // The election creates its own spans. Propagation would turn each keep-alive of a waiting candidate into a
-            // trace.
+            // The election creates its own spans. Propagating the trace context would turn each keep-alive of a waiting
+            // candidate into a trace.
             ActivityHeadersPropagator = null,
             ConnectTimeout = RequestTimeout.Max,
         };

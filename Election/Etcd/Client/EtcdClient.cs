@@ -48,7 +48,7 @@ internal sealed class EtcdClient : IDisposable
     public TimeProvider Clock => _clock;
 
     /// <summary>Executes a transaction.</summary>
-    /// <param name="transaction">The transaction.</param>
+    /// <param name="transaction">The etcd transaction to execute.</param>
     /// <param name="cancellationToken">Cancels the wait. The server may still apply the transaction.</param>
     /// <param name="timeout">
     /// The total timeout across all members. Defaults to <see cref="RequestTimeout.Max"/>.
@@ -69,10 +69,10 @@ internal sealed class EtcdClient : IDisposable
 
     /// <summary>Sends a request and returns its response.</summary>
     /// <param name="request">Sends the request over the given connection.</param>
-    /// <param name="timeout">The total timeout across all members.</param>
+    /// <param name="timeout">The total timeout across all etcd members.</param>
     /// <param name="cancellationToken">Cancels the wait. The server may still apply the request.</param>
     /// <param name="isIdempotent">Whether the request can be retried even if it may already have been applied.</param>
-    /// <param name="pinnedConnection">A connection to try once, or null for any member that responds.</param>
+    /// <param name="pinnedConnection">A connection to try once, or null to use any etcd member that responds.</param>
     public async ValueTask<EtcdResponse<T>> SendAsync<T>(
         Func<EtcdConnection, CallOptions, Task<T>> request,
         TimeSpan timeout,
@@ -81,7 +81,7 @@ internal sealed class EtcdClient : IDisposable
         EtcdConnection? pinnedConnection = null)
     {
         var deadline = _clock.After(timeout);
-        // If there are several members, one that hangs must leave time to try the next.
+        // If there are several etcd members, one that hangs must leave time to try the next.
         var attemptTimeout = _options.Endpoints.Count > 1 && pinnedConnection is null ? timeout / 2 : timeout;
         Exception?[]? failures = null;
         for (var attempt = 1; ; attempt++)
@@ -108,8 +108,8 @@ internal sealed class EtcdClient : IDisposable
                 // Another request may have found the connection broken and replaced it. This request can then be
                 // retried on the new connection.
                 wasReplaced = connection != Volatile.Read(ref _connection);
-                // Cancellation does not indicate a faulty member, unless the caller had already waited a long time: the
-                // caller's own timeout may be shorter than this one.
+                // Cancellation does not indicate a faulty etcd member, unless the caller had already waited a long
+                // time: the caller's own timeout may be shorter than the timeout of this attempt.
                 var isCanceled = cancellationToken.IsCancellationRequested;
                 var hasHung = timeoutSource.IsCancellationRequested ||
                     (isCanceled && _clock.GetElapsedTime(startedAt) >= attemptTimeout / 2);
@@ -120,7 +120,8 @@ internal sealed class EtcdClient : IDisposable
             }
 
             failures ??= new Exception?[_options.Endpoints.Count];
-            // The last attempt often has too little time left, and its timeout must not hide the server's message.
+            // The last attempt often has too little time left, and its timeout must not hide the error that the server
+            // returned earlier.
             if (failure is not TimeoutException || failures[connection.Member] is not { } earlier ||
                 !EtcdFailure.IsRefusal(earlier))
                 failures[connection.Member] = failure;
@@ -201,13 +202,15 @@ internal sealed class EtcdClient : IDisposable
         _session.Dispose();
     }
 
-    /// <summary>Returns true if a member responds, even with a rejection, or if this client is disposed.</summary>
+    /// <summary>
+    /// Returns true if an etcd member responds, even with a rejection, or if this client is disposed.
+    /// </summary>
     private async Task<bool> ProbeAsync()
     {
         try
         {
-            // Use the normal timeout. Timing out earlier would close the connection and abort renewals that a slow
-            // member is about to complete.
+            // The outage probe uses the normal request timeout. Timing out earlier would close the connection and abort
+            // renewals that a slow etcd member is about to complete.
             await ExecuteAsync(Txn.Of(Txn.Get(EtcdKeys.Terms)), CancellationToken.None, isIdempotent: false);
             return true;
         }
@@ -218,8 +221,8 @@ internal sealed class EtcdClient : IDisposable
     }
 
     /// <summary>
-    /// Switches to the next member and closes the old connection. Closing it also moves the other requests and watches,
-    /// because it may be half-open, in which case its watches would never end.
+    /// Switches to the next etcd member and closes the old connection, which makes its other requests and watches
+    /// switch too. The old connection may be half-open, in which case its watches would otherwise never end.
     /// </summary>
     private void SwitchToNextMember(EtcdConnection connection, bool isRefusal)
     {
@@ -232,8 +235,8 @@ internal sealed class EtcdClient : IDisposable
 
     private static async Task CloseAsync(EtcdConnection connection)
     {
-        // Dispose on another thread. It runs the continuations of watches inline, and this thread may be renewing a
-        // leader's lease.
+        // Dispose the connection on another thread. Disposal runs the continuations of watches inline, and this thread
+        // may be renewing a leader's lease.
         await Task.Yield();
         connection.Dispose();
     }

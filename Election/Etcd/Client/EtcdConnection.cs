@@ -3,8 +3,8 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>A connection to one member. It carries all requests and watches, and closing it ends them.</summary>
-/// <param name="member">The index of the endpoint.</param>
+/// <summary>A connection to one etcd member. It carries all requests and watches, and closing it ends them.</summary>
+/// <param name="member">The index of the etcd member in the configured endpoints.</param>
 /// <param name="invoker">Invokes the gRPC calls.</param>
 internal abstract class EtcdConnection(int member, CallInvoker invoker) : IDisposable
 {

@@ -15,7 +15,7 @@ internal sealed class EtcdErrors(EtcdOptions options, EtcdCertificates certifica
     /// <param name="timeout">How long the request was allowed to take.</param>
     public StoreUnavailableException Create(Exception?[] failures, Exception last, TimeSpan timeout)
     {
-        // Endpoints can fail for different reasons, and the last one is not necessarily the one to fix.
+        // Endpoints can fail for different reasons, and the last endpoint tried is not necessarily the one to fix.
         var parts = options.Endpoints.Zip(failures)
             .Where(pair => pair.Second is not null)
             .Select(pair => $"{pair.First.Authority} {Describe(pair.First, pair.Second!, timeout)}");
@@ -78,7 +78,9 @@ internal sealed class EtcdErrors(EtcdOptions options, EtcdCertificates certifica
             : $"{closed}; unless it was stopped, {ClientCertificateAdvice}";
     }
 
-    /// <summary>.NET exposes the reason for a failed handshake only as an enum name in its message.</summary>
+    /// <summary>
+    /// Describes a failed TLS handshake. .NET exposes the reason only as an enum name in the exception message.
+    /// </summary>
     private static string DescribeHandshake(Uri endpoint, string reason, string cause)
     {
         bool Has(string part) => reason.Contains(part, StringComparison.Ordinal);
@@ -140,8 +142,8 @@ internal sealed class EtcdErrors(EtcdOptions options, EtcdCertificates certifica
         UntrustedText.Line(message.ReplaceLineEndings(" ").TrimEnd('.', ' '), MaxQuoteLength);
 
     /// <summary>
-    /// A proxy can echo a request. etcd's own messages are constants, in which masking would reveal a password that
-    /// happens to be one of their words.
+    /// Masks the password in an error message, because a proxy can echo a request. etcd's own messages are left
+    /// unmasked: they are constants, so masking would reveal a password that happens to be one of their words.
     /// </summary>
     private string Mask(string message) =>
         options.Password is { Length: > 0 } password && !message.Contains("etcdserver: ", StringComparison.Ordinal)

@@ -2,7 +2,9 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>Classifies a failed request by its gRPC status code, to decide whether and where it is repeated.</summary>
+/// <summary>
+/// Classifies a failed request by its gRPC status code, to decide whether to retry it and on which etcd member.
+/// </summary>
 internal static class EtcdFailure
 {
     /// <summary>Whether an exception is a failure of the request, as opposed to a defect.</summary>
@@ -14,7 +16,9 @@ internal static class EtcdFailure
     public static bool IsRefusal(Exception exception) =>
         exception is RpcException { Status.DebugException: null, StatusCode: not StatusCode.Cancelled };
 
-    /// <summary>Whether another member may succeed, because this one is down, a learner or without a leader.</summary>
+    /// <summary>
+    /// Whether another etcd member may succeed, because the failed one is down, a learner or without a leader.
+    /// </summary>
     public static bool IsMemberSpecific(Exception exception) => exception is not RpcException
     {
         StatusCode: StatusCode.InvalidArgument or StatusCode.NotFound or StatusCode.AlreadyExists or
@@ -22,7 +26,9 @@ internal static class EtcdFailure
             StatusCode.ResourceExhausted
     };
 
-    /// <summary>Whether the same member may succeed shortly, for example after etcd has elected a leader.</summary>
+    /// <summary>
+    /// Whether a retry on the same etcd member may succeed shortly, for example after etcd has elected a leader.
+    /// </summary>
     public static bool IsTransient(Exception exception) =>
         IsRefusal(exception) && exception is RpcException { StatusCode: StatusCode.Unavailable };
 }

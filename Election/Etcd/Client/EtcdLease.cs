@@ -57,7 +57,7 @@ internal static class EtcdLease
     {
         var keepAliveTask = client.TryKeepAliveAsync(leaseId, timeout, cancellationToken);
         var executed = await client.ExecuteAsync(transaction, cancellationToken, timeout);
-        // A leader whose key is gone must step down now, not one round trip later.
+        // A leader whose etcd key has been deleted must step down now, not one round trip later.
         if (isHeld?.Invoke(executed) == false)
             return (executed, null);
         if (await keepAliveTask is { } concurrent && IsConcurrentKeepAliveValid(concurrent, executed))
@@ -120,7 +120,7 @@ internal static class EtcdLease
 
     /// <summary>
     /// Sends a keep-alive, and returns null if it fails. The concurrent transaction either reports the same error or
-    /// succeeds without it.
+    /// succeeds without the keep-alive.
     /// </summary>
     private static async Task<EtcdResponse<LeaseKeepAliveResponse>?> TryKeepAliveAsync(
         this EtcdClient client, long leaseId, TimeSpan timeout, CancellationToken cancellationToken)
@@ -159,8 +159,8 @@ internal static class EtcdLease
     };
 
     /// <summary>
-    /// etcd counts a canceled stream as a failed request, and ends a half-closed one with OK. The half-close must
-    /// follow the response, because etcd's gRPC proxy drops pending responses when it arrives.
+    /// Half-closes a keep-alive stream, because etcd counts a canceled stream as a failed request. The half-close must
+    /// follow the response, because it makes etcd's gRPC proxy drop pending responses.
     /// </summary>
     private static async Task CloseAsync(
         AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream, TimeProvider clock)
@@ -177,7 +177,7 @@ internal static class EtcdLease
             }
             catch (Exception)
             {
-                // The response is valid however the stream ends.
+                // The keep-alive response has already been received, and is valid however the stream ends.
             }
         }
     }

@@ -1,8 +1,8 @@
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// Recognizes the errors that share their gRPC status code with unrelated ones. These texts are part of etcd's API:
-/// its Go client also identifies errors by them.
+/// Recognizes etcd errors by their message if they share their gRPC status code with unrelated errors. The messages are
+/// part of etcd's API: its Go client also identifies errors by them.
 /// </summary>
 internal static class EtcdMessages
 {
@@ -13,7 +13,7 @@ internal static class EtcdMessages
     public static bool IsTooLarge(string? message) =>
         Has(message, "request is too large") || Has(message, "larger than");
 
-    /// <summary>Whether a request had no token, or one that is no longer valid.</summary>
+    /// <summary>Whether a request had no auth token, or one that is no longer valid.</summary>
     public static bool IsAboutCredentials(string? message) =>
         Has(message, "user name is empty") || Has(message, "invalid auth token") ||
         Has(message, "revision of auth store is old");

@@ -7,12 +7,14 @@ namespace AspireElection.Stores.Etcd;
 internal sealed class LoginRefusedException(RpcException refusal) : RpcException(refusal.Status);
 
 /// <summary>
-/// Authenticates requests. It logs in again when the server rejects a request's token or the lack of one, so a node
-/// keeps working when its token expires and when authentication is enabled or disabled.
+/// Authenticates etcd requests. It logs in again when the server rejects a request's auth token or the lack of one, so
+/// a node keeps working when its auth token expires and when authentication is enabled or disabled.
 /// </summary>
 internal sealed class EtcdSession(EtcdOptions options) : IDisposable
 {
-    /// <summary>Authentication can be switched once more between a login and the request that follows it.</summary>
+    /// <summary>
+    /// Allows for etcd authentication being enabled or disabled again between a login and the request that follows it.
+    /// </summary>
     private const int MaxAttempts = 3;
 
     private readonly SemaphoreSlim _loggingIn = new(1);
@@ -45,16 +47,18 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
     private static bool MayBeOutdated(Login login, RpcException refusal) => refusal.StatusCode switch
     {
         StatusCode.Unauthenticated => true,
-        // A missing token, or one that predates a change of users or roles.
+        // The auth token is missing, or predates a change of etcd users or roles.
         StatusCode.InvalidArgument => EtcdMessages.IsAboutCredentials(refusal.Status.Detail),
-        // Without a token etcd uses the name in the client certificate. Older versions give this reason for any watch.
+        // Without an auth token, etcd uses the name in the client certificate. Older etcd versions also report every
+        // watch with invalid credentials as "permission denied".
         StatusCode.PermissionDenied => login.Token is null || refusal is WatchRefusedException,
         _ => false,
     };
 
     private static CallOptions Headers(string? token, CancellationToken cancellationToken)
     {
-        // A member that is partitioned from the others then refuses the request immediately instead of blocking.
+        // With the hasleader header, an etcd member that is partitioned from the others refuses the request immediately
+        // instead of blocking.
         var headers = new Metadata { { "hasleader", "true" } };
         if (token is not null)
             headers.Add("token", token);
@@ -94,7 +98,7 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
         }
     }
 
-    /// <summary>The result of a login. The token is null if authentication was disabled at that time.</summary>
+    /// <summary>The result of a login. The auth token is null if authentication was disabled at that time.</summary>
     private sealed class Login(string? token)
     {
         public string? Token => token;

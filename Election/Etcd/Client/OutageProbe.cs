@@ -3,8 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// Ends retry delays as soon as the server responds again. One probe serves the whole process. A server that restarts
-/// empty has lost its leases, and without the probe every leader would have to poll constantly to find out quickly.
+/// Ends retry delays as soon as etcd responds again. One probe serves the whole process. A server that restarts empty
+/// has lost its leases, and without the probe every leader would have to poll constantly to detect that loss quickly.
 /// </summary>
 /// <param name="clock">The node's clock.</param>
 /// <param name="probe">Probes the server once, and returns whether it responded.</param>

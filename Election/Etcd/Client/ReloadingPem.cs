@@ -3,8 +3,9 @@ using System.Security.Cryptography;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// A value that is parsed from PEM files, and parsed again when their contents change. A rotation is rarely atomic,
-/// so the last valid value stays in use while a file is missing or half-written, or a key does not match yet.
+/// A value that is parsed from PEM files, and parsed again when their contents change. A certificate rotation is rarely
+/// atomic, so the last valid value stays in use while a file is missing or half-written, or the private key does not
+/// match the certificate yet.
 /// </summary>
 internal sealed class ReloadingPem<T>
     where T : class
@@ -17,9 +18,9 @@ internal sealed class ReloadingPem<T>
     private T? _value;
     private volatile IOException? _lastFailure;
 
-    /// <summary>Reads the files. The instance is unusable if <see cref="LastFailure"/> is set afterwards.</summary>
+    /// <summary>Reads the PEM files. The instance is unusable if <see cref="LastFailure"/> is set afterwards.</summary>
     /// <param name="setting">The name of the option, for error messages.</param>
-    /// <param name="paths">The files.</param>
+    /// <param name="paths">The paths of the PEM files.</param>
     /// <param name="parse">Receives the contents of the files in the order of their paths.</param>
     public ReloadingPem(string setting, string[] paths, Func<string[], T> parse)
     {
@@ -27,7 +28,7 @@ internal sealed class ReloadingPem<T>
         Load();
     }
 
-    /// <summary>Why the latest read failed, or null if it succeeded.</summary>
+    /// <summary>Why the latest read of the PEM files failed, or null if it succeeded.</summary>
     public IOException? LastFailure => _lastFailure;
 
     public T Load()
@@ -36,7 +37,8 @@ internal sealed class ReloadingPem<T>
         {
             try
             {
-                // Modification times are no evidence: they are coarse, and Kubernetes swaps a link to a directory.
+                // Compare file contents, not modification times: those are coarse, and Kubernetes updates mounted files
+                // by swapping a symbolic link to their directory.
                 var contents = Array.ConvertAll(_paths, File.ReadAllText);
                 if (!contents.SequenceEqual(_contents))
                     (_value, _contents) = (_parse(contents), contents);

@@ -14,11 +14,16 @@ internal sealed class Txn
     /// <summary>Creates a transaction without comparisons.</summary>
     public static Txn Of(params IEnumerable<RequestOp> operations) => new Txn().Then(operations);
 
-    /// <summary>Requires that the key was created at the revision. 0 requires that it does not exist.</summary>
+    /// <summary>
+    /// Requires that the etcd key was created at the given revision. Revision 0 requires that the key does not exist.
+    /// </summary>
     public Txn IfCreated(string key, long revision) =>
         If(key, new Compare { Target = CompareTarget.Create, CreateRevision = revision });
 
-    /// <summary>Requires that the key was last modified at the revision. 0 requires that it does not exist.</summary>
+    /// <summary>
+    /// Requires that the etcd key was last modified at the given revision. Revision 0 requires that the key does not
+    /// exist.
+    /// </summary>
     public Txn IfModified(string key, long revision) =>
         If(key, new Compare { Target = CompareTarget.Mod, ModRevision = revision });
 

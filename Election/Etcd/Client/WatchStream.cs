@@ -5,7 +5,7 @@ using Google.Protobuf;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>One change that a watch reported.</summary>
-/// <param name="Key">The key. A deleted key has no value or creation revision.</param>
+/// <param name="Key">The etcd key that changed. A deleted key has no value or creation revision.</param>
 /// <param name="IsDeleted">Whether the key was deleted.</param>
 internal readonly record struct WatchEvent(KeyValue Key, bool IsDeleted);
 
@@ -57,7 +57,7 @@ internal sealed class WatchStream : IDisposable
 
     private async Task StopAsync()
     {
-        // Cancel on another thread, so that closing the call does not delay the caller.
+        // Cancel on another thread, so that closing the watch's gRPC call does not delay the caller.
         await Task.Yield();
         _stopping.Cancel();
     }

@@ -32,8 +32,8 @@ internal static class Handover
 
     /// <summary>
     /// Creates a transaction that deletes the leader's key and starts the successor's term, which takes one write
-    /// instead of two sequential ones. It requires that the successor's entry is unchanged and that no candidate has
-    /// joined since the leader read the queue, because a new one may have a higher priority.
+    /// instead of two sequential ones. It requires that the successor's queue entry is unchanged and that no candidate
+    /// has joined since the leader read the queue, because a new one may have a higher priority.
     /// </summary>
     /// <param name="record">The term that ends.</param>
     /// <param name="election">The election name.</param>

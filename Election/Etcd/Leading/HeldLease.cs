@@ -8,8 +8,8 @@ namespace AspireElection.Stores.Etcd;
 internal sealed class HeldLease : IDisposable
 {
     /// <summary>
-    /// More short-lived watches in a row than this are not explained by server restarts, so later ones wait for the
-    /// full retry period.
+    /// The number of consecutive short-lived watches that server restarts can explain. After that many, the leader
+    /// waits for the full retry period before it reopens its watch.
     /// </summary>
     private const int MaxShortLivedWatches = 5;
 
@@ -25,7 +25,7 @@ internal sealed class HeldLease : IDisposable
     /// <param name="client">The etcd client.</param>
     /// <param name="clock">The node's clock.</param>
     /// <param name="candidacy">The candidate that holds the lease.</param>
-    /// <param name="record">The term.</param>
+    /// <param name="record">The stored record of the granted term.</param>
     /// <param name="anchoredAt">The timestamp at which the trust window starts.</param>
     /// <param name="snapshot">The election state and queue as read before the grant.</param>
     /// <param name="previousTermReleased">True if the previous leader released its lease.</param>
@@ -74,7 +74,8 @@ internal sealed class HeldLease : IDisposable
 
     public async ValueTask ReleaseAsync(CancellationToken cancellationToken)
     {
-        // Stop the watch only after the release, because the next candidate is waiting for the release.
+        // Stop the leader's watch only after releasing the lease, because the next candidate is waiting for the
+        // release.
         _hasEnded = true;
         try
         {
@@ -85,8 +86,8 @@ internal sealed class HeldLease : IDisposable
             Dispose();
         }
 
-        // No key is attached to the etcd lease any more. Revoking it now would put that write ahead of the successor's
-        // term.
+        // No key is attached to the etcd lease any more. Revoke it later, because revoking it now would delay the write
+        // that starts the successor's term.
         _ = RevokeLaterAsync();
     }
 
@@ -96,8 +97,8 @@ internal sealed class HeldLease : IDisposable
     public Task AbandonAsync()
     {
         Dispose();
-        // The delay lets the holder step down first, because the next candidate only waits while this etcd lease
-        // exists.
+        // Delaying the revocation lets the former leader step down first, because the next candidate only waits while
+        // this etcd lease exists.
         return RevokeLaterAsync();
     }
 
@@ -122,8 +123,8 @@ internal sealed class HeldLease : IDisposable
     {
         var snapshot = _snapshot;
         var waiters = snapshot.Queue.Where(p => p.Key != _record.Key).ToList();
-        // An entry of this same incarnation is left over from an abandoned attempt, so no candidate would take the
-        // term.
+        // A queue entry of the leader's own incarnation is left over from an abandoned acquire attempt, so no candidate
+        // would take a term handed to it.
         if (waiters is not [{ Candidate: { } holder, Lease: { } lease, Seconds: > 0 } next, ..] ||
             holder == _record.Holder ||
             waiters.Exists(p => p.Candidate is null || p.Priority > next.Priority))
@@ -149,7 +150,8 @@ internal sealed class HeldLease : IDisposable
             var openedAt = _clock.GetTimestamp();
             using var watch =
                 new WatchStream(_client, EtcdKeys.Queue(Term.Election), revision, OnQueueChanged, _wakeSignal.Set);
-            // The history since the last watch may have been compacted. The renewal detects what happened in between.
+            // After a reconnect, etcd may have compacted the history since the last watch, so an immediate renewal
+            // detects whether the leader's key was deleted in between.
             var isReconnect = revision == 0;
             while (watch.Error is null && !_hasEnded)
             {
@@ -189,13 +191,13 @@ internal sealed class HeldLease : IDisposable
         }
         catch (StoreUnavailableException)
         {
-            // The renewals report the error.
+            // The leader's renewals report that etcd is unavailable.
         }
     }
 
     private void OnQueueChanged(WatchEvent change)
     {
-        // Ignore the events that this lease's own release causes.
+        // Ignore the watch events that this lease's own release causes.
         if (_hasEnded)
             return;
         _isSnapshotStale = true;

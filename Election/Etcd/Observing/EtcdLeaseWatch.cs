@@ -18,13 +18,14 @@ internal sealed class EtcdLeaseWatch(
         {
             cache.Listen(Signal);
             _termsWatch = watchTerms();
-            // Start the watch before the read, so that no later change is missed.
+            // Start the watch before reading the election state, so that no later change is missed.
             await _termsWatch.WaitUntilStartedAsync(StartRequest());
         }
 
         if (_termsWatch.Error is { } error)
             throw error;
-        // This process's heartbeats read the state once per lease duration. A process without heartbeats reads it here.
+        // This process's membership heartbeats read the election state once per lease duration. A process without
+        // heartbeats reads the state here.
         if (!woken)
             cache.Update(
                 LeaseSnapshot.Of(

@@ -7,7 +7,9 @@ namespace AspireElection.Stores.Etcd;
 /// </summary>
 internal sealed class LeaseCache(TimeProvider clock)
 {
-    /// <summary>The assumed TTL of an external leader, which is the default of <c>etcdctl elect</c>.</summary>
+    /// <summary>
+    /// The assumed lease TTL of a leader that does not use this library, which is the default of <c>etcdctl elect</c>.
+    /// </summary>
     private const long ExternalLeaseSeconds = 60;
 
     private readonly Lock _gate = new();
@@ -23,8 +25,8 @@ internal sealed class LeaseCache(TimeProvider clock)
     private Sighting _sighting = new(null, 0);
 
     /// <summary>
-    /// The latest state, which is a new instance after each update, and the timestamp at which the next heartbeat is
-    /// overdue.
+    /// The latest observed state of the election, which is a new instance after each update, and the timestamp at which
+    /// the next heartbeat is overdue.
     /// </summary>
     public (Sighting Sighting, long StaleAt) Latest
     {
@@ -50,7 +52,9 @@ internal sealed class LeaseCache(TimeProvider clock)
             _listeners.Remove(listener);
     }
 
-    /// <summary>Returns whether the head of the queue is known to have moved past an entry.</summary>
+    /// <summary>
+    /// Returns whether the head of the candidate queue is known to have moved past the given queue entry.
+    /// </summary>
     public bool HasPassed(QueueRecord entry)
     {
         lock (_gate)
@@ -61,8 +65,8 @@ internal sealed class LeaseCache(TimeProvider clock)
     {
         lock (_gate)
         {
-            // An older revision is stale, unless it was requested after the newer one arrived, which means that the
-            // store lost its data.
+            // A snapshot with an older revision than the cached one is stale, unless it was requested after the last
+            // cache update, which means that etcd lost its data.
             if (snapshot.Revision < _revision && snapshot.RequestedAt < _updatedAt)
                 return;
             (_term, _first, _isFirstKnown, _revision) = (snapshot.Term, snapshot.First, true, snapshot.Revision);
@@ -113,8 +117,8 @@ internal sealed class LeaseCache(TimeProvider clock)
     }
 
     /// <summary>
-    /// An external leader has no fencing token. It is reported with one between those of the last and the next term,
-    /// which is the same on every node.
+    /// An external leader, such as <c>etcdctl elect</c>, has no fencing token. It is reported with a token between
+    /// those of the last and the next term, which every node computes identically.
     /// </summary>
     private Leader GetExternalLeader(QueueRecord external)
     {

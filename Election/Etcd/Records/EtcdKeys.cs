@@ -35,7 +35,7 @@ internal static class EtcdKeys
     /// <summary>Returns the end of the range of all keys with the prefix.</summary>
     public static ByteString EndOf(string prefix)
     {
-        // The last byte of UTF-8 is never 0xff.
+        // Incrementing the prefix's last byte cannot overflow, because UTF-8 never contains 0xff.
         var end = Encoding.UTF8.GetBytes(prefix);
         end[^1]++;
         return ByteString.CopyFrom(end);

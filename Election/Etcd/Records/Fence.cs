@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>The newest term that may write.</summary>
-/// <param name="Token">Its fencing token.</param>
+/// <summary>The newest term that may write to the ledger.</summary>
+/// <param name="Token">The term's fencing token.</param>
 /// <param name="Holder">The candidate that holds the term.</param>
 internal readonly record struct Fence(long Token, CandidateId Holder)
 {
     /// <summary>
-    /// The term that designated this one as its successor. It is kept until this term first writes, because its
-    /// handover note may still be in flight. It may not write anything else.
+    /// The previous term, which handed over to this one. It may still write its handover note, which may be in flight,
+    /// but nothing else. It is kept until this term first writes to the ledger.
     /// </summary>
     public (long Token, CandidateId Holder)? Previous { get; init; }
 
@@ -22,7 +22,7 @@ internal readonly record struct Fence(long Token, CandidateId Holder)
     }
 
     /// <summary>
-    /// Returns whether a term is fenced off by a newer token, or by an equal token of another holder.
+    /// Returns whether a term is fenced off by a newer fencing token, or by an equal token of another holder.
     /// </summary>
     public bool Rejects(Term term) => Token > term.Token || (Token == term.Token && Holder != term.Candidate);
 

@@ -3,15 +3,18 @@ using System.Text.Json.Nodes;
 
 namespace AspireElection.Stores.Etcd;
 
-/// <summary>A stored entry of the queue. The entry whose key was created first holds the lease.</summary>
-/// <param name="Key">The key, <c>election/lease</c>.</param>
+/// <summary>
+/// A candidate's stored entry in the election queue. The entry whose etcd key was created first holds the lease.
+/// </summary>
+/// <param name="Key">The etcd key, of the form <c>election/lease</c>.</param>
 /// <param name="Created">The key's creation revision.</param>
 /// <param name="Candidate">The candidate, or null for an external one such as <c>etcdctl elect</c>.</param>
 /// <param name="Priority">The priority. Higher is preferred, and external candidates have 0.</param>
 /// <param name="Value">The display name. For an external candidate, this is the value that it stored.</param>
 /// <param name="Address">The candidate's URL, or null.</param>
 /// <param name="Seconds">
-/// The TTL of its lease, or 0 if the entry does not state one. Such a candidate does not accept direct handovers.
+/// The TTL of the candidate's etcd lease, or 0 if the queue entry does not state one. A candidate without a TTL does
+/// not accept direct handovers.
 /// </param>
 internal sealed record QueueRecord(
     string Key,
@@ -42,16 +45,18 @@ internal sealed record QueueRecord(
     }
 
     /// <summary>
-    /// Returns the minimum token of a term that starts at this entry. It is above the last term's token and, because
-    /// revisions increase, above the token reported for any external leader in between.
+    /// Returns the minimum fencing token of a term granted to this queue entry. It is above the last term's token and,
+    /// because etcd revisions increase, above the token reported for any external leader in between.
     /// </summary>
     public long TokenAfter(TermRecord? last) =>
         last is null ? Created : last.Token + Math.Max(1, Created - last.Created);
 
-    /// <summary>Returns the value that a candidate stores in its entry, which <c>etcdctl elect</c> displays.</summary>
+    /// <summary>
+    /// Returns the value that a candidate stores in its queue entry, which <c>etcdctl elect</c> displays.
+    /// </summary>
     public static string ValueOf(Candidacy candidacy) => new JsonObject
     {
-        // The priority in a form that sorts as text, because earlier versions have the server compare it.
+        // The priority in a form that sorts as text, because earlier versions of this library have etcd compare it.
         ["rank"] = ((long)candidacy.Priority - int.MinValue).ToString("D10", CultureInfo.InvariantCulture),
         ["node"] = candidacy.Id.NodeId,
         ["incarnation"] = candidacy.Id.Incarnation,

@@ -10,11 +10,11 @@ namespace AspireElection.Stores.Etcd;
 /// <param name="Address">The holder's URL, or null.</param>
 /// <param name="Since">When the term started, by the server's clock.</param>
 /// <param name="Key">The holder's key in the queue.</param>
-/// <param name="Created">The revision at which that key was created.</param>
-/// <param name="Lease">The ID of the etcd lease that the key is attached to.</param>
-/// <param name="Seconds">The TTL of that lease.</param>
+/// <param name="Created">The revision at which the holder's key was created.</param>
+/// <param name="Lease">The ID of the etcd lease that the holder's key is attached to.</param>
+/// <param name="Seconds">The TTL of the holder's etcd lease.</param>
 /// <param name="FirstToken">
-/// The first token in the store's current data. An older token dates from before the store lost its data.
+/// The first fencing token in the store's current data. An older token dates from before the store lost its data.
 /// </param>
 /// <param name="Released">Whether the term was released.</param>
 internal sealed record TermRecord(

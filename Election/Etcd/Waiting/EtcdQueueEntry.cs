@@ -38,7 +38,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     }
 
     /// <summary>
-    /// Checks whether the lease can be acquired. It only rereads the queue once the awaited event has occurred.
+    /// Checks whether the lease can be acquired. It only rereads the queue once the preceding candidate's key is gone
+    /// or a required wait has ended.
     /// </summary>
     public async ValueTask<AcquireWindow> GetAcquireWindowAsync(CancellationToken cancellationToken)
     {
@@ -72,8 +73,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     }
 
     /// <summary>
-    /// Removes the key and releases any term that it holds unintentionally. If the server is unreachable, the key
-    /// expires with its lease.
+    /// Removes this candidate's key from the queue and releases any term that the candidate holds unintentionally. If
+    /// the server is unreachable, the key expires with its lease.
     /// </summary>
     public async ValueTask LeaveAsync(WaitOutcome outcome)
     {
@@ -122,7 +123,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
 
     private async ValueTask<LeaseSnapshot> JoinAsync(CancellationToken cancellationToken)
     {
-        // The key contains the lease ID, so an existing key was written by a request whose response was lost.
+        // The queue key contains the lease ID, so if it exists, it was written by an earlier request whose response was
+        // lost.
         var join = new Txn().IfCreated(_key, 0)
             .Then(
             [
@@ -131,7 +133,7 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
             ])
             .Else([Txn.Get(_key), .. LeaseSnapshot.Operations(candidacy.Election)]);
         var snapshot = Observe(LeaseSnapshot.Of(await client.ExecuteAsync(join, cancellationToken, _timeout), 1));
-        // These keys are left over from attempts that this same incarnation has abandoned.
+        // Other queue keys of this incarnation are left over from acquire attempts that it has abandoned.
         var orphans = snapshot.Queue.Where(p => p.Candidate == candidacy.Id && p.Key != _key).ToList();
         if (orphans.Count == 0)
             return snapshot;
@@ -140,7 +142,7 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     }
 
     /// <summary>
-    /// Reads the election state and renews this entry's lease. A term's trust window starts at this renewal.
+    /// Reads the election state and renews this queue entry's etcd lease. A term's trust window starts at this renewal.
     /// </summary>
     private async ValueTask<LeaseSnapshot> ReadAsync(CancellationToken cancellationToken)
     {
@@ -160,13 +162,13 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
 
     /// <summary>
     /// Returns whether the previous leader designated this candidate as its successor, in which case nothing needs to
-    /// be written. A watch event does not prove this, because a stalled member delivers events late. A read together
-    /// with a renewal of this entry's lease does.
+    /// be written. A watch event does not prove the designation, because a stalled etcd member delivers events late. A
+    /// read together with a renewal of this queue entry's lease does.
     /// </summary>
     /// <returns>
-    /// False also if the term is unsafe: its token is not above all that this candidate has seen, or a term that the
-    /// server lost may still be in its trust window. The candidate then acquires a new term, as if it had not been
-    /// designated.
+    /// False also if the handed-over term is unsafe: its fencing token is not above all tokens that this candidate has
+    /// seen, or a term that the server lost may still be in its trust window. The candidate then acquires a new term,
+    /// as if it had not been designated.
     /// </returns>
     private bool IsDesignated(LeaseSnapshot snapshot) =>
         OwnsTerm(snapshot) && snapshot.First?.Key == _key && snapshot.Term!.Token > candidacy.HighestTokenOfOthers &&
@@ -178,8 +180,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
 
     private async ValueTask<LeaseSnapshot> RequeueAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
     {
-        // This takes two transactions, because one cannot both delete and put a key. A term that was handed to this
-        // candidate is released, because it would block the next one.
+        // Moving to the back of the queue takes two transactions, because one cannot both delete and put a key. A term
+        // that was handed to this candidate is released, because it would block the next candidate.
         var leave = OwnsTerm(snapshot)
             ? snapshot.Term!.CreateRelease(candidacy.Election)
             : new Txn().IfCreated(_key, _created).Then(Txn.Delete(_key));
@@ -188,8 +190,8 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     }
 
     /// <summary>
-    /// Acquires the term. It also writes the fence, so earlier terms are fenced off by the grant itself rather than by
-    /// the new leader's first write.
+    /// Acquires the term. It also writes the ledger's fence key, so earlier terms are fenced off by the grant itself
+    /// rather than by the new leader's first write.
     /// </summary>
     private async ValueTask<HeldLease?> WriteTermAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
     {

@@ -3,7 +3,8 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Etcd;
 
 /// <summary>
-/// Watches the key directly ahead of a waiting candidate, starting at the revision at which it was read.
+/// Watches the etcd key directly ahead of a waiting candidate in the queue, starting at the revision at which the queue
+/// was read.
 /// </summary>
 internal sealed class Predecessor : IDisposable
 {
@@ -25,7 +26,8 @@ internal sealed class Predecessor : IDisposable
     }
 
     /// <summary>
-    /// Whether the key is gone. This also uses the queue head that heartbeats read, because the watch may be dead.
+    /// Whether the preceding candidate's key is gone. This also uses the queue head that heartbeats read, because the
+    /// watch may be dead.
     /// </summary>
     public bool IsGone => _isDeleted || _cache.HasPassed(_entry);
 

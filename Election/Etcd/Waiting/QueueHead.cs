@@ -45,8 +45,8 @@ internal sealed class QueueHead(EtcdClient client, TimeProvider clock, Candidacy
         if (snapshot.Term is not { Released: false } last || last.Holder == candidacy.Id ||
             !await client.LeaseExistsAsync(last.Lease, timeout, cancellationToken))
             return null;
-        // No renewal succeeds without the key, so the trust window ends within one lease duration even if the etcd
-        // lease is kept alive.
+        // No renewal succeeds once the leader's key is deleted, so its trust window ends within one lease duration even
+        // if the etcd lease is kept alive.
         if (_guardedToken != last.Token)
             (_guardedToken, _guardEnd) = (last.Token, clock.After(TimeSpan.FromSeconds(last.Seconds)));
         return clock.GetTimestamp() < _guardEnd ? Math.Min(_guardEnd, clock.After(candidacy.RetryPeriod)) : null;

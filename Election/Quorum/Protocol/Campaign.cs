@@ -11,7 +11,9 @@ internal sealed class Campaign(long number, IReadOnlyCollection<string> eligible
     /// <summary>The number of voters that responded, including the candidate itself.</summary>
     public int ResponseCount => _responded.Count;
 
-    /// <summary>Records a response. Returns true if it grants the vote and a majority has now done so.</summary>
+    /// <summary>
+    /// Records a voter's response. Returns true if it grants the vote and a majority has now done so.
+    /// </summary>
     public bool RecordVote(string from, bool granted)
     {
         if (!eligible.Contains(from))

@@ -17,7 +17,9 @@ internal sealed class Eligibility
 
     public int Majority => (Current.Count / 2) + 1;
 
-    /// <summary>The index of the entry that created the current configuration; 0 for the initial one.</summary>
+    /// <summary>
+    /// The index of the log entry that created the current voter configuration; 0 for the initial one.
+    /// </summary>
     public long ChangedAt => _changes[^1].Index;
 
     public bool Contains(string peer) => _changes[^1].Peers.Contains(peer);
@@ -39,7 +41,7 @@ internal sealed class Eligibility
             _changes.RemoveAt(_changes.Count - 1);
     }
 
-    /// <summary>Resets the configuration to that of a snapshot, which replaces all earlier entries.</summary>
+    /// <summary>Resets the voter configuration to that of a snapshot, which replaces all earlier log entries.</summary>
     public void Reset(IEnumerable<string> eligible)
     {
         _changes.Clear();
@@ -47,7 +49,8 @@ internal sealed class Eligibility
     }
 
     /// <summary>
-    /// Discards configurations superseded at or before a snapshot's index, which cannot be truncated.
+    /// Discards voter configurations superseded at or before a snapshot's index, because the log cannot be truncated
+    /// back to them.
     /// </summary>
     public void Compact(long index)
     {

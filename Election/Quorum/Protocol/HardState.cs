@@ -5,13 +5,16 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// sent.
 /// </summary>
 /// <param name="Term">The latest term that the peer has seen.</param>
-/// <param name="Vote">The peer that it voted for in that term, or null.</param>
+/// <param name="Vote">The peer that this peer voted for in its latest term, or null.</param>
 /// <param name="Promised">
 /// The longest lease duration that may still be active. After a restart the peer grants no vote for this long.
 /// </param>
 internal sealed record HardState(long Term, string? Vote, TimeSpan Promised);
 
-/// <summary>The state read from disk at startup. An empty state means a new peer, which has promised nothing.</summary>
+/// <summary>
+/// The Raft state read from disk at startup. An empty state means a new peer, which has cast no vote and promised no
+/// lease.
+/// </summary>
 /// <param name="HardState">The persisted hard state, or null if there is none.</param>
 /// <param name="Snapshot">The persisted snapshot, or null if there is none.</param>
 /// <param name="Entries">The contiguous log entries. Those covered by the snapshot are ignored.</param>

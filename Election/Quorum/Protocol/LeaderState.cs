@@ -5,10 +5,10 @@ internal sealed class LeaderState(long term, Bid bid, long firstIndex, TimeSpan 
 {
     public long Term => term;
 
-    /// <summary>The candidacy that won.</summary>
+    /// <summary>The candidacy that won this term.</summary>
     public Bid Bid => bid;
 
-    /// <summary>The index of the term's first entry.</summary>
+    /// <summary>The index of the term's first log entry.</summary>
     public long FirstIndex => firstIndex;
 
     public Dictionary<string, Progress> Followers { get; } = [];
@@ -19,21 +19,22 @@ internal sealed class LeaderState(long term, Bid bid, long firstIndex, TimeSpan 
     public bool IsAnnounced { get; set; }
 
     /// <summary>
-    /// Whether an extra round was sent before the announcement because the confirmed round was too old.
+    /// Whether an extra heartbeat round was sent before announcing the election win, because the confirmed round was
+    /// too old.
     /// </summary>
     public bool IsRefreshed { get; set; }
 
-    /// <summary>When the last confirmed round with a lease was sent.</summary>
+    /// <summary>When the last confirmed heartbeat round that carried a lease was sent.</summary>
     public TimeSpan? ConfirmedAt { get; set; }
 
-    /// <summary>When the leader steps down unless another round is confirmed.</summary>
+    /// <summary>When the leader steps down unless a majority confirms another heartbeat round.</summary>
     public TimeSpan LeaseEnd { get; private set; } = now + bid.LeaseDuration;
 
-    /// <summary>The latest time until which the driver may rely on the lease.</summary>
+    /// <summary>The latest time until which the leader's candidate may rely on the lease.</summary>
     public TimeSpan TrustEnd { get; private set; } = TimeSpan.MinValue;
 
     /// <summary>
-    /// The latest lease expiry among the rounds confirmed since the last change of the voter configuration.
+    /// The latest lease expiry among the heartbeat rounds confirmed since the last change of the voter configuration.
     /// </summary>
     public TimeSpan CurrentConfigLeaseEnd { get; private set; } = TimeSpan.MinValue;
 
@@ -41,14 +42,14 @@ internal sealed class LeaderState(long term, Bid bid, long firstIndex, TimeSpan 
     public TimeSpan? TransferDeadline { get; set; }
 
     /// <summary>
-    /// Until when a transfer waits for all reachable followers to respond before it chooses a successor; null if it is
-    /// not waiting.
+    /// Until when a leadership transfer waits for all reachable followers to respond before it chooses a successor;
+    /// null if it is not waiting.
     /// </summary>
     public TimeSpan? ChooseSuccessorAt { get; set; }
 
     public bool IsReleasing => TransferDeadline is not null;
 
-    /// <summary>When to check next for followers that are behind.</summary>
+    /// <summary>When the leader next checks for followers whose logs are behind, to resend entries to them.</summary>
     public TimeSpan ResendAt { get; set; } = TimeSpan.MaxValue;
 
     public TimeSpan WakeAt

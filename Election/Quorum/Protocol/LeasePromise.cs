@@ -7,8 +7,9 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal sealed class LeasePromise
 {
     /// <summary>
-    /// Restores the promise after a restart. Its recipient and start time are not persisted, so the peer honors the
-    /// longest duration from now on, as if promised to any leader up to its current term.
+    /// Restores the lease promise (not to vote for another candidate) after a restart. Its recipient and start time are
+    /// not persisted, so the peer honors the longest duration from now on, as if promised to any leader up to its
+    /// current term.
     /// </summary>
     public LeasePromise(long term, TimeSpan maxDuration, TimeSpan now)
     {
@@ -17,11 +18,14 @@ internal sealed class LeasePromise
         Until = maxDuration > TimeSpan.Zero ? now + maxDuration : TimeSpan.MinValue;
     }
 
-    /// <summary>The latest term for which a promise may have been made.</summary>
+    /// <summary>
+    /// The latest term for whose leader this peer may have promised not to vote for another candidate.
+    /// </summary>
     public long Term { get; private set; }
 
     /// <summary>
-    /// The longest lease duration that may still be active. It is persisted before the promise is sent.
+    /// The longest lease duration that may still be active. It is persisted before this peer confirms the lease to the
+    /// leader.
     /// </summary>
     public TimeSpan MaxDuration { get; private set; }
 
@@ -33,8 +37,8 @@ internal sealed class LeasePromise
     public bool IsActiveAt(TimeSpan now) => now < Until;
 
     /// <summary>
-    /// Makes or extends the promise. Returns false if no lease is requested or the term was released, so that a delayed
-    /// heartbeat cannot revive it.
+    /// Makes or extends the promise not to vote for another candidate. Returns false if no lease is requested or the
+    /// term was released, so that a delayed heartbeat cannot revive a released lease.
     /// </summary>
     public bool TryExtend(TimeSpan now, long term, TimeSpan leaseDuration)
     {
@@ -43,15 +47,16 @@ internal sealed class LeasePromise
         var until = now + leaseDuration;
         if (term > Term)
         {
-            // The leader of a later term waited for all earlier leases to expire, so a longer earlier promise can be
-            // dropped.
+            // The leader of a later term waited for all earlier leases to expire, so a longer lease promised to an
+            // earlier leader can be dropped.
             Term = term;
             MaxDuration = leaseDuration;
             Until = until;
             return true;
         }
 
-        // A reordered heartbeat, or one with a shorter lease duration, never shortens the promise.
+        // A reordered heartbeat, or one with a shorter lease duration, never shortens the lease that this peer
+        // promised.
         MaxDuration = leaseDuration > MaxDuration ? leaseDuration : MaxDuration;
         Until = until > Until ? until : Until;
         return true;

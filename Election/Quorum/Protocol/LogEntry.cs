@@ -3,21 +3,21 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// <summary>The type of a log entry. The numeric values are stored on disk and sent to peers.</summary>
 internal enum EntryKind
 {
-    /// <summary>A command for the driver's state machine.</summary>
+    /// <summary>A command for the replicated state machine.</summary>
     Command = 0,
 
     /// <summary>The first entry of a term. Its data is the leader's <see cref="Bid.Holder"/>.</summary>
     Leader = 1,
 
     /// <summary>
-    /// The leader of this entry's term released the lease. An interim leader, which never holds the lease, appends this
-    /// as the first entry of its term. It has no data.
+    /// The leader of this log entry's term released the lease. An interim leader, which is elected only to update other
+    /// peers' logs and never holds the lease, appends this as the first entry of its term. It has no data.
     /// </summary>
     Released = 2,
 
     /// <summary>
-    /// Promotes the peer named by the data (UTF-8) to voter. Takes effect when appended, without waiting for the
-    /// commit.
+    /// Promotes the peer named by the log entry's data (UTF-8) to voter. Takes effect when appended, without waiting
+    /// for the commit.
     /// </summary>
     Eligible = 3,
 }

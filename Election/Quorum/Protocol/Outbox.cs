@@ -12,10 +12,10 @@ internal sealed class Outbox
 
     public List<RaftEvent> Events { get; private set; } = [];
 
-    /// <summary>The index of the last committed entry or snapshot handed to the driver.</summary>
+    /// <summary>The index of the last committed log entry or snapshot handed to the Raft loop to apply.</summary>
     public long AppliedIndex { get; private set; }
 
-    /// <summary>Sets the applied index and the hard state that the driver restored from disk.</summary>
+    /// <summary>Sets the applied index and the hard state that were restored from disk.</summary>
     public void StartAt(long applied, HardState? stored)
     {
         AppliedIndex = applied;

@@ -10,7 +10,7 @@ internal sealed class Progress(long next, TimeSpan now)
     private bool _isProbing = true;
     private bool _probeSent;
 
-    /// <summary>The highest index known to match the leader's log (matchIndex).</summary>
+    /// <summary>The highest index at which the follower's log is known to match the leader's (matchIndex).</summary>
     public long Match { get; private set; }
 
     /// <summary>
@@ -18,7 +18,7 @@ internal sealed class Progress(long next, TimeSpan now)
     /// </summary>
     public long Next { get; private set; } = next;
 
-    /// <summary>Whether entries may be sent now.</summary>
+    /// <summary>Whether log entries may be sent to the follower now.</summary>
     public bool CanSendEntries => !_isProbing || !_probeSent;
 
     public TimeSpan LastResponseAt { get; private set; } = now;
@@ -45,7 +45,8 @@ internal sealed class Progress(long next, TimeSpan now)
     public void RecordSnapshotSent(TimeSpan now) => SnapshotSentAt = now;
 
     /// <summary>
-    /// Records a match. Responses may be reordered, so the match index never decreases within a term.
+    /// Records how far the follower's log matches the leader's. Responses may be reordered, so the match index never
+    /// decreases within a term.
     /// </summary>
     public void RecordMatch(long match)
     {
@@ -56,7 +57,8 @@ internal sealed class Progress(long next, TimeSpan now)
     }
 
     /// <summary>
-    /// Moves the next index back to where the logs may match. Returns false if the rejection is stale.
+    /// After a rejected AppendEntries, moves the next index back to where the follower's log may match the leader's.
+    /// Returns false if the rejection is stale.
     /// </summary>
     public bool TryDecrement(long previous, long hint)
     {
@@ -68,7 +70,9 @@ internal sealed class Progress(long next, TimeSpan now)
         return true;
     }
 
-    /// <summary>Treats the entries in flight as lost and returns to probing.</summary>
+    /// <summary>
+    /// Treats the log entries in flight to the follower as lost, and returns to probing for where the logs match.
+    /// </summary>
     public void BecomeProbe()
     {
         Next = Match + 1;

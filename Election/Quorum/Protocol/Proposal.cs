@@ -5,10 +5,10 @@ internal enum Refusal
 {
     None = 0,
 
-    /// <summary>This peer is not the leader of that term, or has started to release it.</summary>
+    /// <summary>This peer is not the leader of the proposal's term, or has started to release it.</summary>
     NotLeader,
 
-    /// <summary>Too many entries are uncommitted.</summary>
+    /// <summary>Too many log entries are uncommitted.</summary>
     Busy,
 
     /// <summary>The peer to promote is not in the peer list.</summary>
@@ -17,12 +17,14 @@ internal enum Refusal
     /// <summary>The peer is already a voter, although the entry that promoted it may be uncommitted.</summary>
     AlreadyEligible,
 
-    /// <summary>The peer is unresponsive, or its log is too far behind for it to count toward a majority.</summary>
+    /// <summary>
+    /// The peer to promote is unresponsive, or its log is too far behind for it to count toward a majority.
+    /// </summary>
     Behind,
 
     /// <summary>
-    /// The previous configuration change is uncommitted, or no majority has confirmed a lease under it yet. Retry
-    /// later.
+    /// The previous change of the voter configuration is uncommitted, or no majority has confirmed a lease under it
+    /// yet. Retry later.
     /// </summary>
     ChangePending,
 }

@@ -1,12 +1,19 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
-/// <summary>An event reported to the driver alongside messages and entries, in order of occurrence.</summary>
+/// <summary>
+/// An event that the Raft state machine reports to its caller alongside messages and log entries, in order of
+/// occurrence.
+/// </summary>
 internal abstract record RaftEvent;
 
 /// <summary>This peer holds the lease: it won the term, and the term's first entry is committed.</summary>
 /// <param name="Term">The term, which is the fencing token.</param>
-/// <param name="AnchoredAt">When the round that a majority confirmed was sent. The trust window starts here.</param>
-/// <param name="Holder">The holder passed to <see cref="RaftState.SubmitBid"/>, whose candidacy now ends.</param>
+/// <param name="AnchoredAt">
+/// When the heartbeat round that a majority confirmed was sent. The trust window starts here.
+/// </param>
+/// <param name="Holder">
+/// The serialized lease holder passed to <see cref="RaftState.SubmitBid"/>, whose candidacy now ends.
+/// </param>
 internal sealed record Elected(long Term, TimeSpan AnchoredAt, byte[] Holder) : RaftEvent;
 
 /// <summary>The reason why a peer lost leadership.</summary>
@@ -16,7 +23,8 @@ internal enum StepDownReason
     HigherTerm,
 
     /// <summary>
-    /// No round was confirmed for a full lease duration: no majority was reachable, or the lease was not renewed.
+    /// No heartbeat round was confirmed for a full lease duration: no majority was reachable, or the lease was not
+    /// renewed.
     /// </summary>
     LeaseExpired,
 
@@ -36,7 +44,7 @@ internal sealed record LeadershipLost(long Term, StepDownReason Reason) : RaftEv
 /// <summary>A majority of the voters confirmed a heartbeat round.</summary>
 /// <param name="Term">The leader's term.</param>
 /// <param name="Round">The round number returned by <see cref="RaftState.SendHeartbeat"/>.</param>
-/// <param name="SentAt">When the round was sent.</param>
+/// <param name="SentAt">When the heartbeat round was sent.</param>
 /// <param name="LeaseDuration">
 /// The lease duration that the majority promised; zero for a round that only confirms leadership for a read.
 /// </param>
@@ -51,7 +59,9 @@ internal sealed record LeaderSeen(long Term, string Leader, TimeSpan Until) : Ra
 /// <summary>The leader of this term released the lease.</summary>
 internal sealed record LeaseVacated(long Term) : RaftEvent;
 
-/// <summary>Fewer than a majority of the voters respond. Raised again when the number changes.</summary>
+/// <summary>
+/// Fewer than a majority of the voters respond. Raised again when the number of responding voters changes.
+/// </summary>
 /// <param name="Reachable">The number of voters that responded, including this peer.</param>
 /// <param name="Eligible">The total number of voters.</param>
 internal sealed record MajorityLost(int Reachable, int Eligible) : RaftEvent;

@@ -53,7 +53,8 @@ internal sealed class RaftLog
     public IReadOnlyList<LogEntry> From(long index) => From(index, int.MaxValue, int.MaxValue);
 
     /// <summary>
-    /// Returns entries starting at an index, within both limits. The first entry may exceed the byte limit.
+    /// Returns log entries starting at an index, within the count and byte limits. The first entry may exceed the byte
+    /// limit.
     /// </summary>
     public IReadOnlyList<LogEntry> From(long index, int maxEntries, int maxBytes)
     {
@@ -97,7 +98,7 @@ internal sealed class RaftLog
         UnstableFrom = snapshot.Index + 1;
     }
 
-    /// <summary>Discards the entries covered by a snapshot that the driver created.</summary>
+    /// <summary>Discards the log entries covered by a snapshot that this peer created.</summary>
     public void Compact(Snapshot snapshot)
     {
         _entries.RemoveRange(0, checked((int)(snapshot.Index - SnapshotIndex)));
@@ -106,6 +107,6 @@ internal sealed class RaftLog
             UnstableFrom = snapshot.Index + 1;
     }
 
-    /// <summary>Records that all changes were handed to the driver to persist.</summary>
+    /// <summary>Records that all log changes were handed to the Raft loop to persist.</summary>
     public void MarkStable() => UnstableFrom = null;
 }

@@ -1,8 +1,8 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
-/// A message between peers. It may be lost, delayed, duplicated or reordered, but the driver ensures that it is not
-/// forged.
+/// A Raft message between peers. It may be lost, delayed, duplicated or reordered, but the transport ensures that it is
+/// not forged.
 /// </summary>
 /// <param name="From">The sender's id.</param>
 /// <param name="To">The receiver's id.</param>
@@ -97,10 +97,10 @@ internal sealed record AppendEntries(
 /// <param name="From">The sender's id.</param>
 /// <param name="To">The receiver's id.</param>
 /// <param name="Term">The sender's term. If it is higher than the request's, the other fields are ignored.</param>
-/// <param name="Matched">Whether the log contains the entry preceding the sent entries.</param>
+/// <param name="Matched">Whether the follower's log contains the entry preceding the sent entries.</param>
 /// <param name="Match">On success, the highest index known to match the leader's log.</param>
 /// <param name="Previous">The <see cref="AppendEntries.PrevIndex"/> of the request.</param>
-/// <param name="Hint">On rejection, the last index at which the logs may still match.</param>
+/// <param name="Hint">On rejection, the last index at which the follower's log may still match the leader's.</param>
 /// <param name="Round">The <see cref="AppendEntries.Round"/> of the request.</param>
 internal sealed record AppendEntriesResponse(
     string From, string To, long Term, bool Matched, long Match, long Previous, long Hint, long Round)

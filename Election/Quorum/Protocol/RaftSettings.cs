@@ -15,8 +15,8 @@ internal sealed record RaftSettings
     public IReadOnlyList<string>? InitialEligible { get; init; }
 
     /// <summary>
-    /// The peer with rank k campaigns k slots after the lease becomes free. A slot should exceed three round trips plus
-    /// two disk writes.
+    /// The delay between the campaigns of consecutively ranked peers: the peer with rank k campaigns k slots after the
+    /// lease becomes free. A slot should exceed three round trips plus two disk writes.
     /// </summary>
     public TimeSpan Slot { get; init; } = TimeSpan.FromMilliseconds(50);
 

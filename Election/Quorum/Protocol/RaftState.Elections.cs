@@ -7,9 +7,9 @@ internal sealed partial class RaftState
     private long _campaignCount;
 
     /// <summary>
-    /// Schedules the peer with rank k to campaign k slots after the lease becomes free, so that the best candidate
+    /// Schedules the peer with rank k to campaign k time slots after the lease becomes free, so that the best candidate
     /// campaigns first and uncontested. Jitter separates peers that compute the same rank from different views of the
-    /// queue.
+    /// wait queue.
     /// </summary>
     private void ScheduleCampaign(TimeSpan now)
     {
@@ -46,8 +46,9 @@ internal sealed partial class RaftState
         ScheduleNextCampaign(now);
         foreach (var peer in Others(Eligible))
         {
-            // The original release notification may have been lost, so every candidate repeats it. It is a separate
-            // message because peers running older builds could not parse a Pre-Vote request that included it.
+            // The original notification that the lease was released may have been lost, so every candidate repeats it.
+            // It is a separate message because peers running older builds could not parse a Pre-Vote request that
+            // included it.
             if (_promise.ReleasedTerm >= 0)
                 Send(new LeaseReleased(_settings.Self, peer, _promise.ReleasedTerm));
             Send(new PreVoteRequest(_settings.Self, peer, NextTerm, _campaign.Number, _log.LastIndex, _log.LastTerm));
@@ -71,7 +72,9 @@ internal sealed partial class RaftState
             BecomeLeader(now);
     }
 
-    /// <summary>Schedules the retry by rank, so that a split vote does not repeat.</summary>
+    /// <summary>
+    /// Schedules the next campaign attempt by this peer's rank, so that a split vote does not repeat.
+    /// </summary>
     private void ScheduleNextCampaign(TimeSpan now) =>
         _campaignAt = now + _settings.CampaignTimeout + (_settings.Slot * (Rank() + _random.NextDouble()));
 
@@ -89,7 +92,7 @@ internal sealed partial class RaftState
     {
         if (!response.Granted && response.Term > Term)
         {
-            // Adopt the higher term and campaign again in the next slot, with a term that peers can vote for.
+            // Adopt the higher term and campaign again in the next time slot, with a term that peers can vote for.
             BecomeFollower(now, response.Term, null);
             return;
         }
@@ -130,7 +133,8 @@ internal sealed partial class RaftState
             return;
         }
 
-        // A peer bound by a lease promise rejects with its own, lower term. That still counts as a response.
+        // A peer that has promised a lease to a leader rejects the vote request with its own, lower term. That still
+        // counts as a response.
         if (Role != RaftRole.Candidate || (response.Granted && response.Term != Term))
             return;
         if (_campaign!.RecordVote(response.From, response.Granted))

@@ -15,13 +15,14 @@ internal sealed partial class RaftState
             _outbox.Events.Add(new LeaderSeen(append.Term, append.From, _promise.Until));
         }
 
-        // A follower must not confirm a lease that it did not promise.
+        // A follower must not confirm a lease unless it has promised not to vote for another candidate until the lease
+        // expires.
         var round = promised || append.LeaseDuration <= TimeSpan.Zero ? append.Round : 0;
         var matched = append.PrevIndex < _log.SnapshotIndex || _log.TermAt(append.PrevIndex) == append.PrevTerm;
         if (matched)
             MergeEntries(append);
-        // A commit in the leader's own term covers every entry ever committed, and the lease promise has been renewed,
-        // so the lost state is fully recovered.
+        // A commit in the leader's own term covers every entry ever committed, and this peer has just promised the
+        // lease again, so the state that it lost from disk is fully recovered.
         if (HasLostState && promised && matched && Commit >= append.Commit && _log.TermAt(Commit) == append.Term)
             HasLostState = false;
         var match = Math.Max(append.PrevIndex + append.Entries.Count, Commit);
@@ -65,7 +66,8 @@ internal sealed partial class RaftState
             Add(entry);
         }
 
-        // Beyond the entries in this request, the log may differ from the leader's.
+        // Commit no further than the entries in this request, because beyond them the follower's log may differ from
+        // the leader's.
         Commit = Math.Max(Commit, Math.Min(append.Commit, append.PrevIndex + append.Entries.Count));
     }
 
@@ -80,8 +82,8 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// Computes the rejection hint, skipping entries whose terms the leader cannot have at those indexes (Raft paper,
-    /// end of section 5.3).
+    /// Computes the last index at which this follower's log may match the leader's, skipping entries whose terms the
+    /// leader cannot have at those indexes (Raft paper, end of section 5.3).
     /// </summary>
     private long FindRejectHint(AppendEntries append)
     {

@@ -7,10 +7,16 @@ internal sealed partial class RaftState
 {
     private bool _isInterimCandidate;
 
-    /// <summary>The bid of an interim leader. Its lease duration bounds the length of the interim term.</summary>
+    /// <summary>
+    /// The candidacy of an interim leader, which is elected only to update other peers' logs. Its lease duration bounds
+    /// the length of the interim term.
+    /// </summary>
     private Bid InterimBid => new(int.MinValue, _settings.CampaignTimeout * 4, []);
 
-    /// <summary>Schedules an interim campaign after this peer rejected a candidate because its log is behind.</summary>
+    /// <summary>
+    /// Schedules a campaign as interim leader, which only updates other peers' logs, after this peer rejected a
+    /// candidate whose log is behind.
+    /// </summary>
     private void CampaignAsInterim(TimeSpan now)
     {
         if (_bid is not null || _isInterimCandidate || !IsEligible)
@@ -20,8 +26,8 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// Ranks an interim campaign at random behind the best candidate: a waiting candidate may still be able to win, and
-    /// several peers may campaign as interim leader.
+    /// Ranks a campaign as interim leader (which only updates other peers' logs) at random behind the best candidate: a
+    /// waiting candidate may still be able to win, and several peers may campaign as interim leader.
     /// </summary>
     private int InterimRank() => _isInterimCandidate ? 1 + _random.Next(Eligible.Count) : 0;
 }

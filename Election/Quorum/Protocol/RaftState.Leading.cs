@@ -18,7 +18,7 @@ internal sealed partial class RaftState
         // A leader that is releasing has announced the end of its lease and must never extend it in that term.
         if (_leadership is not { IsReleasing: false } leadership || leadership.Term != term)
             return 0;
-        // The leader is also a voter, so it makes the promise itself before any follower can.
+        // The leader is also a voter, so it promises not to vote for another candidate before any follower does.
         _promise.TryExtend(now, Term, leaseDuration);
         var round = leadership.Rounds.Open(now, leaseDuration);
         foreach (var peer in Others(_settings.Peers))
@@ -67,7 +67,8 @@ internal sealed partial class RaftState
 
         if (_leadership != leadership || now < leadership.ResendAt)
             return;
-        // The driver does not renew until Elected is raised, and the first rounds may have been lost.
+        // The winning candidate does not renew until Elected is raised, and the first heartbeat rounds may have been
+        // lost.
         if (leadership is { IsAnnounced: false, IsReleasing: false })
             SendHeartbeat(now, Term, leadership.Bid.LeaseDuration);
         if (_leadership == leadership)
@@ -75,8 +76,9 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// Ends this peer's leadership. Lease promises outlive the term, so they are released now if the driver was never
-    /// granted the term or has released it. Otherwise they remain until the driver calls <see cref="ReleaseLostTerm"/>.
+    /// Ends this peer's leadership. The voters' lease promises outlive the term, so they are released now if the
+    /// candidate was never granted the term or has released it. Otherwise they remain until
+    /// <see cref="ReleaseLostTerm"/> is called.
     /// </summary>
     private void EndLeadership(TimeSpan now, LeaderState leadership, StepDownReason reason)
     {
@@ -90,7 +92,7 @@ internal sealed partial class RaftState
     }
 
     /// <summary>
-    /// Steps down because no round was confirmed for a lease duration, so another peer may have been elected.
+    /// Steps down because no heartbeat round was confirmed for a lease duration, so another peer may have been elected.
     /// </summary>
     private void OnLeaseExpired(TimeSpan now, LeaderState leadership)
     {

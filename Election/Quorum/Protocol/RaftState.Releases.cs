@@ -4,17 +4,19 @@ namespace AspireElection.Stores.Quorum.Protocol;
 /// expires, so both the releasing peer and every candidate repeat it until there is a new leader.</content>
 internal sealed partial class RaftState
 {
-    /// <summary>The upper bound of the resend delay, which doubles after each attempt.</summary>
+    /// <summary>
+    /// The maximum delay between resends of a lease release notification. The delay doubles after each attempt.
+    /// </summary>
     private static readonly TimeSpan MaxResendDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long a release is resent, which far exceeds the time to reconnect. A peer that is partitioned for longer
-    /// learns of it from the next candidate.
+    /// How long a lease release notification is resent, which far exceeds the time to reconnect. A peer that is
+    /// partitioned for longer learns of the release from the next candidate.
     /// </summary>
     private static readonly TimeSpan MaxResendDuration = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The term that was lost while the driver still relied on it; negative if there is none.
+    /// The term that this peer lost while its candidate still acted as leader; negative if there is none.
     /// </summary>
     private long _lostTerm = -1;
     private TimeSpan _lostLeaseDuration;
@@ -23,8 +25,8 @@ internal sealed partial class RaftState
     private TimeSpan _resendReleaseUntil;
 
     /// <summary>
-    /// Releases a term that was reported as lost, once the driver has stepped down. A peer with a higher
-    /// term can depose the leader without winning a majority, and the voters would otherwise stay bound until the lease
+    /// Releases a term that was reported as lost, once its candidate has stepped down. A peer with a higher term can
+    /// depose the leader without winning a majority, and the voters would otherwise refuse to vote until the lease
     /// expires.
     /// </summary>
     public void ReleaseLostTerm(TimeSpan now, long term)
@@ -34,8 +36,8 @@ internal sealed partial class RaftState
         _lostTerm = -1;
         if (Leader is not null)
         {
-            // A new leader implies that a majority is no longer bound. If that leader fails immediately, the next
-            // candidate notifies the remaining peers.
+            // A new leader implies that a majority is no longer bound by the lost term's lease. If that leader fails
+            // immediately, the next candidate notifies the remaining peers of the release.
             _promise.Release(term);
             return;
         }

@@ -49,7 +49,8 @@ internal sealed partial class RaftState
                 SendSnapshot(now, leadership, peer, follower);
             if (round == 0)
                 return;
-            // The follower can still confirm the lease, through a heartbeat at index 0, which every log matches.
+            // A follower that needs a snapshot can still confirm the lease, through a heartbeat at index 0, which every
+            // log matches.
             previous = 0;
             previousTerm = 0;
             canSend = false;

@@ -4,10 +4,10 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal sealed partial class RaftState
 {
     /// <summary>
-    /// Replaces the log up to <paramref name="index"/> with a snapshot of the driver's state machine.
+    /// Replaces the log up to <paramref name="index"/> with a snapshot of the replicated state machine.
     /// </summary>
     /// <param name="index">
-    /// The last entry in the snapshot. It must already have been handed to the driver as committed.
+    /// The last log entry in the snapshot. It must already have been handed to the caller as committed.
     /// </param>
     /// <param name="data">
     /// The serialized state machine, restored after a restart or on a follower (<see cref="Ready.RestoresSnapshot"/>).

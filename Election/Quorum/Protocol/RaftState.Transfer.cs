@@ -4,12 +4,12 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal sealed partial class RaftState
 {
     /// <summary>
-    /// Releases the lease; the driver must already have stepped down. The best waiting peer is brought up to date and
+    /// Releases the lease; its holder must already have stepped down. The best waiting peer is brought up to date and
     /// sent <see cref="TimeoutNow"/>, and all others are notified of the release. If no peer is waiting, or the best
     /// does not respond within <see cref="RaftSettings.CampaignTimeout"/>, the lease simply becomes free.
     /// <see cref="LeadershipLost"/> is raised on completion.
     /// </summary>
-    /// <returns>False if this peer does not lead that term or is already releasing it.</returns>
+    /// <returns>False if this peer does not lead the given term or is already releasing it.</returns>
     public bool Transfer(TimeSpan now, long term)
     {
         if (_leadership is not { IsReleasing: false } leadership || leadership.Term != term)
@@ -22,7 +22,8 @@ internal sealed partial class RaftState
     {
         leadership.TransferDeadline = now + timeout;
         leadership.ChooseSuccessorAt = now + _settings.Slot;
-        // Discard rounds that were just confirmed as well; reporting them would extend the driver's trust window.
+        // Discard even the heartbeat rounds that were just confirmed; reporting them would extend the resigning
+        // leader's trust window.
         leadership.Rounds.Clear();
         _outbox.Events.RemoveAll(e => e is RoundConfirmed);
         AppendAsLeader(EntryKind.Released, []);
@@ -33,7 +34,8 @@ internal sealed partial class RaftState
 
     private void TryCompleteTransfer(TimeSpan now, LeaderState leadership)
     {
-        // Responses carry each peer's candidacy, so one still in flight may reveal a better successor.
+        // Followers' responses carry their waiting candidacies, so a response still in flight may reveal a better
+        // successor.
         if (now < leadership.ChooseSuccessorAt &&
             Others(_settings.Peers).Any(p => leadership.IsRecentlyActive(p, now) && !IsUpToDate(leadership, p)))
             return;
@@ -73,8 +75,8 @@ internal sealed partial class RaftState
         var wasBound = _promise.IsActiveAt(now);
         if (!_promise.Release(term))
             return;
-        // A late response to an old campaign may have raised this peer's term while it was still bound by the promise,
-        // so its campaign must be rescheduled in that case too.
+        // A late response to an old campaign may have raised this peer's term while it was still bound by the now
+        // released lease, so its campaign must be rescheduled in that case too.
         if (term >= Term)
             BecomeFollower(now, term, null);
         else if (wasBound && Role == RaftRole.Follower)

@@ -2,13 +2,13 @@ namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
 /// The Raft state machine of one peer in one group (extended Raft paper, 2014; Ongaro's thesis). Like etcd/raft, it has
-/// no clock, network, disk or thread. The driver calls one method at a time, passing its monotonic time, and processes
-/// <see cref="TakeReady"/> before the next call.
+/// no clock, network, disk or thread. The caller invokes one method at a time, passing its monotonic time, and
+/// processes <see cref="TakeReady"/> before the next call.
 /// </summary>
 /// <remarks>
-/// It differs from the paper in three ways. A follower that confirms a heartbeat with a lease grants no vote until the
-/// lease expires or is released. A leader sends heartbeats only on request (<see cref="SendHeartbeat"/>), so a term
-/// ends if it is not renewed. Only peers with a waiting candidacy campaign.
+/// This implementation differs from the Raft paper in three ways. A follower that confirms a heartbeat with a lease
+/// grants no vote until the lease expires or is released. A leader sends heartbeats only on request
+/// (<see cref="SendHeartbeat"/>), so a term ends if it is not renewed. Only peers with a waiting candidacy campaign.
 /// </remarks>
 internal sealed partial class RaftState
 {
@@ -29,7 +29,8 @@ internal sealed partial class RaftState
     /// <param name="restored">The state read from disk.</param>
     /// <param name="random">The source of jitter for election timeouts.</param>
     /// <param name="now">
-    /// The driver's monotonic time. A restored lease promise runs for its full duration from here.
+    /// The caller's monotonic time. A lease promised before the restart is honored for its full duration from this
+    /// time.
     /// </param>
     public RaftState(RaftSettings settings, RestoredState restored, Random random, TimeSpan now)
     {
@@ -43,7 +44,8 @@ internal sealed partial class RaftState
         Term = Math.Max(restored.HardState?.Term ?? 0, _log.LastTerm);
         _vote = restored.HardState is { } hardState && hardState.Term == Term ? hardState.Vote : null;
         _promise = new LeasePromise(Term, restored.HardState?.Promised ?? TimeSpan.Zero, now);
-        // A release entry is valid even if uncommitted, because it is appended only after the leader has stepped down.
+        // A log entry that releases the lease is valid even if uncommitted, because it is appended only after the
+        // leader has stepped down.
         foreach (var entry in _log.From(_log.FirstIndex).Where(e => e.Kind == EntryKind.Released))
             _promise.Release(entry.Term);
         _waiting = new WaitingPeers(settings.Self);
@@ -151,7 +153,7 @@ internal sealed partial class RaftState
 
     /// <summary>
     /// Sets the candidacy that this peer campaigns for, until <see cref="Withdraw"/> is called or <see cref="Elected"/>
-    /// is raised. After an election, the driver calls this again if other candidacies are waiting.
+    /// is raised. After an election, call this again if other candidacies are waiting.
     /// </summary>
     public void SubmitBid(TimeSpan now, Bid bid)
     {
@@ -182,7 +184,10 @@ internal sealed partial class RaftState
     /// </summary>
     public Proposal Propose(TimeSpan now, long term, byte[] data) => Propose(now, term, EntryKind.Command, data);
 
-    /// <summary>Returns the work accumulated since the last call, or null if there is none.</summary>
+    /// <summary>
+    /// Returns the state to persist, messages to send and events to handle that accumulated since the last call, or
+    /// null if there are none.
+    /// </summary>
     public Ready? TakeReady() => _outbox.TakeReady(_log, Commit, new HardState(Term, _vote, _promise.MaxDuration));
 
     private void Send(RaftMessage message)

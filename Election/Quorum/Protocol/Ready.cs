@@ -1,8 +1,9 @@
 namespace AspireElection.Stores.Quorum.Protocol;
 
 /// <summary>
-/// A batch of work for the driver, to be processed in member order before the next call. State must be persisted before
-/// messages are sent; otherwise a crash could undo a vote or an acknowledged entry.
+/// A batch of work that the Raft state machine returns to its caller, to be processed in the order of these properties
+/// before the next call. State must be persisted before messages are sent; otherwise a crash could undo a vote or an
+/// acknowledged entry.
 /// </summary>
 internal sealed record Ready
 {
@@ -36,7 +37,7 @@ internal sealed record Ready
     /// </summary>
     public IReadOnlyList<LogEntry> Committed { get; init; } = [];
 
-    /// <summary>The events to handle after all other work in the batch.</summary>
+    /// <summary>The Raft events to handle after the batch has been persisted, sent and applied.</summary>
     public IReadOnlyList<RaftEvent> Events { get; init; } = [];
 
     public bool MustPersist => HardState is not null || Snapshot is not null || TruncateFrom is not null;

@@ -32,7 +32,10 @@ internal sealed class Rounds
         return round;
     }
 
-    /// <summary>Records a confirmation. Returns null if the round is already complete or was evicted.</summary>
+    /// <summary>
+    /// Records a peer's confirmation of a heartbeat round. Returns null if the round is already complete or was
+    /// evicted.
+    /// </summary>
     public Round? Confirm(long number, string from)
     {
         var round = _open.Find(r => r.Number == number);

@@ -22,7 +22,7 @@ internal enum LedgerOutcome : byte
 /// <param name="Outcome">The outcome of the request.</param>
 /// <param name="Leader">For <see cref="LedgerOutcome.Redirect"/>, the leader's id, or null if it is unknown.</param>
 /// <param name="Result">The serialized result of a read.</param>
-/// <param name="Reason">For <see cref="LedgerOutcome.Refused"/>, the reason.</param>
+/// <param name="Reason">For <see cref="LedgerOutcome.Refused"/>, why the leader refused the request.</param>
 internal sealed record LedgerResponse(LedgerOutcome Outcome, string? Leader, byte[]? Result, Refusal Reason)
 {
     public static LedgerResponse Done { get; } = new(LedgerOutcome.Done, null, null, Refusal.None);

@@ -17,13 +17,14 @@ internal sealed record LocalRead(long LastTerm, long LastIndex, IReadOnlyList<st
         "retry after a leader is elected";
 
     /// <summary>
-    /// Determines the result from the responses of a majority. As in an election, the most up-to-date log of a majority
-    /// contains every committed entry. Returns that peer's result if it knows its whole log is committed; otherwise
-    /// null, because only the next leader can decide.
+    /// Determines the result of a ledger read from the responses of a majority. As in an election, the most up-to-date
+    /// log of a majority contains every committed entry. Returns the result of the peer with that log if it knows its
+    /// whole log is committed; otherwise null, because only the next leader can decide.
     /// </summary>
     public static byte[]? Resolve(IReadOnlyDictionary<string, LocalRead> known)
     {
-        // Logs with the same last entry are identical, so one peer that knows it to be committed is enough.
+        // Raft logs with the same last entry are identical, so one peer that knows that entry to be committed is
+        // enough.
         var mostUpToDate = known.Values.MaxBy(k => (k.LastTerm, k.LastIndex, k.Result is not null))!;
         return mostUpToDate.Eligible.Count(known.ContainsKey) > mostUpToDate.Eligible.Count / 2
             ? mostUpToDate.Result

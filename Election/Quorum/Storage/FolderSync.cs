@@ -36,8 +36,8 @@ internal static partial class FolderSync
 
     /// <summary>
     /// Creates a directory and its missing parents durably: a power failure can remove a directory and its contents
-    /// until its entry is flushed. The last entry is always flushed, because the process that created it may have been
-    /// killed before flushing.
+    /// until its parent is flushed. The direct parent is flushed even if the directory exists, because the process that
+    /// created it may have been killed before flushing.
     /// </summary>
     public static void Create(string folder)
     {

@@ -26,7 +26,7 @@ internal sealed class FrameFile : IDisposable
 
     public long Length => _stream.Length;
 
-    /// <summary>Opens or creates the file and reads all frames.</summary>
+    /// <summary>Opens or creates the append-only file and reads all of its checksummed frames.</summary>
     /// <param name="path">The file path.</param>
     /// <param name="frames">The contents of the frames, oldest first.</param>
     /// <param name="truncatedBytes">The number of bytes of a torn last frame that were truncated.</param>
@@ -57,8 +57,8 @@ internal sealed class FrameFile : IDisposable
                 stream.SetLength(end);
             }
 
-            // A killed process may have left records only in the page cache. Flush them, because from now on they are
-            // treated as durable.
+            // A killed process may have left frames of the file only in the page cache. Flush them, because from now on
+            // they are treated as durable.
             if (bytes.Length > 0)
             {
                 stream.Flush(flushToDisk: true);

@@ -12,7 +12,8 @@ internal sealed class GroupLog : IDisposable
     private const byte Format = 1;
 
     /// <summary>
-    /// The file size above which the file may be rewritten. Hard state changes grow it even without new entries.
+    /// The size above which the Raft log file may be rewritten. Hard state changes grow the file even without new
+    /// entries.
     /// </summary>
     private const long RewriteThreshold = 8 * 1024 * 1024;
 
@@ -39,13 +40,13 @@ internal sealed class GroupLog : IDisposable
         Snapshot,
     }
 
-    /// <summary>The state read from disk.</summary>
+    /// <summary>The Raft state read from disk.</summary>
     public RestoredState Restored => new(_hardState, _snapshot, [.. _entries]) { HasLostState = HasLostState };
 
     /// <summary>
-    /// Whether the log was found corrupt and no leader has brought this peer up to date since. A marker file next to
-    /// the log preserves this when the log is moved away, because an empty peer that voted immediately could elect a
-    /// second leader.
+    /// Whether the Raft log was found corrupt and no leader has brought this peer up to date since. A marker file next
+    /// to the log preserves this flag when the log is moved away, because an empty peer that voted immediately could
+    /// elect a second leader.
     /// </summary>
     public bool HasLostState { get; private set; }
 

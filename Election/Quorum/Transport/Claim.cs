@@ -4,7 +4,8 @@ using AspireElection.Stores.Quorum.Wire;
 namespace AspireElection.Stores.Quorum.Transport;
 
 /// <summary>
-/// The dialer's handshake message: its id, the id it expects to reach, and the fingerprint of its peer list.
+/// The handshake message of the connecting peer: its id, the id it expects to reach, and the fingerprint of its peer
+/// list.
 /// </summary>
 internal sealed record Claim(string From, string To, byte[] Fingerprint, byte[] Nonce)
 {
@@ -13,7 +14,7 @@ internal sealed record Claim(string From, string To, byte[] Fingerprint, byte[] 
 
     public bool IsClient => From == Client;
 
-    /// <summary>Parses a claim. Returns null if the bytes are malformed.</summary>
+    /// <summary>Parses the connecting peer's handshake message. Returns null if the bytes are malformed.</summary>
     public static Claim? Parse(byte[] bytes) => Bytes.TryRead(bytes, r =>
     {
         var claim = new Claim(

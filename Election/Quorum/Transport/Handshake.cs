@@ -24,8 +24,8 @@ internal enum ConnectionRefusal : byte
 /// connection, in the other direction, or at a later time.
 /// </summary>
 /// <remarks>
-/// The acceptor sends its version and nonce, the dialer sends its signed claim, and the acceptor sends its signed
-/// verdict.
+/// The accepting peer sends its version and nonce, the connecting peer sends its signed claim (both ids, fingerprint
+/// and nonce), and the accepting peer sends its signed verdict, which accepts or refuses the connection.
 /// </remarks>
 internal static class Handshake
 {
@@ -39,7 +39,10 @@ internal static class Handshake
 
     public static byte[] Greeting(byte[] nonce) => [Version, .. nonce];
 
-    /// <summary>Returns the nonce of a greeting, or null if the greeting is malformed or has another version.</summary>
+    /// <summary>
+    /// Returns the nonce from the accepting peer's first handshake message, or null if the message is malformed or has
+    /// another protocol version.
+    /// </summary>
     public static byte[]? ReadGreeting(byte[] greeting) =>
         greeting.Length == NonceSize + 1 && greeting[0] == Version ? greeting[1..] : null;
 
@@ -49,7 +52,10 @@ internal static class Handshake
         return [.. text, .. key.Sign(SigningInput("claim", text, acceptorNonce))];
     }
 
-    /// <summary>Verifies the dialer's message and returns its claim and the reason to refuse it, if any.</summary>
+    /// <summary>
+    /// Verifies the connecting peer's handshake message, and returns its contents and the reason to refuse the
+    /// connection, if any.
+    /// </summary>
     public static (Claim? Claim, ConnectionRefusal Refusal) VerifyClaim(
         byte[] message, byte[] acceptorNonce, ClusterKey key, PeerList peers)
     {
@@ -66,7 +72,8 @@ internal static class Handshake
     }
 
     /// <summary>
-    /// Creates the acceptor's verdict. An unauthenticated dialer receives nothing signed with the cluster key.
+    /// Creates the handshake response that accepts or refuses a connection. An unauthenticated caller receives nothing
+    /// signed with the cluster key.
     /// </summary>
     public static byte[] Verdict(ConnectionRefusal refusal, Claim? claim, byte[] acceptorNonce, ClusterKey key) =>
         claim is null
@@ -74,7 +81,8 @@ internal static class Handshake
             : [(byte)refusal, .. key.Sign(SigningInput($"verdict {(int)refusal}", claim.ToBytes(), acceptorNonce))];
 
     /// <summary>
-    /// Reads the acceptor's verdict. Returns <see cref="ConnectionRefusal.Key"/> if it is not correctly signed.
+    /// Reads the handshake response that accepts or refuses the connection. Returns <see cref="ConnectionRefusal.Key"/>
+    /// if it is not correctly signed.
     /// </summary>
     public static ConnectionRefusal ReadVerdict(byte[] verdict, Claim claim, byte[] acceptorNonce, ClusterKey key)
     {

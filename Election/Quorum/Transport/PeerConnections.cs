@@ -116,7 +116,8 @@ internal sealed class PeerConnections : IAsyncDisposable
 
     private async Task ServePeerAsync(Connection connection, CancellationTokenSource lifetime)
     {
-        // The newest connection wins, because a restarted peer leaves a stale one open.
+        // The newest connection from a peer replaces the older one, because a restarted peer leaves a stale connection
+        // open.
         CancellationTokenSource? older = null;
         _accepted.AddOrUpdate(connection.Peer, lifetime, (_, before) =>
         {
@@ -184,7 +185,7 @@ internal sealed class PeerConnections : IAsyncDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The older connection has just closed on its own.
+            // The peer's older connection has just closed on its own.
         }
     }
 }

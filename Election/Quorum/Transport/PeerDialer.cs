@@ -66,7 +66,9 @@ internal sealed class PeerDialer : IAsyncDisposable
     /// </summary>
     public void Send(byte[] content) => _queue.Add(content);
 
-    /// <summary>Skips the reconnect backoff, because the peer has just connected to this one.</summary>
+    /// <summary>
+    /// Skips the reconnect backoff, because the remote peer has just connected to this peer and is therefore running.
+    /// </summary>
     public void DialNow()
     {
         _backoff.Reset();
@@ -90,7 +92,7 @@ internal sealed class PeerDialer : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        // Leave the caller's thread, because the first attempt may be slow.
+        // Leave the caller's thread, because the first connection attempt may be slow.
         await Task.Yield();
         while (!_closing.IsCancellationRequested)
         {
@@ -109,14 +111,16 @@ internal sealed class PeerDialer : IAsyncDisposable
                 when (exception is WebSocketException or HttpRequestException or IOException
                     or OperationCanceledException or TimeoutException)
             {
-                // An unreachable peer is normal, so the cause is only reported by a call that lacks a majority.
+                // An unreachable peer is normal, so the cause is only reported in the error of a store call that cannot
+                // reach a majority.
                 _lastFailure = exception is OperationCanceledException or TimeoutException
                     ? $"the connection to {_address.Authority} timed out"
                     : UntrustedText.Line(exception.GetBaseException().Message.TrimEnd('.'), 200);
             }
             catch (Exception unexpected)
             {
-                // Catch every exception: if this loop exited, the peer's vote would be lost permanently.
+                // Catch every exception: if the reconnect loop exited, the remote peer's vote would be lost
+                // permanently.
                 _lastFailure = UntrustedText.Line(unexpected.Message.TrimEnd('.'), 200);
                 _reporter.ConnectionFailed(_peer, unexpected);
             }
@@ -148,7 +152,8 @@ internal sealed class PeerDialer : IAsyncDisposable
             : throw new IOException("The peer closed the connection.");
         if (refusal != ConnectionRefusal.None)
         {
-            // A misconfiguration will not be fixed within a second, so the backoff is not reset.
+            // The refusal means a misconfiguration, which will not be fixed within a second, so the reconnect backoff
+            // is not reset.
             _lastFailure = QuorumReporter.Describe(refusal);
             _reporter.RefusedBy(_peer, refusal);
             return null;

@@ -24,7 +24,7 @@ internal static class Bytes
             when (damaged is EndOfStreamException or FormatException or ArgumentException or OverflowException
                 or IOException)
         {
-            // The data may come from another version. Unreadable data is treated as not received.
+            // The data may come from a peer that runs another version. Unreadable data is treated as not received.
             return null;
         }
     }
