@@ -10,13 +10,16 @@ namespace AspireElection.Tests.Mutants;
 [Collection(ExclusiveCpu.Name)]
 public sealed class CoreMutantTests(ITestOutputHelper output)
 {
-    /// <summary>The limit per mutant. The search stops at the first failure, usually within 100 histories.</summary>
+    /// <summary>
+    /// The most histories to run per mutant. The search stops at the first failing history, usually within 100.
+    /// </summary>
     private const int MaxHistories = 4000;
 
     private const double SecondsPerMutant = 600;
 
     /// <summary>
-    /// Compiling the mutants takes minutes; this reports within seconds which ones no longer match the source text.
+    /// Compiling the mutants takes minutes; this test reports within seconds which mutants no longer match the source
+    /// text.
     /// </summary>
     [Fact]
     public void Every_mutant_matches_the_library_source() =>

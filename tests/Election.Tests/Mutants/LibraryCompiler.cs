@@ -135,7 +135,8 @@ internal sealed class LibraryCompiler
     }
 
     /// <summary>
-    /// Returns the response file that Election/Directory.Build.targets writes to the project's intermediate folder.
+    /// Returns the path of the compiler response file that Election/Directory.Build.targets writes to the project's
+    /// intermediate folder.
     /// </summary>
     private static string CommandLineFile(string project)
     {
@@ -151,7 +152,7 @@ internal sealed class LibraryCompiler
     {
         public void AddDependencyLocation(string fullPath)
         {
-            // A generator's dependencies are in its own folder, where LoadFrom finds them.
+            // A source generator's dependencies are in its own folder, where Assembly.LoadFrom finds them.
         }
 
         public Assembly LoadFromPath(string fullPath) => Assembly.LoadFrom(fullPath);

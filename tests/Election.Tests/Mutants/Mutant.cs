@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Mutants;
 /// shipped library contains no trace of them.
 /// </summary>
 /// <param name="Name">A short description of the defect.</param>
-/// <param name="Reason">The rule that the defect violates, its effect, or a system that has it.</param>
+/// <param name="Reason">The rule that the defect violates, its effect, or a real system that has this defect.</param>
 /// <param name="Edits">The source changes, which must all be in one project.</param>
 internal sealed record Mutant(string Name, string Reason, params Edit[] Edits)
 {
@@ -20,7 +20,9 @@ internal sealed record Mutant(string Name, string Reason, params Edit[] Edits)
 
 /// <summary>Replaces one snippet in a source file of the library.</summary>
 /// <param name="File">The path of the file, relative to the <c>Election</c> folder.</param>
-/// <param name="Original">The snippet, which must occur exactly once. Its formatting is ignored.</param>
+/// <param name="Original">
+/// The code to replace, which must occur exactly once in the file. Its formatting is ignored.
+/// </param>
 /// <param name="Replacement">The defective code.</param>
 internal sealed record Edit(string File, string Original, string Replacement)
 {
@@ -36,8 +38,8 @@ internal sealed record Edit(string File, string Original, string Replacement)
     }
 
     /// <summary>
-    /// Creates a pattern in which any run of whitespace matches any other. Whitespace is optional after an opening
-    /// bracket and before a member access, where a formatter may insert or remove a line break.
+    /// Creates a regular expression that matches the code snippet regardless of its formatting. Whitespace is optional
+    /// after an opening bracket and before a member access, where a formatter may insert or remove a line break.
     /// </summary>
     private static string ToPattern(string snippet)
     {

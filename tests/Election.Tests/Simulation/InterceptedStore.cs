@@ -21,7 +21,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 
     public Task ListWaitsFor { get; set; } = Task.CompletedTask;
 
-    /// <summary>When set, calls throw this exception, except for listing members and the log operations.</summary>
+    /// <summary>
+    /// When set, store calls throw this exception, except for listing members and appending to or reading a log.
+    /// </summary>
     public Exception? Failure { get; set; }
 
     /// <summary>Whether heartbeats never complete.</summary>

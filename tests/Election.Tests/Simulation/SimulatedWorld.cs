@@ -67,7 +67,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
         }
     }
 
-    /// <summary>Returns a task that completes when the token is canceled.</summary>
+    /// <summary>Returns a task that completes when the cancellation token is canceled.</summary>
     public static Task CancelledAsync(CancellationToken token)
     {
         var source = new TaskCompletionSource();
@@ -99,7 +99,10 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
             return _ready.TryDequeue(out next);
     }
 
-    /// <summary>Runs the core's threads inline. Deadlines are timers that recheck the clock when they fire.</summary>
+    /// <summary>
+    /// Runs the work of the library's dedicated threads inline. Deadlines are timers that recheck the clock when they
+    /// fire.
+    /// </summary>
     private sealed class InlineThreads(SimulatedWorld world) : ElectionThreads
     {
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) => _ = WatchAsync(deadline);
@@ -115,7 +118,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
                 }
                 catch (ObjectDisposedException)
                 {
-                    // The source was disposed, so it has no listeners.
+                    // The cancellation token source was disposed, so it has no listeners to notify.
                 }
             },
             null);

@@ -3,7 +3,10 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Stores;
 
-/// <summary>When a queued candidate retries on Redis, given that responses and messages arrive in any order.</summary>
+/// <summary>
+/// Tests when a queued candidate retries acquiring the lease on Redis, given that responses and Pub/Sub messages arrive
+/// in any order.
+/// </summary>
 public sealed class AcquireScheduleTests
 {
     private static readonly CandidateId s_self = new("me", "1");
@@ -22,7 +25,7 @@ public sealed class AcquireScheduleTests
     }
 
     [Fact]
-    public void A_candidate_denied_its_own_reservation_waits_until_the_trusted_term_expires()
+    public void A_candidate_denied_a_lease_reserved_for_it_waits_until_the_previous_term_must_have_expired()
     {
         _schedule.StartAttempt();
         _schedule.OnRejected(CreateState(LeaseStatus.Reserved, s_self.ToString(), 1), _clock.Now, 0, 0);
@@ -30,7 +33,7 @@ public sealed class AcquireScheduleTests
     }
 
     [Fact]
-    public void A_message_overtaken_by_a_rejection_does_not_remove_waiters_from_the_queue()
+    public void A_pubsub_message_overtaken_by_a_rejected_acquire_does_not_remove_waiters_from_the_queue()
     {
         var granted = CreateState(LeaseStatus.Held, "other#2", 1) with { QueueLength = 0, QueueHead = [] };
         _schedule.StartAttempt();
@@ -40,7 +43,7 @@ public sealed class AcquireScheduleTests
     }
 
     [Fact]
-    public void A_reservation_published_after_a_rejection_is_used_immediately()
+    public void A_lease_reservation_published_after_a_rejected_acquire_triggers_an_immediate_retry()
     {
         _schedule.StartAttempt();
         _schedule.OnRejected(CreateState(LeaseStatus.Reserved, s_self.ToString(), 1), _clock.Now, 0, 0);
@@ -51,7 +54,7 @@ public sealed class AcquireScheduleTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_rejection_older_than_the_latest_message_is_ignored(bool own)
+    public void An_acquire_rejection_older_than_the_latest_pubsub_message_is_ignored(bool own)
     {
         _schedule.StartAttempt();
         Assert.True(_schedule.OnMessage(CreateState(LeaseStatus.Reserved, "next#1", 2)));
@@ -66,7 +69,7 @@ public sealed class AcquireScheduleTests
     }
 
     [Fact]
-    public void A_message_older_than_a_rejection_does_not_undo_it()
+    public void A_pubsub_message_older_than_an_acquire_rejection_does_not_change_the_retry_time()
     {
         _schedule.StartAttempt();
         _schedule.OnRejected(CreateState(LeaseStatus.Reserved, s_self.ToString(), 2), _clock.Now, 0, 0);

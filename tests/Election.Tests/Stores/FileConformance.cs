@@ -38,7 +38,8 @@ public sealed class FileConformance : StoreConformance<FileStore>
             return Task.CompletedTask;
         }
 
-        // Remove the folder atomically, because a waiter immediately re-creates its file in it.
+        // Remove the store's folder atomically, because a waiting candidate immediately re-creates its queue file in
+        // it.
         Directory.Move(Path.Combine(_directory, "aspire-election"), Path.Combine(_directory, $"wiped-{++_wipes}"));
         return Task.CompletedTask;
     }

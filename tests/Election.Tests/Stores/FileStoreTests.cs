@@ -8,7 +8,7 @@ namespace AspireElection.Stores;
 public sealed class FileStoreTests : FolderFixture
 {
     [Fact]
-    public async Task Leases_and_tokens_are_correct_when_the_clocks_of_processes_disagree()
+    public async Task Leases_and_fencing_tokens_are_correct_when_the_clocks_of_processes_disagree()
     {
         var (ahead, behind) = (
             new OffsetClock(TimeSpan.FromDays(9), TimeSpan.FromHours(5)),
@@ -54,7 +54,7 @@ public sealed class FileStoreTests : FolderFixture
     [InlineData("ext3", false)]
     [InlineData("overlayfs", false)]
     [InlineData("", false)]
-    public void A_folder_on_a_network_file_system_is_rejected(string type, bool isRejected)
+    public void An_election_folder_on_a_network_file_system_is_rejected(string type, bool isRejected)
     {
         var folder = new StoreFolder(Folder, BootClock.Instance) { TypeOf = _ => type };
         var exception = Record.Exception(() => folder.Use(() => true));
@@ -69,7 +69,7 @@ public sealed class FileStoreTests : FolderFixture
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
-    public void The_default_folder_is_private_to_the_user_and_must_not_be_a_symbolic_link()
+    public void The_default_election_folder_is_private_to_the_user_and_must_not_be_a_symbolic_link()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no Unix file modes.");
         var privateFolder = Path.Combine(Folder, "own");
@@ -88,7 +88,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public void A_default_folder_owned_by_another_user_is_rejected()
+    public void A_default_election_folder_owned_by_another_user_is_rejected()
     {
         Assert.SkipUnless(
             OperatingSystem.IsLinux() && !Environment.IsPrivilegedProcess,
@@ -100,7 +100,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_waiter_is_notified_of_a_release_without_polling()
+    public async Task A_waiting_candidate_is_notified_of_a_lease_release_without_polling()
     {
         var (one, two) = (CreateStore(), CreateStore());
         var leader = await Campaign(one, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(3600)))
@@ -113,7 +113,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_dead_waiter_is_skipped_and_its_file_is_deleted()
+    public async Task A_waiting_candidate_whose_process_died_is_skipped_and_its_queue_file_is_deleted()
     {
         var store = CreateStore();
         var leader = await Campaign(store, CreateCandidacy("node-1")).WaitAsync(WaitTimeout);
@@ -129,7 +129,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_hung_waiter_delays_the_next_waiter_by_one_reservation()
+    public async Task A_hung_waiting_candidate_delays_the_next_one_until_its_lease_reservation_expires()
     {
         var store = CreateStore();
         var leader = await Campaign(store, CreateCandidacy("node-1")).WaitAsync(WaitTimeout);
@@ -147,7 +147,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_waiter_rejoins_the_queue_after_the_folder_is_wiped_and_waits_for_the_lost_lease()
+    public async Task After_the_folder_is_wiped_a_candidate_rejoins_the_queue_and_waits_for_the_old_lease_to_end()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows cannot move a directory that contains an open file.");
         var store = CreateStore();
@@ -161,7 +161,7 @@ public sealed class FileStoreTests : FolderFixture
         Directory.Move(Layout.Root, Path.Combine(Folder, "wiped"));
         await UntilWaiting(1);
         // The waiter remembers the term that was lost with the folder, so a candidate that never saw that term acquires
-        // the lease. Its release does not prove that the lost term has ended.
+        // the lease. That candidate's release does not prove that the lost term has ended.
         var end = Assert.Single(informed.KnownTerms).EndsAt;
         var uninformed = await Campaign(store, CreateCandidacy("node-3")).WaitAsync(WaitTimeout);
         Assert.False(waiting.IsCompleted);
@@ -170,7 +170,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public async Task If_the_folder_cannot_be_created_calls_throw_a_single_line_error_with_its_path()
+    public async Task If_the_election_folder_cannot_be_created_calls_throw_a_single_line_error_with_its_path()
     {
         var file = Path.Combine(Folder, "file");
         File.WriteAllText(file, "no folder");
@@ -205,7 +205,7 @@ public sealed class FileStoreTests : FolderFixture
     }
 
     [Fact]
-    public void Stores_in_one_process_share_one_folder_watcher()
+    public void File_stores_in_one_process_share_one_folder_watcher()
     {
         Directory.CreateDirectory(LeaseDirectory);
         var (one, two) = (FolderWatch.Rent(Layout.Leases), FolderWatch.Rent(Layout.Leases));

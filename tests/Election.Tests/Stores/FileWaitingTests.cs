@@ -42,7 +42,7 @@ public sealed class FileWaitingTests : FolderFixture
     }
 
     [Fact]
-    public async Task When_a_lease_expires_the_second_waiter_waits_one_time_slot_for_the_first()
+    public async Task When_a_lease_expires_the_second_queued_candidate_gives_the_first_time_to_acquire_it()
     {
         var leaseDuration = TimeSpan.FromSeconds(1);
         var unresponsive =
@@ -63,10 +63,10 @@ public sealed class FileWaitingTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_candidate_whose_record_was_written_late_to_a_wiped_folder_waits_until_it_expires()
+    public async Task A_candidate_whose_term_file_was_written_late_to_a_wiped_folder_waits_until_it_expires()
     {
-        // Reproduces history 66742: a renewal that the operating system delayed was written with a higher number than
-        // the term that had started in the meantime.
+        // Reproduces the simulated history with seed 66742: a renewal that the operating system delayed was written to
+        // a term file with a higher number than that of the term that had started in the meantime.
         var leaseDuration = TimeSpan.FromSeconds(1);
         var (one, two) = (CreateStore(), CreateStore());
         var old = CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(1));
@@ -115,7 +115,7 @@ public sealed class FileWaitingTests : FolderFixture
     [InlineData("jobs", "JOBS")]
     [InlineData("a.b", "A.b")]
     [InlineData("con", "CON")]
-    public void Names_that_differ_only_by_case_get_distinct_paths_on_a_case_insensitive_file_system(
+    public void Election_names_that_differ_only_by_case_get_distinct_paths_on_case_insensitive_file_systems(
         string one, string other)
     {
         foreach (var path in (Func<string, string>[])[Layout.LeaseOf, Layout.MembersOf, Layout.LedgerOf])

@@ -11,7 +11,7 @@ namespace AspireElection.Stores;
 public sealed class FolderErrorTests : FolderFixture
 {
     [Fact]
-    public void A_read_only_folder_causes_a_single_line_error_with_its_path()
+    public void A_read_only_election_folder_causes_a_single_line_error_with_its_path()
     {
         var exception = AssertThrowsWithoutWriteAccess(() =>
             CreateStore().AcquireAsync(CreateCandidacy("node-1"), default).AsTask().GetAwaiter().GetResult());
@@ -72,7 +72,7 @@ public sealed class FolderErrorTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_missing_folder_is_created()
+    public async Task A_missing_election_folder_is_created()
     {
         await using var store = new FileStore(Path.Combine(Folder, "not", "there", "yet"), BootClock.Instance);
         await Campaign(store, CreateCandidacy("node-1")).WaitAsync(WaitTimeout);

@@ -12,7 +12,7 @@ public sealed class InProcessTests
     private readonly SimulatedClock _clock = new();
 
     [Fact]
-    public async Task A_paused_successor_loses_its_reservation_to_the_next_waiter()
+    public async Task A_lease_reserved_for_a_paused_successor_passes_to_the_next_waiting_candidate()
     {
         await using var store = new InProcessStore(_clock);
         var leader = await store.AcquireAsync(CreateCandidacy("node-1"), default);
@@ -34,7 +34,7 @@ public sealed class InProcessTests
     }
 
     [Fact]
-    public async Task When_all_reservations_have_expired_the_first_waiter_to_resume_acquires_the_lease()
+    public async Task When_all_lease_reservations_have_expired_the_first_waiter_to_resume_acquires_the_lease()
     {
         await using var store = new InProcessStore(_clock);
         var leader = await store.AcquireAsync(CreateCandidacy("node-1"), default);
@@ -76,7 +76,7 @@ public sealed class InProcessTests
     }
 
     [Fact]
-    public async Task A_slow_observer_does_not_block_renewals_and_its_oldest_sightings_are_dropped_and_counted()
+    public async Task A_slow_observer_does_not_block_renewals_and_its_oldest_leader_updates_are_dropped()
     {
         var dropped = new List<string>();
         await using var store = new InProcessStore(_clock, dropped.Add);
@@ -88,7 +88,7 @@ public sealed class InProcessTests
             Assert.Equal(
                 RenewAnswer.Renewed, await store.RenewAsync(leader.Term, TimeSpan.FromSeconds(10 + renewal), default));
 
-        // The grant and twenty renewals produce 21 sightings, of which the newest four are kept.
+        // The grant and twenty renewals produce 21 leader updates for the observer, of which the newest four are kept.
         Assert.Equal(21 - 4, dropped.Count);
         Assert.All(dropped, election => Assert.Equal("jobs", election));
         for (var kept = 16; kept < 20; kept++)

@@ -6,7 +6,7 @@ public sealed class LedgerFilesTests : FolderFixture
     private readonly CancellationToken _none = CancellationToken.None;
 
     [Fact]
-    public async Task A_term_that_crashed_before_its_first_write_fences_older_terms_and_loses_no_data()
+    public async Task A_leader_that_crashed_before_its_first_ledger_write_fences_older_terms_and_loses_no_data()
     {
         var store = CreateStore();
         await store.WriteAsync(CreateTerm(5), "key", "kept", _none);

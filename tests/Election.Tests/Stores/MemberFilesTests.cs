@@ -12,11 +12,13 @@ public sealed class MemberFilesTests : FolderFixture
 
     [Theory]
     [InlineData(0, 4)]
-    // A timestamp from a clock that is ahead is ignored: the timeout starts at the read that found the heartbeat.
+    // A heartbeat timestamp from a clock that is ahead is ignored: the member timeout starts at the read that found the
+    // heartbeat.
     [InlineData(5, 10)]
-    // A timestamp from a clock that is behind is trusted only as far back as the previous read.
+    // A heartbeat timestamp from a clock that is behind is trusted only as far back as the previous read of the member
+    // file.
     [InlineData(-5, 1)]
-    public async Task The_member_timeout_starts_at_the_heartbeat_bounded_by_the_reads_before_and_after_it(
+    public async Task A_member_times_out_from_its_heartbeat_time_clamped_to_the_reads_before_and_after_it(
         int hoursAhead, int countedFrom)
     {
         var (clock, memberClock) =

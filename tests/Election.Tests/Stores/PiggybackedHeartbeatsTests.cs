@@ -14,7 +14,7 @@ public sealed class PiggybackedHeartbeatsTests
     public PiggybackedHeartbeatsTests() => _heartbeats = new PiggybackedHeartbeats(_clock);
 
     [Fact]
-    public void A_heartbeat_that_was_sent_with_a_wait_is_not_resent_and_returns_the_cached_members()
+    public void A_heartbeat_already_sent_with_a_wait_statement_is_not_resent_and_returns_the_cached_members()
     {
         Assert.Null(_heartbeats.RecordHeartbeat(s_self));
         _heartbeats.RecordResponse(s_self, [s_self]);

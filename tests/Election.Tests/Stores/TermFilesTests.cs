@@ -10,7 +10,7 @@ namespace AspireElection.Stores;
 public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
 {
     [Fact]
-    public void A_takeover_based_on_a_version_that_was_since_renewed_fails_and_the_leader_keeps_the_lease()
+    public void A_takeover_fails_if_the_leader_renewed_after_the_challenger_read_the_term_file()
     {
         var (leader, challenger) = (CreateTerms(), CreateTerms());
         var grant = leader.TryAcquire(leader.Read(), CreateCandidacy("node-1"))!;
@@ -62,7 +62,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void A_candidate_suspended_since_the_folder_was_empty_fails_to_acquire()
+    public void A_candidate_suspended_since_it_saw_an_empty_lease_folder_fails_to_acquire_the_lease()
     {
         var (terms, suspended) = (CreateTerms(), CreateTerms());
         var staleSnapshot = suspended.Read();
@@ -115,7 +115,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
     }
 
     [Fact]
-    public void The_age_of_a_record_version_is_measured_from_its_first_observation()
+    public void The_age_of_a_term_file_version_is_measured_from_when_it_was_first_read()
     {
         var (leader, observer) = (CreateTerms(), CreateTerms());
         var grant = leader.TryAcquire(leader.Read(), CreateCandidacy("node-1"))!;
@@ -133,7 +133,7 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         var grant = leader.TryAcquire(leader.Read(), CreateCandidacy("node-1"))!;
         using var barrier = new Barrier(2);
         var started = Clock.GetTimestamp();
-        // On a busy machine the scheduler can favor one side for hundreds of rounds.
+        // On a busy machine the scheduler can favor either the renewal or the takeover for hundreds of rounds.
         for (var round = 0;
             round < 400 || ((renewals == 0 || takeovers == 0) && Clock.GetElapsedTime(started) < WaitTimeout);
             round++)
@@ -145,7 +145,8 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
                 return challenger.TryAcquire(snapshot, CreateCandidacy("node-2"));
             }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             barrier.SignalAndWait(WaitTimeout);
-            // The two operations take different amounts of time. A varying delay interleaves them at every step.
+            // The renewal and the takeover take different amounts of time. A varying delay interleaves them at every
+            // step.
             Thread.SpinWait(round % 20 * 200);
             var renewed = leader.Rewrite(grant.Term, r => r);
             var taken = await takeover;
@@ -166,7 +167,8 @@ public sealed class TermFilesTests(ITestOutputHelper output) : FolderFixture
         BootClock.Instance));
 
     /// <summary>
-    /// A synchronous wrapper. Blocking is safe because all operations on a disk complete synchronously.
+    /// A synchronous wrapper around the term files. Blocking is safe because all operations on a disk complete
+    /// synchronously.
     /// </summary>
     private sealed class BlockingTermFiles(TermFiles files)
     {

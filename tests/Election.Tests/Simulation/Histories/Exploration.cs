@@ -3,14 +3,14 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Runs many histories, one per seed, on the requested number of threads.</summary>
+/// <summary>Runs many simulated fault histories, one per random seed, on the requested number of threads.</summary>
 internal static class Exploration
 {
     private const int MaxFailures = 8;
 
     /// <summary>
-    /// The rotation of stores. File histories are the slowest, because each file operation is a request, so they occur
-    /// less often.
+    /// The kinds of store that consecutive seeds rotate through. The file store is the slowest to simulate, because
+    /// each file operation is a request, so it occurs less often.
     /// </summary>
     private static readonly StoreKind[] s_kinds =
     [
@@ -18,15 +18,16 @@ internal static class Exploration
         StoreKind.Queue,
     ];
 
-    /// <summary>Returns the store that a seed uses by default.</summary>
+    /// <summary>Returns the kind of store that the history with this seed simulates by default.</summary>
     public static StoreKind KindOf(ulong seed) => s_kinds[seed % (ulong)s_kinds.Length];
 
-    /// <summary>Runs one history. Returns null if no invariant was violated.</summary>
+    /// <summary>Runs one simulated history. Returns null if no invariant was violated.</summary>
     public static Failure? Run(ulong seed, StoreKind kind, WorldMutant mutant = WorldMutant.None) =>
         new History(PlanGenerator.Generate(seed, kind, mutant)).Run();
 
     /// <summary>
-    /// Runs consecutive seeds until the count, the time limit or the maximum number of failures is reached.
+    /// Runs the histories of consecutive seeds until the requested count, the time limit or the maximum number of
+    /// failures is reached.
     /// </summary>
     public static ExplorationResult Explore(
         ulong firstSeed,
@@ -64,7 +65,9 @@ internal static class Exploration
     }
 }
 
-/// <summary>The statistics and failures of an exploration. Several threads may add to it before it is read.</summary>
+/// <summary>
+/// The statistics and failures of a batch of simulated histories. Several threads may add to it before it is read.
+/// </summary>
 internal sealed class ExplorationResult
 {
     private readonly Lock _gate = new();

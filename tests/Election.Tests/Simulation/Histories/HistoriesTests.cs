@@ -48,7 +48,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(61227, StoreKind.Session)]
     [InlineData(93609, StoreKind.Session)]
     [InlineData(87796, StoreKind.Folder)]
-    public void A_regression_seed_satisfies_every_invariant(int seed, object store) =>
+    public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store) =>
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_seed_replays_the_same_history_on_any_thread()
+    public void A_seed_replays_the_same_simulated_history_on_any_thread()
     {
         var onThisThread = Hashes();
         ulong[]? onOtherThread = null;
@@ -83,7 +83,8 @@ public sealed class HistoriesTests(ITestOutputHelper output)
 
     internal static void Explore(ITestOutputHelper output, ulong count)
     {
-        // The default run leaves one core to the concurrent tests, which hold real leases.
+        // With the default number of histories, leave one CPU core to the tests that run concurrently and hold real
+        // leases.
         var threads = count > DefaultCount ? 2 : 1;
         var storeKind = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store
             ? Enum.Parse<StoreKind>(store)

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// One run of a plan: real candidates, jobs and store clients against a simulated server, in simulated time and on one
-/// thread. Time advances only when nothing is ready to run. The checkers run after each step.
+/// One simulation run of a fault plan: real candidates, jobs and store clients against a simulated server, in simulated
+/// time and on one thread. Time advances only when nothing is ready to run. The invariant checkers run after each step.
 /// </summary>
 internal sealed class History
 {
@@ -67,7 +67,8 @@ internal sealed class History
     public FencedRegister Register { get; }
 
     /// <summary>
-    /// The main election, to which all invariants apply, followed by the side elections that share its sessions.
+    /// The main election, to which all invariants apply, followed by the additional (side) elections that share its
+    /// database sessions.
     /// </summary>
     public IEnumerable<string> Elections => s_elections.Take(1 + _plan.SideElectionCount);
 
@@ -78,10 +79,10 @@ internal sealed class History
     /// <summary>All leaderships so far, in the order in which they started.</summary>
     public List<LeadershipPeriod> Periods { get; } = [];
 
-    /// <summary>The time at which the store granted each token.</summary>
+    /// <summary>The time at which the store granted each fencing token.</summary>
     public Dictionary<long, long> GrantedAt { get; } = [];
 
-    /// <summary>For each granted token, the terms that its candidate knew to be live.</summary>
+    /// <summary>For each granted fencing token, the terms that the acquiring candidate knew to be live.</summary>
     public Dictionary<long, IReadOnlyList<long>> KnownLiveTerms { get; } = [];
 
     /// <summary>
@@ -95,7 +96,7 @@ internal sealed class History
     /// </summary>
     public List<(Host Host, long At, long Term, long Until)> TermsSeenAtDataLoss { get; } = [];
 
-    /// <summary>Whether a node's request for etcd's time has failed.</summary>
+    /// <summary>Whether a node's request for the etcd server's current time has failed.</summary>
     public bool TimeRequestFailed { get; set; }
 
     /// <summary>The faults that are currently active.</summary>
@@ -136,7 +137,7 @@ internal sealed class History
         return Failure;
     }
 
-    /// <summary>Ends the history with an invariant violation. Only the first one is kept.</summary>
+    /// <summary>Ends the simulated history with an invariant violation. Only the first violation is kept.</summary>
     public void Fail(string checker, string message)
     {
         if (Failure is not null)
@@ -146,14 +147,14 @@ internal sealed class History
         _hasEnded = true;
     }
 
-    /// <summary>Ends the history after the current step.</summary>
+    /// <summary>Ends the simulated history after the current simulation step.</summary>
     public void End() => _hasEnded = true;
 
     public void FailOnThreadEscape(string stackTrace) =>
         Fail("OneThread", $"code ran outside the simulation thread: {stackTrace}");
 
     /// <summary>Records that the store lost acknowledged state, which permits two leaders for a limited time.</summary>
-    /// <param name="cause">A description of the cause.</param>
+    /// <param name="cause">A description of what made the store lose state.</param>
     /// <param name="notified">Whether connected clients notice the loss.</param>
     /// <param name="losesTerm">
     /// Whether the store lost the last term. A candidate that knows that term is live must still not acquire the lease.
@@ -175,8 +176,8 @@ internal sealed class History
     }
 
     /// <summary>Reports that the store granted the lease.</summary>
-    /// <param name="candidateId">The ID of the candidate.</param>
-    /// <param name="token">The token of the new term.</param>
+    /// <param name="candidateId">The ID of the candidate that acquired the lease.</param>
+    /// <param name="token">The fencing token of the new term.</param>
     /// <param name="known">The terms that the candidate considered live when it sent its request.</param>
     public void OnGranted(string candidateId, long token, IReadOnlyList<long> known)
     {
@@ -206,7 +207,7 @@ internal sealed class History
         return null;
     }
 
-    /// <summary>Reports that a node sent a request.</summary>
+    /// <summary>Reports to the checkers that a node sent a request to the store.</summary>
     public void OnRequestSent(int node, string what)
     {
         Log.OnRequestSent(node, what);

@@ -18,7 +18,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRa
     private readonly Connection _register = node.RegisterConnection!;
     private readonly Host _host = node.Host!;
 
-    /// <summary>The runs that are in progress.</summary>
+    /// <summary>The runs of leader work (the writer and the jobs) that are in progress on this node.</summary>
     public List<WorkRun> Running { get; } = [];
 
     public TimeSpan Period => plan.LeaseDuration * PeriodInLeaseDurations;
@@ -106,7 +106,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRa
         }
         catch (OperationCanceledException)
         {
-            // The caller checks its cancellation tokens next.
+            // Cancellation only ends the delay early; the caller checks its cancellation tokens next.
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class LeaderWork(History history, Node node, Plan plan, SeededRa
         catch (Exception exception)
             when (exception is StaleTermException or StoreUnavailableException or TimeoutException)
         {
-            // The write was rejected or lost. The checkers only consider writes that the register accepted.
+            // The write was rejected or lost. The checkers only consider writes that the fenced register accepted.
         }
     }
 

@@ -14,8 +14,8 @@ internal sealed class LeadershipPeriod(Node node, Leadership leadership, long st
     public long StartedAt => startedAt;
 
     /// <summary>
-    /// When the store granted the lease. It is kept here because a store without a clock may reuse a token after a data
-    /// loss.
+    /// When the store granted the lease. It is kept per leadership rather than per fencing token, because a store
+    /// without a clock may reuse a token after a data loss.
     /// </summary>
     public long GrantedAt { get; init; }
 

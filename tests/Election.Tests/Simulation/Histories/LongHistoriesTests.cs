@@ -6,6 +6,6 @@ namespace AspireElection.Tests.Simulation.Histories;
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Many_histories_satisfy_every_invariant() =>
+    public void Many_simulated_fault_histories_satisfy_every_invariant() =>
         HistoriesTests.Explore(output, HistoriesTests.FromEnvironment("HISTORIES", 20_000));
 }

@@ -6,8 +6,8 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal static class MutationEntryPoint
 {
-    /// <summary>Runs histories sequentially on the calling thread until one fails.</summary>
-    /// <param name="firstSeed">The first of the consecutive seeds.</param>
+    /// <summary>Runs simulated histories sequentially on the calling thread until one fails.</summary>
+    /// <param name="firstSeed">The seed of the first history. Later histories use consecutive seeds.</param>
     /// <param name="count">The maximum number of histories.</param>
     /// <param name="secondsLimit">The time limit, in seconds.</param>
     /// <param name="storeKind">The name of a <see cref="StoreKind"/>, or empty to rotate through all of them.</param>
@@ -30,7 +30,7 @@ internal static class MutationEntryPoint
         return null;
     }
 
-    /// <summary>Runs one history and returns its full failure report, or null if it passed.</summary>
+    /// <summary>Runs one simulated history and returns its full failure report, or null if it passed.</summary>
     public static string? DescribeFailure(ulong seed, string storeKind, string mutant) =>
         Exploration.Run(seed, Enum.Parse<StoreKind>(storeKind), Enum.Parse<WorldMutant>(mutant))?.Text();
 }

@@ -30,7 +30,7 @@ internal sealed class Node
 
     public long WallOffset { get; private set; }
 
-    /// <summary>The current process, or null while the node is down.</summary>
+    /// <summary>The node's current simulated process, or null while the node is down.</summary>
     public Host? Host { get; private set; }
 
     public Connection? Connection { get; private set; }
@@ -41,7 +41,7 @@ internal sealed class Node
 
     public LeaderWork? Work { get; private set; }
 
-    /// <summary>The node's candidates in the side elections.</summary>
+    /// <summary>The node's candidates in the additional (side) elections that share its database sessions.</summary>
     public IReadOnlyList<SideNode> Sides { get; private set; } = [];
 
     /// <summary>The leadership that the node currently reports, if any.</summary>
@@ -68,7 +68,7 @@ internal sealed class Node
         set
         {
             _priority = value;
-            // The callback reads the field, so the latest value wins even if callbacks are reordered.
+            // The callback reads the priority field, so the latest priority wins even if callbacks are reordered.
             if (Candidate is { } candidate && Host is { } host)
                 host.Post(_ => candidate.Priority = _priority, null);
         }
@@ -129,7 +129,9 @@ internal sealed class Node
             host.Clock.WallOffset = TimeSpan.FromTicks(WallOffset);
     }
 
-    /// <summary>Returns the node's candidate in a side election, or null if it currently has none.</summary>
+    /// <summary>
+    /// Returns the node's candidate in an additional (side) election, or null if it currently has none.
+    /// </summary>
     public SideNode? FindSide(string election)
     {
         foreach (var side in Sides)
@@ -141,7 +143,7 @@ internal sealed class Node
         return null;
     }
 
-    /// <summary>Records any change in the node's leadership. Called after each step.</summary>
+    /// <summary>Records any change in the node's leadership. Called after each simulation step.</summary>
     public void Observe()
     {
         if (Candidate is not { } candidate || !Host!.IsRunning)
@@ -170,7 +172,7 @@ internal sealed class Node
         _history.OnLeadershipStarted(CurrentPeriod);
     }
 
-    /// <summary>Removes the node's candidates from static telemetry state when the history ends.</summary>
+    /// <summary>Removes the node's candidates from static telemetry state when the simulated history ends.</summary>
     public void UnregisterTelemetry()
     {
         foreach (var candidate in _candidates)

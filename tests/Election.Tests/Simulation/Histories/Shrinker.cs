@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Shrinks a failing history by removing faults and nodes as long as the same checker still fails. The number of runs
-/// is limited, so the result may not be minimal.
+/// Shrinks a failing simulated history by removing faults and nodes as long as the same checker still fails. The number
+/// of attempts is limited, so the result may not be minimal.
 /// </summary>
 internal static class Shrinker
 {

@@ -1,6 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>A node's candidate in a side election, which shares sessions with the main election.</summary>
+/// <summary>
+/// A node's candidate in an additional (side) election, which shares database sessions with the main election.
+/// </summary>
 internal sealed class SideNode(
     History history, Node node, Host host, string election, int priority, Candidate candidate)
 {
@@ -19,7 +21,7 @@ internal sealed class SideNode(
 
     public void Resign() => host.Post(_ => _ = candidate.ResignAsync(), null);
 
-    /// <summary>Records any change in the candidate's leadership. Called after each step.</summary>
+    /// <summary>Records any change in the candidate's leadership. Called after each simulation step.</summary>
     public void Observe()
     {
         if (!host.IsRunning)

@@ -28,8 +28,8 @@ public sealed class WorldMutantTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Returns the first seed to try. If few histories expose a mutant, the search starts shortly before a seed that
-    /// does.
+    /// Returns the first simulation seed to try. If few histories expose a mutant, the search starts shortly before a
+    /// seed that does.
     /// </summary>
     private static ulong FirstSeedOf(WorldMutant mutant) => mutant switch
     {

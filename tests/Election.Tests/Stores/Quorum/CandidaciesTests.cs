@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Tests which of the candidacies waiting at one peer campaigns.</summary>
+/// <summary>Tests which candidate a quorum peer campaigns for when several are waiting at that peer.</summary>
 public sealed class CandidaciesTests
 {
     [Fact]
-    public void Earlier_candidacy_wins_a_tie_unless_it_has_seen_a_later_term_than_the_peer()
+    public void Earlier_candidacy_wins_a_priority_tie_unless_it_has_seen_a_later_term_than_its_Raft_peer()
     {
         var clock = new SimulatedClock();
         var leaseDuration = TimeSpan.FromSeconds(1);

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Quorum;
 public sealed class ConnectionErrorTests
 {
     [Fact]
-    public async Task A_peer_with_another_cluster_key_reports_the_key()
+    public async Task A_peer_with_a_different_cluster_key_reports_the_key_mismatch()
     {
         await using var peers = await PeersInProcess.StartAsync(2);
         await using var outsider = peers.CreateOutsider("another key for tests alone");
@@ -18,7 +18,8 @@ public sealed class ConnectionErrorTests
     {
         var addresses = new Dictionary<string, Uri> { ["p1"] = new($"http://127.0.0.1:{FreePorts.Next()}") };
         await using var client = new QuorumClient(addresses, [], PeersInProcess.Key, BootClock.Instance);
-        // Windows repeats a refused connection for about as long as the timeout, so it may report either.
+        // Windows retries a refused connection for about as long as the timeout, so the error may be a refusal or a
+        // timeout.
         await UntilReportedAsync(() => client.ListAsync("jobs", default), "0 of 1 peers reachable. p1: ");
     }
 

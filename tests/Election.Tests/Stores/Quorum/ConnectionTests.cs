@@ -10,12 +10,13 @@ public sealed class ConnectionTests
     private static readonly PeerList B = List("b");
 
     [Fact]
-    public void A_different_cluster_key_is_refused_by_both_sides()
+    public void A_handshake_with_a_different_cluster_key_is_refused_by_both_peers()
     {
         var (claim, message, nonce) = Dial(A, "b", new ClusterKey("the key of another one"));
         var (verified, refusal) = Handshake.VerifyClaim(message, nonce, Key, B);
         Assert.Equal((null, ConnectionRefusal.Key), (verified, refusal));
-        // An acceptor with a different key cannot produce a valid acceptance either.
+        // A peer that accepts connections with a different cluster key cannot produce a valid handshake acceptance
+        // either.
         Assert.Equal(
             ConnectionRefusal.Key,
             Handshake.ReadVerdict(
@@ -26,7 +27,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public void A_different_list_of_peers_or_initial_leaders_is_refused()
+    public void A_handshake_with_a_different_list_of_peers_or_initial_leaders_is_refused()
     {
         foreach (var other in (PeerList[])[List("a", "a,b"), List("a", "a,b,c,d"), List("a", "a,b,c", "a")])
         {
@@ -53,14 +54,14 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public void A_claim_replayed_against_another_nonce_is_refused()
+    public void A_handshake_message_replayed_against_another_nonce_is_refused()
     {
         var (_, message, _) = Dial(A, "b", Key);
         Assert.Equal(ConnectionRefusal.Key, Handshake.VerifyClaim(message, Handshake.CreateNonce(), Key, B).Refusal);
     }
 
     [Fact]
-    public void A_claim_with_any_modified_byte_is_refused()
+    public void A_handshake_message_with_any_modified_byte_is_refused()
     {
         var (_, message, nonce) = Dial(A, "b", Key);
         for (var i = 0; i < message.Length; i++)
@@ -89,7 +90,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task A_peer_with_a_different_key_or_list_is_refused_and_the_others_still_elect_a_leader()
+    public async Task A_peer_with_a_different_cluster_key_or_peer_list_is_refused_and_the_rest_elect_a_leader()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         await using var outsider = peers.CreateOutsider(key: "not the key of this cluster");

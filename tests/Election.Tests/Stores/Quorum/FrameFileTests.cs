@@ -3,7 +3,9 @@ using AspireElection.Stores.Quorum.Storage;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Persisted state survives a crash, and corruption is detected.</summary>
+/// <summary>
+/// Tests that a Raft peer's persisted state survives a crash, and that corruption of its log file is detected.
+/// </summary>
 public sealed class FrameFileTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("quorum-log-").FullName;
@@ -13,7 +15,7 @@ public sealed class FrameFileTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Appended_frames_are_read_back()
+    public void Frames_appended_to_the_Raft_log_file_are_read_back()
     {
         Write(3);
         Assert.Equal([0, 1, 2], Read(out var truncatedBytes));
@@ -21,7 +23,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void A_write_torn_at_any_byte_is_truncated_and_earlier_frames_are_kept()
+    public void A_log_file_write_torn_at_any_byte_is_truncated_and_earlier_frames_are_kept()
     {
         Write(2);
         var whole = File.ReadAllBytes(FilePath);
@@ -37,7 +39,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void A_last_record_with_a_bad_checksum_is_truncated()
+    public void A_last_log_file_record_with_a_bad_checksum_is_truncated()
     {
         Write(3);
         var bytes = File.ReadAllBytes(FilePath);
@@ -52,7 +54,7 @@ public sealed class FrameFileTests : IDisposable
     [InlineData(9)]
     [InlineData(13)]
     [InlineData(20)]
-    public void Corruption_anywhere_before_the_last_record_is_rejected(int offset)
+    public void A_log_file_that_is_corrupt_anywhere_before_its_last_record_is_rejected(int offset)
     {
         Write(3);
         var bytes = File.ReadAllBytes(FilePath);
@@ -97,7 +99,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void After_a_failed_write_the_file_is_rewritten_with_the_same_state()
+    public void After_a_failed_write_the_Raft_log_file_is_rewritten_with_the_same_state()
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {
@@ -135,7 +137,7 @@ public sealed class FrameFileTests : IDisposable
     }
 
     [Fact]
-    public void The_corruption_marker_outlives_the_log_until_a_leader_brings_the_peer_up_to_date()
+    public void A_peer_is_marked_as_having_lost_state_after_its_corrupt_log_is_deleted_until_it_recovers()
     {
         using (var log = GroupLog.Open(FilePath, "a", "e"))
         {

@@ -16,7 +16,7 @@ public sealed class LedgerTests : StoreTestBase
     }
 
     [Fact]
-    public async Task A_forwarded_write_without_a_response_reports_an_unknown_outcome_and_is_not_retried()
+    public async Task A_ledger_write_forwarded_to_an_unresponsive_leader_reports_an_unknown_outcome_without_retry()
     {
         await _peers.Stores[1].AppendAsync(_term, "log", "known", 10, default).AsTask().WaitAsync(WaitTimeout);
         _peers.Stores[0].IsIsolated = static () => true;
@@ -31,7 +31,7 @@ public sealed class LedgerTests : StoreTestBase
         _peers.Stores[1].IsIsolated = _peers.Stores[2].IsIsolated = static () => true;
         var text = new string('x', 200_000);
         var writes = Enumerable.Range(0, 9).Select(n => WriteAsync(n)).ToList();
-        // This call is queued after the writes, so they have all been processed when it returns.
+        // The peer queues this call after the ledger writes, so they have all been processed when it returns.
         await _peers.Stores[0].CountWaitingAsync(Election);
         _peers.Stores[1].IsIsolated = _peers.Stores[2].IsIsolated = static () => false;
         var accepted = (await Task.WhenAll(writes)).Count(t => t);

@@ -28,12 +28,13 @@ public sealed class LostStateTests
     }
 
     [Fact]
-    public void The_peer_does_not_recover_until_it_has_a_lease_and_a_commit_from_the_current_term()
+    public void A_peer_that_lost_its_state_recovers_only_with_a_lease_and_a_commit_from_the_current_term()
     {
         // A newly elected leader does not know the commit index yet, although its log contains all committed entries.
         Deliver(new AppendEntries("a", "b", 7, 0, 0, [], 0, 1, LeaseDuration, []));
         Deliver(new AppendEntries("a", "b", 7, 0, 0, [Entry(1, 6), Entry(2, 7)], 1, 2, LeaseDuration, []));
-        // A message without a lease, or with a commit index beyond the entries sent, is not sufficient either.
+        // A message without a lease, or with a commit index beyond the entries sent, does not let the peer recover
+        // either.
         Deliver(new AppendEntries("a", "b", 7, 2, 7, [], 2, 0, TimeSpan.Zero, []));
         Deliver(new AppendEntries("a", "b", 7, 2, 7, [], 3, 3, LeaseDuration, []));
         Assert.True(_peer.HasLostState);
@@ -42,7 +43,7 @@ public sealed class LostStateTests
     }
 
     [Fact]
-    public void A_recovered_peer_votes_after_the_promised_lease_expires()
+    public void A_peer_that_recovered_its_lost_state_votes_only_after_the_leaders_lease_expires()
     {
         Deliver(new AppendEntries("a", "b", 7, 0, 0, [Entry(1, 6), Entry(2, 7)], 2, 1, LeaseDuration, []));
         Assert.False(_peer.HasLostState);

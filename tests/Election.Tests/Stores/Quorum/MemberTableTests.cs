@@ -2,11 +2,11 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Tombstones eventually expire, however often peers exchange them.</summary>
+/// <summary>The tombstones of members that left eventually expire, however often peers exchange them.</summary>
 public sealed class MemberTableTests
 {
     [Fact]
-    public void A_tombstone_expires_even_if_peers_restart_in_turn_and_exchange_it()
+    public void A_departed_members_tombstone_expires_even_if_peers_restart_in_turn_and_exchange_it()
     {
         var clock = new SimulatedClock();
         MemberTable[] tables = [new("e", clock), new("e", clock)];

@@ -93,7 +93,7 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     /// <summary>
     /// Waits until the peer reaches a majority. Connecting can be slow when other tests keep all cores busy, and no
-    /// test measures that.
+    /// test measures the time to connect.
     /// </summary>
     private static async Task WaitUntilConnectedAsync(QuorumStore store)
     {
@@ -123,7 +123,8 @@ internal sealed class PeersInProcess : IAsyncDisposable
 
     private async Task ServeAsync(Uri address, QuorumStore store)
     {
-        // The other builders read and watch configuration files, which is costly with hundreds of test servers.
+        // The other WebApplication builders read and watch configuration files, which is costly with hundreds of test
+        // servers.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
         builder.WebHost.UseKestrelCore().UseUrls(address.GetLeftPart(UriPartial.Authority));

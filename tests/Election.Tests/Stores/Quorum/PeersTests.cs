@@ -11,11 +11,13 @@ public sealed class PeersTests
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Short enough to wait for its expiry, and long enough for a few requests on a busy machine.</summary>
+    /// <summary>
+    /// A lease duration short enough to wait for its expiry, and long enough for a few requests on a busy machine.
+    /// </summary>
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public async Task Restarted_peers_keep_the_ledger_and_elect_no_leader_until_the_promised_lease_expires()
+    public async Task Restarted_peers_keep_the_ledger_and_elect_no_leader_until_the_previous_lease_expires()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         var before = await Acquire(peers.Stores[0], "p1");
@@ -33,7 +35,7 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task Tokens_increase_even_if_every_data_folder_is_lost()
+    public async Task Fencing_tokens_increase_even_if_every_peers_data_folder_is_lost()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         var before = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(1));
@@ -57,7 +59,7 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task Calls_fail_without_a_majority_and_succeed_when_it_is_restored()
+    public async Task Store_calls_fail_without_a_majority_of_peers_and_succeed_when_it_is_restored()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         var grant = await Acquire(peers.Stores[0], "p1");
@@ -96,7 +98,7 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task A_client_with_the_key_reads_the_leader_the_members_and_the_ledger()
+    public async Task A_client_with_the_cluster_key_reads_the_leader_the_members_and_the_ledger()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
         await using var client = peers.Client();
@@ -118,13 +120,13 @@ public sealed class PeersTests
     }
 
     [Fact]
-    public async Task A_client_counts_peers_that_were_made_eligible_later()
+    public async Task A_client_counts_peers_that_were_promoted_to_voters_later_toward_the_majority()
     {
         await using var peers = await PeersInProcess.StartAsync(3, "p1");
         await using var client = peers.Client("p1");
         var first = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
         await peers.Stores[0].MakeEligibleAsync(Election, "p2", default).WaitAsync(Timeout);
-        // The next membership change waits until a lease is confirmed under this one.
+        // The next membership change waits until a lease renewal is confirmed under the new voter configuration.
         await peers.Stores[0].RenewAsync(first.Term, TimeSpan.FromSeconds(60), default).AsTask().WaitAsync(Timeout);
         await peers.Stores[0].MakeEligibleAsync(Election, "p3", default).WaitAsync(Timeout);
         await peers.Stores[0].ReleaseAsync(first.Term, default);

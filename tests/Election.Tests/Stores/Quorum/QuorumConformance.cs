@@ -15,7 +15,8 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     protected override bool ReclaimsOrphans => false;
 
     /// <summary>
-    /// A leader waits one slot for its peers to report their candidates, and then chooses among those it knows.
+    /// A quorum leader waits briefly for its peers to report their candidates, and then chooses a successor among those
+    /// it knows.
     /// </summary>
     protected override TimeSpan ReservationDuration => TimeSpan.FromMilliseconds(50);
 
@@ -35,8 +36,8 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
         (await Task.WhenAll(_peers.Stores.Select(s => s.CountWaitingAsync(election)))).Sum();
 
     /// <summary>
-    /// Only the leader can write, so a term that a test made up is mapped to a real term of its candidate, after the
-    /// previous term is released.
+    /// Only the leader can write to the ledger, so a term that a test made up is mapped to a real term of its
+    /// candidate, after the previous term is released.
     /// </summary>
     protected override async ValueTask<Term> GetWritableTermAsync(IElectionStore store, Term syntheticTerm)
     {

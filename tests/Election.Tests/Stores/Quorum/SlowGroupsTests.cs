@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Stores.Quorum;
 
-/// <summary>Tests groups whose message latency exceeds the retry interval for read confirmations.</summary>
+/// <summary>Tests Raft groups whose message latency exceeds the retry interval for read confirmations.</summary>
 public sealed class SlowGroupsTests : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
@@ -24,7 +24,7 @@ public sealed class SlowGroupsTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_read_completes_even_if_each_round_takes_longer_than_the_retry_interval()
+    public async Task A_ledger_read_completes_even_if_each_heartbeat_round_takes_longer_than_the_retry_interval()
     {
         var list = new[] { "a", "b", "c" }.ToDictionary(id => id, id => new Uri($"http://{id}:1"));
         var reporter = new QuorumReporter(NullLogger.Instance, BootClock.Instance);

@@ -59,7 +59,7 @@ public sealed class UseQuorumTests
 
     /// <summary>Restarted peers cannot read the ledger of the migration election until it has a leader.</summary>
     [Fact]
-    public async Task Migrations_run_and_are_shown_after_all_peers_have_restarted()
+    public async Task Migrations_run_and_their_success_is_readable_after_all_peers_have_restarted()
     {
         using var folder = new LockFolder();
         var peers =
@@ -130,7 +130,8 @@ public sealed class UseQuorumTests
         var app = builder.Build();
         var peer = app.Services.GetRequiredService<QuorumStore>();
         PeersInProcess.MapQuorum(app, peer);
-        // Otherwise the web server would wait for the other peers' connections to close.
+        // Close the peer connections on shutdown; otherwise the web server would wait for the other peers to close
+        // them.
         app.Lifetime.ApplicationStopping.Register(() => _ = peer.CloseConnectionsAsync());
         return app;
     }

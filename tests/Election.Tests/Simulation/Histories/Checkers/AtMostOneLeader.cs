@@ -7,7 +7,9 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal sealed class AtMostOneLeader(History history) : Checker(history)
 {
-    /// <summary>The guaranteed notification delay on a healthy connection.</summary>
+    /// <summary>
+    /// The longest time in which a leader on a healthy connection is notified that it lost its lease.
+    /// </summary>
     private static readonly long s_maxNotificationDelay = TimeSpan.FromMilliseconds(50).Ticks;
 
     public override void Check()
@@ -45,7 +47,8 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
 
         foreach (var (at, notified) in History.Plan.WaitsForExpiry ? History.DataLosses : History.StateLosses)
         {
-            // A term whose file was created before the folder was emptied may be granted afterwards.
+            // In the file store, a term whose file was created before the store's folder was emptied may be granted
+            // afterwards.
             if (at >= older.GrantedAt - (History.Plan.Kind == StoreKind.Folder ? RoundTrip : 0) &&
                 Now <= LatestStepDown(older, newer.GrantedAt, at, notified))
                 return true;
@@ -55,12 +58,14 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
     }
 
     /// <summary>
-    /// The time for a notification, a request and its response. In the file store, each takes several operations.
+    /// The time for a notification from the store, a request to it and the response. In the file store, each takes
+    /// several file operations.
     /// </summary>
     private long RoundTrip => History.Plan.BaseLatency * (History.Plan.Kind == StoreKind.Folder ? 20 : 4);
 
     /// <summary>
-    /// How long an acquire request can be in flight that was sent before its sender learned of the live term.
+    /// How long an acquire request can be in flight if it was sent before its sender learned that another term is still
+    /// live.
     /// </summary>
     private long MaxTimeInFlight(LeadershipPeriod period) =>
         period.Node.Connection is { } connection && connection.Conditions.IsHealthy &&
@@ -76,14 +81,15 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
         var trust = History.Plan.LeaseDuration - (History.Plan.Margin ?? History.Plan.LeaseDuration / 10);
         var trustWindowEnd = lostAt + older.Host.Clock.InTrueTime(trust.Ticks);
         var connection = older.Node.Connection!;
-        // A delayed message blocks the later ones for at most one lease duration.
+        // A delayed message blocks later messages on its connection for at most one lease duration.
         var isUp = connection.IsConnected && connection.Conditions.IsHealthy &&
             connection.Conditions.HealthySince + History.Plan.LeaseDuration.Ticks < lostAt &&
             older.Host.RunningSince <= lostAt &&
             (notified || connection.ConnectedSince + History.Plan.LeaseDuration.Ticks < lostAt);
         if (!isUp)
             return trustWindowEnd;
-        // A leader that is not notified of the loss itself is notified of the next leader, and then queries the store.
+        // A leader that is not notified of the store's data loss is notified of the next leader, and then queries the
+        // store.
         var notifiedAt = notified
             ? Math.Max(lostAt, connection.ConnectedSince)
             : Math.Max(lostAt, succeededAt) + RoundTrip;

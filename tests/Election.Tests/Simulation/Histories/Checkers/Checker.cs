@@ -1,6 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Checks one invariant after each step of a history, and fails the history if it is violated.</summary>
+/// <summary>
+/// Checks one invariant after each step of a simulated history, and fails the history if the invariant is violated.
+/// </summary>
 internal abstract class Checker(History history)
 {
     protected History History => history;
@@ -30,7 +32,7 @@ internal abstract class Checker(History history)
         new Converges(history),
     ];
 
-    /// <summary>Called after each step.</summary>
+    /// <summary>Called after each step of the simulation.</summary>
     public virtual void Check()
     {
     }
@@ -55,7 +57,7 @@ internal abstract class Checker(History history)
     {
     }
 
-    /// <summary>Called when a node sends a request.</summary>
+    /// <summary>Called when a node sends a request to the store.</summary>
     public virtual void OnRequestSent(int node, string operation)
     {
     }
@@ -86,7 +88,7 @@ internal abstract class Checker(History history)
     /// </summary>
     public virtual string? PendingCondition() => null;
 
-    /// <summary>Called when the history ends.</summary>
+    /// <summary>Called when the simulated history ends.</summary>
     public virtual void Finish()
     {
     }

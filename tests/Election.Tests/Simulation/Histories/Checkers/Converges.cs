@@ -2,7 +2,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
 /// Within a bounded time after the last fault, there is one leader, it has the highest priority of all participants,
-/// and they all agree on the leader and its term. The history ends once this has held for a lease duration.
+/// and they all agree on the leader and its term. The simulated history ends once this has held for a lease duration.
 /// </summary>
 internal sealed class Converges(History history) : Checker(history)
 {

@@ -25,8 +25,8 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     private double MinClockRate { get; } = Math.Min(history.Plan.ServerRate, history.Plan.Nodes.Min(n => n.Rate));
 
     /// <summary>
-    /// The time that a node needs to rejoin the queue: its backoff, requests in flight, the end of its previous work
-    /// and a hold-off.
+    /// The time that a node needs to rejoin the queue of candidates: its retry backoff, requests in flight, the end of
+    /// its previous leader work and the hold-off after resigning.
     /// </summary>
     private long RejoinTime => (long)((3 * LeaseDuration + History.Plan.DrainLimit.Ticks) / MinClockRate);
 
@@ -44,7 +44,7 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     }
 
     /// <summary>
-    /// Whether the operation is a statement on a session. Any statement extends all leases of its session.
+    /// Whether the operation is a statement on a database session. Any statement extends all leases of its session.
     /// </summary>
     private static bool IsSessionStatement(string operation) =>
         operation is "keep alive" or "acquire the lease" or "acquire side leases" or "release leases" or "notify";

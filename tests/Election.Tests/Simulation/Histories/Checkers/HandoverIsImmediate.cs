@@ -40,12 +40,13 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
         if (_releasedAt >= 0 && node != _releasedBy?.Index && operation == "acquire" && ++_acquireRequests > 2 &&
             History.FaultFreeSince <= StableCutoff)
             Fail($"one release caused {_acquireRequests} acquire requests");
-        // The file store first claims the term number and then writes the record. A node that is hit by a fault between
-        // the two steps blocks the election for a lease duration without having been granted the lease (seed 3160).
+        // The file store first claims the term number and then writes the lease record. A node that is hit by a fault
+        // between the two steps blocks the election for a lease duration without having been granted the lease (seed
+        // 3160).
         if (_releasedAt >= 0 && operation == "create the term" && node != _releasedBy?.Index &&
             !_ready.Exists(n => n.Index == node))
             _acquireDeadline = Now + 2 * History.Plan.LeaseDuration.Ticks;
-        // An interrupted statement may hold the lock until its session reaches the idle timeout.
+        // An interrupted acquire statement may hold the database lock until its session reaches the idle timeout.
         if (_releasedAt >= 0 && operation == "acquire the lease" && !_ready.Exists(n => n.Index == node))
             _acquireDeadline = Now + 2 * History.Plan.LeaseDuration.Ticks;
     }
@@ -53,8 +54,8 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
     public override void OnLeadershipStarted(LeadershipPeriod period) => _releasedAt = -1;
 
     /// <summary>
-    /// Stops checking if a node that is affected by a fault is granted the lease. It may never receive the grant, and
-    /// the lease is then held until it expires.
+    /// Stops timing the handover if a node that is affected by a fault is granted the lease. That node may never
+    /// receive the grant, and the lease is then held until it expires.
     /// </summary>
     public override void OnGranted(string candidateId, long token)
     {
@@ -77,8 +78,8 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
         History.StoreFaultFreeSince is { } faultFreeSince && faultFreeSince <= since;
 
     /// <summary>
-    /// Whether the releasing node, which also takes part in the handover, has been free of faults. Also true if its
-    /// process has exited since.
+    /// Whether the node that released the lease, which also takes part in the handover, has been free of faults. Also
+    /// true if its process has exited since.
     /// </summary>
     private static bool IsHealthy(Node node, long since) =>
         node is not { Host: { } host, Connection: { } connection } ||

@@ -13,7 +13,8 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
         if (period.Leadership.EndedBecause is not LossReason.Expired || period.Node.Host != period.Host ||
             period.Node.Connection is not { IsUp: true } connection)
             return;
-        // Allow for one renewal that was sent before the last fault ended, plus a quarter period until the retry.
+        // Allow for one renewal that was sent before the last fault ended, plus a quarter of the renew period until the
+        // retry.
         var retryWindow = period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks * 5 / 12) +
             4 * History.Plan.BaseLatency + s_slack;
         // On connections that retransmit, a lost message delays the later ones (head-of-line blocking).

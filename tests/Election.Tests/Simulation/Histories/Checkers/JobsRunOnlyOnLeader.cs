@@ -8,7 +8,8 @@ internal sealed class JobsRunOnlyOnLeader(History history) : Checker(history)
 {
     public override void OnWorkStarted(WorkRun run)
     {
-        // A leadership that the store revoked at the instant of its grant is never observed, so it is exempt.
+        // A leadership that the store revoked at the instant of its grant is never observed by the simulation, so it is
+        // exempt from this check.
         if (run.Leadership.EndedBecause != LossReason.Lost &&
             !History.Periods.Exists(r => r.Leadership == run.Leadership))
             Fail(

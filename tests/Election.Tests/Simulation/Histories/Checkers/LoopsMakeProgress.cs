@@ -1,7 +1,7 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The loops of a candidate keep iterating while its process runs, regardless of its store and its work.
+/// A candidate's background loops keep iterating while its process runs, however its store and its leader work behave.
 /// </summary>
 internal sealed class LoopsMakeProgress(History history) : Checker(history)
 {

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// When a leadership ends, its <c>Lost</c> token is canceled immediately. After a suspend, during which timers stop, it
-/// is canceled within one sleep interval of the deadline watcher.
+/// When a leadership ends, its <c>Lost</c> token is canceled immediately. After a machine suspend, during which timers
+/// stop, the token is canceled within one sleep interval of the deadline watcher.
 /// </summary>
 internal sealed class LossIsSignaled(History history) : Checker(history)
 {

@@ -25,14 +25,14 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
 
     public override void OnLedgerWrite(Term term, string key, string value)
     {
-        // The ledger also holds the run history, which is not a job state.
+        // The ledger also holds the history of job runs; those entries do not parse as a job state.
         if (JobState.FromJson(value) is not { } state)
             return;
         var isDone = state is { Job: LeaderWork.RunOnceJob, DoneVersion: LeaderWork.Version };
-        // The last accepted write wins: a leader that could not have seen an earlier record may overwrite it.
+        // The last accepted write wins: a leader that could not have seen an earlier job state may overwrite it.
         if (state.Job == LeaderWork.RunOnceJob)
             _isRecordedAsDone = isDone;
-        // A record that arrives after the next term was granted does not bind that term.
+        // A success that is recorded after the next term was granted does not forbid that term to run the job again.
         if (isDone && term.Token >= _lastGranted)
             _doneAt ??= Now;
         if (state.Job != LeaderWork.PeriodicJob || state.LastTerm != term.Token)
@@ -41,10 +41,12 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
             CheckPeriodicStart(state);
         else if (state.State != "running" && (_last is null || state.LastRun >= _last.LastRun))
         {
-            // If the start of a run was not written or was lost with the data, only its end is known.
+            // If the start of a job run was not recorded, or the store lost that record, only the end of the run is
+            // known.
             if (_last?.LastRun != state.LastRun)
                 (_last, _lastWasCatchUp) = (state, true);
-            // A term that was granted before the end was recorded sees only the start, and repeats the run.
+            // A term that was granted before the end of the job run was recorded sees only its start, and repeats the
+            // run.
             (_lastAt, _lastEnded) = (Now, state.Interrupted == 0);
         }
     }
@@ -69,20 +71,21 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
         else if (run.Name == LeaderWork.RunOnceJob && _doneAt is { } done &&
             History.GrantedAt.TryGetValue(token, out var granted) && done < granted)
             Fail($"{run.Name} ran again in term {token}, although its success was recorded before that term");
-        // If no messages are lost, the leader that wrote the record also knows about it.
+        // If no messages are lost, the leader that recorded the job's success knows about it and must not run the job
+        // again.
         else if (run.Name == LeaderWork.RunOnceJob && _doneAt is { } doneAt &&
             History.FaultFreeSince is { } faultFreeSince && faultFreeSince < doneAt - History.Plan.LeaseDuration.Ticks)
             Fail($"{run.Name} ran again in term {token}, {(Now - doneAt) / 1e4} ms after its success was recorded");
     }
 
     /// <summary>
-    /// Checks the interval between two starts. Applies only if all wall clocks agree, because the schedule must outlive
-    /// a leader and is therefore kept in wall-clock time.
+    /// Checks the interval between two starts of the periodic job. Applies only if all wall clocks agree, because the
+    /// schedule must outlive a leader and is therefore kept in wall-clock time.
     /// </summary>
     private void CheckPeriodicStart(JobState state)
     {
         var (last, at, isComparable) = (_last, _lastAt, _lastEnded && !_lastWasCatchUp);
-        // An interrupted run is repeated immediately, without shifting the schedule.
+        // An interrupted job run is repeated immediately, without shifting the schedule.
         (_last, _lastAt, _lastWasCatchUp, _lastEnded) =
             (state, Now, state.Interrupted > 0 || (last is not null && !_lastEnded), false);
         if (last is null || !isComparable || !History.Plan.WallClocksAgree)

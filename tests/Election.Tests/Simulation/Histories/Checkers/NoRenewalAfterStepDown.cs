@@ -9,7 +9,8 @@ internal sealed class NoRenewalAfterStepDown(History history) : Checker(history)
 {
     public override void OnRequestSent(int node, string operation)
     {
-        // The etcd client retries unanswered requests by itself, so it is exempt.
+        // The etcd client retries unanswered requests by itself, so it may send a renewal after the leader has stepped
+        // down.
         if (operation == "renew" && History.Plan.Kind != StoreKind.Queue &&
             History.Nodes[node] is { Candidate: { IsLeader: false } } formerLeader)
             Fail($"node {formerLeader.Index} sent a renewal after its term ended");

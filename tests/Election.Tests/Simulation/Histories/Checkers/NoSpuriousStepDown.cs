@@ -10,7 +10,8 @@ internal sealed class NoSpuriousStepDown(History history) : Checker(history)
     {
         switch (period.Leadership.EndedBecause)
         {
-            // Sessions are exempt: a session that its client abandoned keeps its locks until the server notices.
+            // Session-based stores are exempt from this check: a session that its client abandoned keeps its locks
+            // until the server notices.
             case LossReason.Lost
                 when History.Plan.Kind != StoreKind.Session &&
                     History.Server.RemainingLease(period.Leadership.Term) is { } left:

@@ -10,8 +10,8 @@ internal sealed class ResignedLeaderHoldsOff(History history) : Checker(history)
     private LeadershipPeriod? _next;
 
     /// <summary>
-    /// The time since which no fault may have occurred. It includes a request timeout, because a node does not see the
-    /// leader until a read with a lost response has timed out.
+    /// The time since which no fault may have occurred for the hold-off check to apply. It includes a request timeout,
+    /// because a node does not see the leader until a read with a lost response has timed out.
     /// </summary>
     private long StableCutoff => Now - 4 * History.Plan.LeaseDuration.Ticks - TimeSpan.FromSeconds(6).Ticks;
 
@@ -29,7 +29,7 @@ internal sealed class ResignedLeaderHoldsOff(History history) : Checker(history)
     {
         if (_resigned is not { EndedAt: { } ended } resigned || _next is not null)
             return;
-        // Nodes that are notified late see the lease as free for longer.
+        // Nodes that are notified late of the new leader see the lease as free for longer.
         var maxVacancy =
             resigned.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks / 10) - 4 * History.Plan.BaseLatency;
         if (period.Node != resigned.Node && Now - ended < maxVacancy && period.Node.StartedAt <= StableCutoff)

@@ -1,9 +1,9 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Checks the additional (side) elections of processes that share sessions. Each has at most one leader unless the
-/// store lost its state, its tokens increase, and eventually its highest-priority candidate leads and all of its
-/// candidates agree.
+/// Checks the additional (side) elections of processes that share database sessions. Each election has at most one
+/// leader unless the store lost its state, its fencing tokens increase, and eventually its highest-priority candidate
+/// leads and all of its candidates agree on the leader.
 /// </summary>
 internal sealed class SideElectionChecker(History history) : Checker(history)
 {

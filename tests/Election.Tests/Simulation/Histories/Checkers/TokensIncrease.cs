@@ -31,9 +31,10 @@ internal sealed class TokensIncrease(History history) : Checker(history)
     }
 
     /// <summary>
-    /// Whether the token may be too low because the store lost state and has no reliable clock. The file store has no
-    /// clock. etcd reports its time in whole seconds and the result is used for ten minutes, so a token can be too low
-    /// by up to two seconds plus the clock drift. A node whose time request failed has only its own clock.
+    /// Whether the fencing token may be too low because the store lost state and has no reliable clock to derive a new
+    /// one from. The file store has no clock. etcd reports its time in whole seconds and the result is used for ten
+    /// minutes, so a token can be too low by up to two seconds plus the clock drift. A node whose time request failed
+    /// has only its own clock.
     /// </summary>
     private bool LacksReliableClock(long token) => History.StateLosses.Count > 0 && History.Plan switch
     {
@@ -48,8 +49,9 @@ internal sealed class TokensIncrease(History history) : Checker(history)
         (long)((history.Plan.Nodes.Max(n => n.Rate) - history.Plan.Nodes.Min(n => n.Rate)) * 600_000_000);
 
     /// <summary>
-    /// Whether a lower token is acceptable: either it was granted before the store lost state and the grant arrived
-    /// late, or a store without a clock lost its data and a node that had seen no earlier token has a slow wall clock.
+    /// Whether a fencing token below the highest one so far is acceptable: either it was granted before the store lost
+    /// state and the grant arrived late, or a store without a clock lost its data and a node that had seen no earlier
+    /// token has a slow wall clock.
     /// </summary>
     private bool IsExempt(LeadershipPeriod period) =>
         LacksReliableClock(period.Token) ||

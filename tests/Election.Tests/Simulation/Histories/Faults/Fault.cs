@@ -30,12 +30,14 @@ internal enum FaultKind
     RowLock,
 }
 
-/// <summary>A fault to inject, generated before the history starts.</summary>
+/// <summary>A fault to inject, generated before the simulated history starts.</summary>
 /// <param name="Kind">The kind of fault.</param>
 /// <param name="At">The start time, in ticks of true time.</param>
 /// <param name="Duration">The duration in ticks, or 0 for an instantaneous fault.</param>
 /// <param name="Nodes">A bit mask of the affected nodes.</param>
-/// <param name="Amount">A delay or clock step in ticks, a priority, or the index of an election.</param>
+/// <param name="Amount">
+/// Depending on the kind of fault: a delay or clock step in ticks, a priority, or the index of an election.
+/// </param>
 /// <param name="Probability">The probability that a message is affected.</param>
 /// <param name="BuffersMessages">
 /// Whether a partition delivers the blocked messages when it heals instead of dropping them.
@@ -51,7 +53,7 @@ internal sealed record Fault(
 {
     public long EndsAt => At + Duration;
 
-    /// <summary>Whether this is an operator action rather than a failure.</summary>
+    /// <summary>Whether this fault is an operator action, such as a resignation, rather than a failure.</summary>
     public bool IsBenign =>
         Kind is FaultKind.Priority or FaultKind.Join or FaultKind.Leave or FaultKind.Resign or FaultKind.WallStep;
 
@@ -78,7 +80,7 @@ internal sealed record Fault(
         callbacks?.Invoke();
     }
 
-    /// <summary>Creates a copy without run-time state, for another run.</summary>
+    /// <summary>Copies the fault without its run-time state, so that its history can be run again.</summary>
     public Fault Copy() => new(Kind, At, Duration, Nodes, Amount, Probability, BuffersMessages);
 
     public override string ToString() => string.Create(

@@ -1,7 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Generates the faults of a history. Each history uses only a few kinds, so that a failing seed points to a cause.
+/// Generates the faults of a simulated history. Each history uses only a few kinds of fault, so that a failing seed
+/// points to a cause.
 /// </summary>
 internal static class FaultGenerator
 {
@@ -23,7 +24,7 @@ internal static class FaultGenerator
             var fault =
                 GenerateFault(random, random.Pick<FaultKind>(kinds), leaseTicks, nodes, random.NextInt64(until));
             faults.Add(fault);
-            // Follow a delay with a partition, so that the leader has only delayed responses to rely on.
+            // Follow a network delay with a partition, so that the leader has only delayed responses to rely on.
             if (fault.Kind == FaultKind.Delay && random.NextBool(0.5))
                 faults.Add(new Fault(
                     FaultKind.Partition,
@@ -51,8 +52,8 @@ internal static class FaultGenerator
     ];
 
     /// <summary>
-    /// Delays a release for several lease durations while leadership rotates, so that it may arrive in a later term of
-    /// the same node.
+    /// Delays a lease release for several lease durations while leadership rotates, so that the release may arrive in a
+    /// later term of the same node.
     /// </summary>
     public static IEnumerable<Fault> LateRelease(SeededRandom random, long leaseTicks, int nodes, long at) =>
         !random.NextBool(0.05) ? [] :
@@ -94,8 +95,8 @@ internal static class FaultGenerator
             };
         }
 
-        // A partitioned leader does not learn that a restart dropped all locks, so its successor must wait until its
-        // trust window ends.
+        // A partitioned leader does not learn that a database restart dropped all locks, so its successor must wait
+        // until that leader's trust window ends.
         if (random.NextBool(0.15))
         {
             var at = random.NextInt64(until);

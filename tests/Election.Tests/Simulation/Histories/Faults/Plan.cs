@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The store of a history. The client code is the library's; only the server is simulated.</summary>
+/// <summary>
+/// The kind of store that a history simulates. The client code is the library's; only the server is simulated.
+/// </summary>
 internal enum StoreKind
 {
     /// <summary>Redis: a lease with an expiry.</summary>
@@ -11,7 +13,7 @@ internal enum StoreKind
     /// <summary>PostgreSQL: locks held by a session that the server ends after an idle timeout.</summary>
     Session,
 
-    /// <summary>Files in a folder.</summary>
+    /// <summary>The file store: lease files in a shared folder.</summary>
     Folder,
 
     /// <summary>etcd: keys with leases, ordered by creation.</summary>
@@ -27,16 +29,16 @@ internal enum WorkStyle
     Throws,
 }
 
-/// <summary>The configuration of one node in a history.</summary>
-/// <param name="Priority">The initial priority.</param>
-/// <param name="Rate">The rate of its clocks relative to true time.</param>
-/// <param name="Origin">The initial value of its boot clock, in ticks.</param>
-/// <param name="WallOffset">The offset of its wall clock, in ticks.</param>
+/// <summary>The configuration of one node in a simulated history.</summary>
+/// <param name="Priority">The node's initial election priority.</param>
+/// <param name="Rate">The rate of the node's clocks relative to true time.</param>
+/// <param name="Origin">The initial value of the node's boot clock, in ticks.</param>
+/// <param name="WallOffset">The offset of the node's wall clock, in ticks.</param>
 /// <param name="StartsAt">When the node starts. Negative if no start is scheduled.</param>
-/// <param name="Work">How its work reacts to cancellation.</param>
+/// <param name="Work">How the node's leader work reacts to cancellation.</param>
 internal sealed record NodePlan(int Priority, double Rate, long Origin, long WallOffset, long StartsAt, WorkStyle Work);
 
-/// <summary>All parameters of a history that are fixed before it starts.</summary>
+/// <summary>All parameters of a simulated history that are fixed before it starts.</summary>
 internal sealed record Plan(
     ulong Seed,
     StoreKind Kind,
@@ -52,16 +54,18 @@ internal sealed record Plan(
     IReadOnlyList<Fault> Faults,
     long FaultsEndAt)
 {
-    /// <summary>Whether the store client never times out a renewal, so that the core has to.</summary>
+    /// <summary>Whether the store client never times out a renewal, so that the candidate has to time it out.</summary>
     public bool StoreHasNoTimeouts { get; init; }
 
-    /// <summary>Every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to false.</summary>
+    /// <summary>Whether every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to false.</summary>
     public bool WaitsForExpiry { get; init; }
 
     /// <summary>The number of additional elections in which each process participates.</summary>
     public int SideElectionCount { get; init; }
 
-    /// <summary>The time by which the election must have converged. The history ends then at the latest.</summary>
+    /// <summary>
+    /// The time by which the election must have converged. The simulated history ends then at the latest.
+    /// </summary>
     public long ConvergenceDeadline =>
         FaultsEndAt + 12 * LeaseDuration.Ticks + DrainLimit.Ticks * 2 + TimeSpan.FromSeconds(15).Ticks;
 

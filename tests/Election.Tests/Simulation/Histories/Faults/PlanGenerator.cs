@@ -1,7 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Generates a plan from a seed. Most plans are small; some have five nodes or last sixty lease durations.
+/// Generates the plan (nodes, timing and faults) of a simulated history from a seed. Most plans are small; some have
+/// five nodes or last sixty lease durations.
 /// </summary>
 internal static class PlanGenerator
 {

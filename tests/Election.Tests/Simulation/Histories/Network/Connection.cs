@@ -94,7 +94,7 @@ internal sealed class Connection
 
     /// <summary>
     /// Closes the connection as the operating system does when a process exits. During a partition, the server does not
-    /// notice until it heals.
+    /// notice until the partition heals.
     /// </summary>
     public void ProcessEnded()
     {
@@ -159,7 +159,9 @@ internal sealed class Connection
 
     private void Deliver(long at, Action action) => _history.Time.At(at, new Delivery(this, -1, action));
 
-    /// <summary>Delivers a message. A partition either buffers it until it heals or drops it.</summary>
+    /// <summary>
+    /// Delivers a message. A network partition either drops the message or buffers it until the partition heals.
+    /// </summary>
     private void Transmit(Transit transit, MessageOrder order, ScheduledEvent message)
     {
         var at = _history.Time.Now + transit.Delay;

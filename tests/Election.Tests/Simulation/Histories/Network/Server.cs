@@ -13,7 +13,7 @@ internal abstract class Server(History history, double rate)
 
     public History History => history;
 
-    /// <summary>The server's clock, in ticks since the start of the history.</summary>
+    /// <summary>The server's clock, in ticks since the start of the simulated history.</summary>
     protected long Now => (long)(history.Time.Now * rate);
 
     /// <summary>The server's time, in µs since 1970.</summary>
@@ -75,12 +75,14 @@ internal abstract class Server(History history, double rate)
     /// </summary>
     public virtual bool TerminateHolderSession() => false;
 
-    /// <summary>Slows down the statements of one shared session for the given duration.</summary>
+    /// <summary>Slows down the statements of one shared database session for the given duration.</summary>
     public virtual void SlowSession(long ticks)
     {
     }
 
-    /// <summary>Locks the row of an election as another client would, or unlocks it if the name is null.</summary>
+    /// <summary>
+    /// Locks the database row of an election as another client would, or unlocks it if the election name is null.
+    /// </summary>
     public virtual void LockRow(string? election)
     {
     }

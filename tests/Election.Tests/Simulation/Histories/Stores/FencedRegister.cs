@@ -8,7 +8,7 @@ internal sealed class FencedRegister(History history) : Server(history, 1)
     private long _token;
     private CandidateId _holder;
 
-    /// <summary>Raised for each accepted write, for the checkers.</summary>
+    /// <summary>Raised for each write that the fenced register accepts, so that the checkers can verify it.</summary>
     public event Action<Term, string>? Accepted;
 
     public bool Write(Term term, string operation)

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The simulated server's ledger. Writes are fenced by token and holder.</summary>
+/// <summary>The simulated server's ledger. Writes are fenced by fencing token and lease holder.</summary>
 internal sealed class Ledger(History history)
 {
     private readonly Dictionary<string, string> _values = [];
@@ -21,7 +21,9 @@ internal sealed class Ledger(History history)
         return true;
     }
 
-    /// <summary>Advances the fence to the given term. Returns false if the term is stale.</summary>
+    /// <summary>
+    /// Records the given term as the newest one that may write to the ledger. Returns false if the term is stale.
+    /// </summary>
     public bool TryAdvanceFence(long token, string holder)
     {
         if (token < Token || (token == Token && holder != Holder))

@@ -13,7 +13,10 @@ internal abstract class StoreClient(
 
     public abstract string Kind { get; }
 
-    /// <summary>Fixed, so that a history does not depend on which real stores the process has used.</summary>
+    /// <summary>
+    /// The store's capabilities are fixed, so that a simulated history does not depend on which real stores the test
+    /// process has used.
+    /// </summary>
     public StoreCapabilities Capabilities { get; } = new();
 
     protected Connection Connection => connection;
@@ -110,7 +113,7 @@ internal abstract class StoreClient(
         }
         catch (StoreUnavailableException)
         {
-            // The caller is no longer waiting.
+            // The request failed after the caller had stopped waiting for it, so the error is ignored.
         }
         catch (StaleTermException)
         {

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The event log of a history. It keeps the latest entries for display, and a hash of all entries to compare two runs
-/// of a seed.
+/// The event log of a simulated history. It keeps the latest entries for display, and a hash of all entries to compare
+/// two runs of the same seed.
 /// </summary>
 internal sealed class HistoryLog(TrueTime time)
 {
@@ -13,10 +13,10 @@ internal sealed class HistoryLog(TrueTime time)
     private readonly Entry[] _last = new Entry[Capacity];
     private long _count;
 
-    /// <summary>An order-dependent hash of all entries so far.</summary>
+    /// <summary>An order-dependent hash of all log entries so far.</summary>
     public ulong Hash { get; private set; } = 14695981039346656037;
 
-    /// <summary>Adds a step of a host to the hash without logging it.</summary>
+    /// <summary>Adds a scheduling step of a simulated process to the log's hash without creating a log entry.</summary>
     public void OnStep(int node) => Mix((ulong)time.Now * 31 + (ulong)node);
 
     public void OnRequestSent(int node, string text) => Add(new Entry(time.Now, node, "sends", text));

@@ -47,7 +47,7 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
 
     public bool HasReadyWork => IsRunning && _head < _ready.Count;
 
-    /// <summary>The total true time for which the host has been suspended.</summary>
+    /// <summary>The total true time for which the simulated machine has been suspended.</summary>
     public long SuspendedFor => _suspendedAt < 0 ? _suspendedFor : _suspendedFor + _history.Time.Now - _suspendedAt;
 
     public override void Post(SendOrPostCallback d, object? state)
@@ -63,7 +63,7 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
 
     public override SynchronizationContext CreateCopy() => this;
 
-    /// <summary>Runs one item from the run queue.</summary>
+    /// <summary>Runs one callback from the simulated process's run queue.</summary>
     public void RunNext()
     {
         if (_shuffled && _ready.Count - _head > 1)

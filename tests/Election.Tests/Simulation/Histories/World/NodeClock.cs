@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The clocks of one host. The boot clock has its own rate and origin and never stops. The wall clock can be stepped.
-/// Timers fire late after a pause and do not advance during a suspend.
+/// The clocks of one simulated host. The boot clock has its own rate and origin and never stops. The wall clock can be
+/// stepped. Timers fire late after a process pause and do not advance during a machine suspend.
 /// </summary>
 internal sealed class NodeClock(TrueTime time, Host host, NodePlan node, Plan plan) : TimeProvider
 {

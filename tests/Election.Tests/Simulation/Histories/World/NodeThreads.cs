@@ -4,14 +4,16 @@ using AspireElection.Timing;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// Runs the core's dedicated threads on the simulation thread. Each of their steps is an item in the host's run queue.
+/// Runs the library's dedicated threads on the simulation thread. Each piece of their work is an item in the simulated
+/// host's run queue.
 /// </summary>
 internal sealed class NodeThreads(Host host) : ElectionThreads
 {
     private readonly Queue<CancellationTokenSource> _cancelling = new();
 
     /// <summary>
-    /// Sleeps in short intervals, as the real thread does, because timers do not advance during a suspend.
+    /// Waits for the deadline in short intervals, as the real watcher thread does, because timers do not advance during
+    /// a machine suspend.
     /// </summary>
     public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval)
     {
@@ -33,7 +35,8 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
     }
 
     /// <summary>
-    /// Cancels in FIFO order even if the run queue is shuffled, because the real core cancels on a single thread.
+    /// Cancels token sources in FIFO order even if the run queue is shuffled, because the library cancels them on a
+    /// single thread.
     /// </summary>
     public override void Cancel(CancellationTokenSource source)
     {
@@ -63,7 +66,7 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
         }
         catch (ObjectDisposedException)
         {
-            // The source was disposed, so it has no listeners.
+            // The cancellation token source was disposed, so it has no listeners to notify.
         }
     }
 }

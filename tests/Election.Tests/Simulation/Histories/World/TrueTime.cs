@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The global simulated time, in ticks of 100 ns, and its event queue. No node can read it. It advances only by jumping
-/// to the next event.
+/// The global simulated time, in ticks of 100 ns, and its event queue. No node can read this time. It advances only by
+/// jumping to the next event.
 /// </summary>
 internal sealed class TrueTime
 {
@@ -27,7 +27,7 @@ internal sealed class TrueTime
     {
         while (_due.TryDequeue(out var next, out var at))
         {
-            // The event has been rescheduled or canceled.
+            // Skip the queue entry if its event has been rescheduled or canceled.
             if (next.Order != at.Order)
                 continue;
             Now = at.Due;

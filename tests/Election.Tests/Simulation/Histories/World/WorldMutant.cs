@@ -8,7 +8,7 @@ internal enum WorldMutant
     /// <summary>The boot clock of a host stops while the host is suspended.</summary>
     ClockStopsDuringSuspend,
 
-    /// <summary>The fenced resource does not check tokens.</summary>
+    /// <summary>The fenced resource does not check fencing tokens.</summary>
     RegisterComparesNoToken,
 
     /// <summary>A reply is matched to whichever request is waiting, not to the one that caused it.</summary>

@@ -8,6 +8,6 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 public sealed class LongRaftHistoriesTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Many_raft_histories_keep_every_property() =>
+    public void Many_simulated_Raft_histories_keep_every_safety_and_liveness_property() =>
         RaftHistoriesTests.Explore(output, RaftHistoriesTests.FromEnvironment("RAFT_HISTORIES", 20_000));
 }

@@ -16,8 +16,8 @@ internal sealed class RaftCheckers(RaftHistory history)
     private long _vacantSince;
 
     /// <summary>
-    /// The longest allowed time without a leader in a calm history. It covers several failed campaigns; the lease
-    /// duration is thirty times longer.
+    /// The longest allowed time without a leader in a calm history (one without crashes or partitions). It covers
+    /// several failed campaigns; the lease duration is thirty times longer.
     /// </summary>
     private const long MaxVacancy = 2_000 * RaftPlan.Ms;
 
@@ -29,7 +29,9 @@ internal sealed class RaftCheckers(RaftHistory history)
 
     public int Reads { get; private set; }
 
-    /// <summary>The longest time without a leader. Measured only in calm histories.</summary>
+    /// <summary>
+    /// The longest time without a leader. Measured only in calm histories (those without crashes or partitions).
+    /// </summary>
     public long LongestVacancy { get; private set; }
 
     /// <summary>When the last leader acquired the lease.</summary>
@@ -94,7 +96,7 @@ internal sealed class RaftCheckers(RaftHistory history)
         LeadershipCount++;
     }
 
-    /// <summary>A peer that released a term is never notified that it was renewed.</summary>
+    /// <summary>A peer that released a term is never notified that the term was renewed.</summary>
     public static void CheckEvent(RaftNode node, RaftEvent raftEvent, long released)
     {
         if (raftEvent is RoundConfirmed round && round.Term <= released)
@@ -104,7 +106,8 @@ internal sealed class RaftCheckers(RaftHistory history)
     }
 
     /// <summary>
-    /// In a calm history, a waiting candidate acquires a free lease without waiting for the old one to expire.
+    /// Checks that without crashes or partitions, a waiting candidate acquires a released lease without waiting for it
+    /// to expire.
     /// </summary>
     public void CheckVacancy()
     {
@@ -131,7 +134,8 @@ internal sealed class RaftCheckers(RaftHistory history)
         if (leaders.Length != 1)
             throw new RaftFailure("Liveness", $"{leaders.Length} leaders at the end");
         var leader = leaders[0];
-        // In a calm history no lease expires, and a leader does not yield to a better candidate before then.
+        // No lease expires in a calm history (one without crashes or partitions), and a leader does not yield to a
+        // higher-priority candidate within its first lease duration.
         if (history.Plan.IsCalm)
             return;
         if (candidates.Any(n => n.Candidate.Priority > leader.Candidate.Priority))
@@ -142,7 +146,7 @@ internal sealed class RaftCheckers(RaftHistory history)
                 "Liveness", $"{leader.Plan.Id} has led for only {(history.Now - _trustedSince) / 1e4:0.0} ms");
         foreach (var node in history.Nodes)
         {
-            // The latest writes may still be in flight.
+            // The latest writes may still be in flight, so a peer may lag slightly behind the commit index.
             if (node.Machine.Applied < _lastCommitted - 30)
                 throw new RaftFailure(
                     "Liveness", $"{node.Plan.Id} has applied {node.Machine.Applied} of {_lastCommitted}");

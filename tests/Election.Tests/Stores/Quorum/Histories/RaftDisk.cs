@@ -31,8 +31,8 @@ internal sealed class RaftDisk
     }
 
     /// <summary>
-    /// Simulates a crash during a write, which persists nothing, only the hard state, or a prefix of the entries as
-    /// well.
+    /// Simulates a crash during a disk write, which persists nothing, only the Raft hard state, or a prefix of the log
+    /// entries as well.
     /// </summary>
     public void Tear(Ready ready, SeededRandom dice)
     {

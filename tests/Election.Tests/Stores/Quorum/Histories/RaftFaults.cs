@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>Injects faults and schedules their end.</summary>
+/// <summary>Injects faults into the Raft simulation and schedules their end.</summary>
 internal static class RaftFaults
 {
     public static void Inject(RaftHistory history, RaftFault fault)

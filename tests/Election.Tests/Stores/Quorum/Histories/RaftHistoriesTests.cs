@@ -20,11 +20,11 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
         Explore(output, FromEnvironment("RAFT_HISTORIES", DefaultCount));
 
     /// <remarks>
-    /// The fixed seeds are regression cases. In 580 a candidate with a higher term deposes the winner; in 647 and 943
-    /// the first release notification is lost.
+    /// The fixed seeds are regression cases. With seed 580 a candidate with a higher term deposes the winner; with
+    /// seeds 647 and 943 the first release notification is lost.
     /// </remarks>
     [Fact]
-    public void In_calm_histories_no_candidate_waits_for_a_lease_to_expire()
+    public void Without_crashes_or_partitions_no_Raft_candidate_waits_for_a_lease_to_expire()
     {
         var first = FromEnvironment("FIRST_SEED", 1);
         var count = FromEnvironment("RAFT_HISTORIES", DefaultCalmCount);
@@ -45,7 +45,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_seed_replays_the_same_history()
+    public void A_seed_replays_the_same_simulated_Raft_history()
     {
         Assert.Equal(Hashes(), Hashes());
 
@@ -59,7 +59,8 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
 
     internal static void Explore(ITestOutputHelper output, ulong count)
     {
-        // The default run leaves one core for concurrent tests, which hold real-time leases.
+        // With the default number of histories, leave one CPU core to the tests that run concurrently and hold
+        // real-time leases.
         var threads = count > DefaultCount ? 2 : 1;
         var first = FromEnvironment("FIRST_SEED", 1);
         var watch = Stopwatch.StartNew();
@@ -92,7 +93,9 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             Assert.Fail(Describe(first + (ulong)failed));
     }
 
-    /// <summary>Replays a history with tracing and returns a full report for display.</summary>
+    /// <summary>
+    /// Replays the simulated Raft history of a seed with tracing and returns a full report for display.
+    /// </summary>
     internal static string Describe(ulong seed, bool calm = false)
     {
         var history = new RaftHistory(new RaftPlan(seed, calm), trace: true);
@@ -113,7 +116,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
             ]);
     }
 
-    /// <summary>Runs the history and returns its failure, or null if all checks passed.</summary>
+    /// <summary>Runs the simulated Raft history and returns its failure, or null if all checks passed.</summary>
     internal static Exception? RunAndCatch(RaftHistory history)
     {
         try

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>A property violation found by a checker.</summary>
+/// <summary>A violation of a Raft safety or liveness property, found by a checker.</summary>
 internal sealed class RaftFailure(string checker, string message) : Exception($"{checker}: {message}")
 {
     public string Checker => checker;
 }
 
 /// <summary>
-/// One deterministic run of the protocol from a seed. Time, network, disks and peers are simulated on one thread.
+/// One deterministic run of the Raft protocol from a seed. Time, network, disks and peers are simulated on one thread.
 /// </summary>
 internal sealed class RaftHistory
 {

@@ -13,7 +13,7 @@ internal sealed class RaftMachine(RaftHistory history, RaftNode node)
 
     public long Applied { get; private set; }
 
-    /// <summary>A hash of all entries applied so far.</summary>
+    /// <summary>A hash of all Raft log entries applied so far.</summary>
     public ulong State { get; private set; } = 1;
 
     public void Restart(Snapshot? snapshot)

@@ -5,7 +5,9 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>Validates the history checkers by mutation testing: each mutant of the protocol must be detected.</summary>
+/// <summary>
+/// Validates the Raft simulation's checkers by mutation testing: each mutant of the protocol must be detected.
+/// </summary>
 [FullTier]
 [Collection(ExclusiveCpu.Name)]
 public sealed class RaftMutantTests(ITestOutputHelper output)
@@ -13,15 +15,16 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
     /// <summary>The maximum number of histories per mutant. The search stops at the first failure.</summary>
     private const int MaxHistories = 20_000;
 
-    // The limit is generous because the slowest mutants take twenty times longer on a busy machine.
+    // The time limit per mutant is generous because the slowest mutants take twenty times longer on a busy machine.
     private const double SecondsPerMutant = 300;
 
     [Fact]
-    public void Every_mutant_of_the_protocol_is_detected() =>
+    public void Every_mutant_of_the_Raft_protocol_is_detected() =>
         MutantRunner.AssertAllDetected(output, RaftMutants.All, Search);
 
     /// <summary>
-    /// Runs inside the mutated assemblies. Returns the first failure as <c>checker|seed|message</c>, or null.
+    /// Runs simulated Raft histories inside the mutated assemblies. Returns the first failure as
+    /// <c>checker|seed|message</c>, or null.
     /// </summary>
     public static string? FirstFailure(int count, double seconds)
     {
@@ -37,7 +40,10 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
         return null;
     }
 
-    /// <summary>Searches for a failure. The unmutated code must pass both the histories and all scenarios.</summary>
+    /// <summary>
+    /// Searches for a failure that exposes the mutant. The unmutated code must pass both the simulated histories and
+    /// all scenario tests.
+    /// </summary>
     private static string? Search(MutantLoadContext context, Mutant mutant)
     {
         if (mutant == Mutant.None)

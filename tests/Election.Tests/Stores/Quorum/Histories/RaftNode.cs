@@ -103,7 +103,7 @@ internal sealed class RaftNode
         Run();
     }
 
-    /// <summary>Queues an action that runs the next time this process is running.</summary>
+    /// <summary>Queues an action that runs the next time the peer's simulated process is running.</summary>
     public void Do(Action<TimeSpan> action)
     {
         if (!IsUp)
@@ -127,7 +127,7 @@ internal sealed class RaftNode
         {
             if (i > 10_000)
                 throw new RaftFailure("Bounded", $"{Plan.Id} never becomes idle");
-            // The driver may process several messages before it persists anything.
+            // A real peer may process several Raft messages before it persists anything.
             for (var batch = 1 + _dice.Next(4); batch > 0 && _inbox.TryDequeue(out var message); batch--)
                 Raft.Step(Local, message);
             if (_actions.TryDequeue(out var action))
@@ -192,8 +192,8 @@ internal sealed class RaftNode
             Machine.Restart(ready.Snapshot);
         foreach (var entry in ready.Committed)
             Machine.Apply(entry);
-        // Read the released term first: if one of these events triggers a release, later events in the batch may still
-        // refer to that term.
+        // Read the candidate's last released term first: if one of the Raft events below triggers a release, later
+        // events in the batch may still refer to that term.
         var released = Candidate.Released;
         foreach (var raftEvent in ready.Events)
         {
@@ -212,7 +212,7 @@ internal sealed class RaftNode
         var local = Raft.WakeAt < Candidate.WakeAt ? Raft.WakeAt : Candidate.WakeAt;
         if (local == TimeSpan.MaxValue)
             return;
-        // Timers fire late.
+        // Add a random delay, because real timers fire late.
         var at = Math.Max(TrueTime(local), _history.Now + 1) + _dice.Between(0, 5 * RaftPlan.Ms);
         if (at >= _wakesAt)
             return;

@@ -22,7 +22,7 @@ internal enum RaftFaultKind
 /// <param name="At">The start time, in ticks of true time.</param>
 /// <param name="Duration">The duration in ticks; for a crash, the time until the restart.</param>
 /// <param name="Node">The index of the affected peer; negative for the current leader.</param>
-/// <param name="Value">Depending on the type: a bit mask of peers, a priority or a delay.</param>
+/// <param name="Value">Depending on the type of fault: a bit mask of peers, a priority or a delay.</param>
 internal sealed record RaftFault(RaftFaultKind Kind, long At, long Duration, int Node, long Value)
 {
     public override string ToString() =>
@@ -31,11 +31,11 @@ internal sealed record RaftFault(RaftFaultKind Kind, long At, long Duration, int
             $"{Kind} of {Node} at {At / 1e4:0.0} ms for {Duration / 1e4:0.0} ms ({Value})");
 }
 
-/// <summary>The parameters of one peer in a history.</summary>
+/// <summary>The parameters of one peer in a simulated Raft history.</summary>
 internal sealed record RaftNodePlan(
     string Id, double Rate, long Origin, int Priority, bool IsCandidate, long LeaseDuration, long Fsync, long StartsAt);
 
-/// <summary>All parameters of a history, generated from its seed.</summary>
+/// <summary>All parameters of a simulated Raft history, generated from its seed.</summary>
 internal sealed class RaftPlan
 {
     public const long Ms = TimeSpan.TicksPerMillisecond;
@@ -44,25 +44,27 @@ internal sealed class RaftPlan
     public const long FaultsEnd = 7_000 * Ms;
 
     /// <summary>
-    /// The time by which there must be a stable leader. It allows one lease duration each for restarted voters, the
-    /// next leader, and a better candidate.
+    /// The time by which there must be a stable leader. It allows one lease duration each for restarted voters to vote
+    /// again, for the next leader to be elected, and for a higher-priority candidate to take over.
     /// </summary>
     public const long SettledBy = FaultsEnd + 6_500 * Ms;
 
     /// <summary>
-    /// The lease duration in a calm history. It exceeds the history's length, so waiting for expiry is detected.
+    /// The lease duration in a calm history (one without crashes or partitions). It exceeds the history's length, so
+    /// waiting for expiry is detected.
     /// </summary>
     public const long LongLease = 60_000 * Ms;
 
     private readonly SeededRandom _dice;
 
     /// <param name="seed">The seed from which all parameters are generated.</param>
-    /// <param name="calm">See <see cref="IsCalm"/>.</param>
+    /// <param name="calm">Whether to generate only mild faults; see <see cref="IsCalm"/>.</param>
     public RaftPlan(ulong seed, bool calm = false)
     {
         Seed = seed;
         _dice = new SeededRandom(seed);
-        // In a storm, peers start together on a slow network where messages cross, and crash repeatedly during votes.
+        // In a quarter of the histories (a "storm"), peers start together on a slow network where messages cross, and
+        // crash repeatedly during votes.
         var storm = _dice.NextBool(0.25);
         var count = _dice.Pick(1, 2, 3, 3, 3, 3, 4, 5, 5);
         var leases = _dice.NextBool(0.7) ? [1000] : new long[] { 600, 1000, 1500 };
@@ -115,8 +117,8 @@ internal sealed class RaftPlan
     }
 
     /// <summary>
-    /// Whether the history has only releases, short pauses, slowdowns and lost messages, none of which justifies
-    /// waiting for a lease to expire.
+    /// Whether the simulated history has only lease releases, short pauses, slowdowns and lost messages, none of which
+    /// justifies waiting for a lease to expire.
     /// </summary>
     public bool IsCalm { get; }
 

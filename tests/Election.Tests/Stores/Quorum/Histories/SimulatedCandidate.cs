@@ -5,8 +5,9 @@ using AspireElection.Tests.Simulation.Histories;
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
 /// <summary>
-/// Models the real candidate on top of the protocol. It campaigns, trusts the lease from its anchor for the lease
-/// duration minus a margin, renews, yields to a better candidate, and releases a term after stepping down.
+/// Models the real candidate on top of the Raft protocol. It campaigns, trusts the lease for the lease duration minus a
+/// margin from when the confirmed heartbeat was sent, renews, yields to a higher-priority candidate, and releases a
+/// term after stepping down.
 /// </summary>
 internal sealed class SimulatedCandidate(RaftHistory history, RaftNode node, SeededRandom dice)
 {
@@ -187,7 +188,7 @@ internal sealed class SimulatedCandidate(RaftHistory history, RaftNode node, See
         {
             Name = node.Plan.Id,
             MinTerm = Math.Max(
-                // Sometimes the candidate has seen higher tokens than the log contains.
+                // Sometimes the candidate has seen higher fencing tokens than the Raft log contains.
                 dice.NextBool(0.1) ? node.Raft.Term + dice.Next(5) : 0,
                 // The store derives terms from the wall clock, so they are rarely consecutive.
                 history.Plan.UsesClockBasedTerms ? (now.Ticks - node.Plan.Origin) / TimeSpan.TicksPerMicrosecond : 0),
@@ -205,8 +206,8 @@ internal sealed class SimulatedCandidate(RaftHistory history, RaftNode node, See
     }
 
     /// <summary>
-    /// How long a deposed leader may keep trusting the lease. In a calm history it learns of the loss quickly, because
-    /// the other peers must wait for it.
+    /// How long a deposed leader may keep trusting the lease. In a calm history (one without crashes or partitions) it
+    /// learns of the loss quickly, because the other peers must wait for it.
     /// </summary>
     private TimeSpan MaxTrustAfterLoss(TimeSpan remaining) =>
         history.Plan.IsCalm && remaining > RetryDelay ? RetryDelay : remaining;

@@ -2,16 +2,20 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Protocol;
 
-/// <summary>Lease promises made to an abandoned term must not delay the next leader.</summary>
+/// <summary>
+/// A voter's promise not to vote during a leader's lease must not delay the next leader if that leader's term was
+/// abandoned.
+/// </summary>
 public sealed class AbandonedTermTests
 {
     private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
 
     private readonly RaftGroup _group = new();
 
-    // Peer a wins with b's vote and lease promise. Peer c, campaigning in a higher term, deposes a but does not win.
+    // Peer a wins with b's vote and b's promise not to vote again during the lease. Peer c, campaigning in a higher
+    // term, deposes a but does not win.
     [Fact]
-    public void A_term_lost_before_it_was_announced_does_not_bind_its_voters()
+    public void A_term_lost_before_its_win_was_announced_does_not_keep_its_voters_from_voting_again()
     {
         Collide();
         Deliver("a", "b");
@@ -23,10 +27,10 @@ public sealed class AbandonedTermTests
         _group.RunWithin(600, () => _group.Peers.Values.Any(p => p.IsLeader));
     }
 
-    // Peer a is deposed after Elected was raised, so its candidate may rely on the lease until it reports that it has
-    // stepped down.
+    // Peer a is deposed after the Elected event was raised, so its candidate may rely on the lease until it reports
+    // that it has stepped down.
     [Fact]
-    public void A_lost_term_binds_its_voters_until_the_deposed_leader_releases_it()
+    public void Voters_elect_no_new_leader_until_the_deposed_leader_releases_its_lost_term()
     {
         Collide();
         Deliver("a", "b");
@@ -50,12 +54,12 @@ public sealed class AbandonedTermTests
         _group.RunWithin(600, () => _group.Peers.Values.Any(p => p.IsLeader));
     }
 
-    // Peer c becomes the leader and fails before b learns of it. Peer a knows that its own term is released, and
+    // Peer c becomes the leader and fails before peer b learns of it. Peer a knows that its own term is released, and
     // announces that when it campaigns.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_term_lost_to_a_leader_that_then_fails_does_not_bind_its_voters(bool announced)
+    public void A_term_lost_to_a_leader_that_then_fails_does_not_keep_its_voters_from_voting_again(bool announced)
     {
         Collide();
         Deliver("a", "b");

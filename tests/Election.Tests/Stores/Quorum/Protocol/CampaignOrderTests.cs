@@ -3,13 +3,15 @@ using AspireElection.Stores.Quorum.Protocol;
 namespace AspireElection.Tests.Stores.Quorum.Protocol;
 
 /// <summary>
-/// Campaign order when the lease is free: peers campaign one at a time, best first, and a leader is always elected.
+/// Campaign order when the lease is free: peers campaign one at a time, highest priority first, and a leader is always
+/// elected.
 /// </summary>
 public sealed class CampaignOrderTests
 {
-    // Section 5.2 randomizes election timeouts. Here they are staggered by rank, so the other peers need not campaign.
+    // Section 5.2 of the Raft paper randomizes election timeouts. Here they are staggered by priority and peer id, so
+    // the other peers need not campaign.
     [Fact]
-    public void Only_the_best_peer_campaigns_and_ties_go_to_the_lower_id()
+    public void Only_the_highest_priority_peer_campaigns_and_ties_go_to_the_lower_id()
     {
         var group = new RaftGroup("abcde");
         group.Elect("a");
@@ -22,7 +24,7 @@ public sealed class CampaignOrderTests
         string[] order = [.. new[] { "b", "c", "d", "e" }.OrderBy(i => group[i].WakeAt)];
         Assert.Equal(["c", "d", "b", "e"], order);
         Assert.True(group["d"].WakeAt - group["c"].WakeAt > TimeSpan.Zero);
-        // The leader has failed, and only c campaigns.
+        // The leader has failed, and only peer c, which ranks first, campaigns.
         group.RunUntil(() => group["c"].IsLeader, "bcde");
         Assert.All(["b", "d", "e"], i => Assert.Equal(RaftRole.Follower, group[i].Role));
         Assert.Equal(2, group["c"].Term);
@@ -40,7 +42,7 @@ public sealed class CampaignOrderTests
     }
 
     [Fact]
-    public void A_failed_best_peer_delays_the_election_by_one_slot()
+    public void A_failed_highest_priority_peer_delays_the_election_only_until_the_next_peers_turn()
     {
         var group = new RaftGroup("abcd");
         group.Elect("a");
@@ -87,7 +89,8 @@ public sealed class CampaignOrderTests
         Assert.Empty(group.Events<MajorityLost>("a"));
     }
 
-    // In the paper every server campaigns. Here the only waiting peer may lack committed entries.
+    // In the Raft paper every server campaigns. Here only peers with a waiting candidate do, and the only such peer may
+    // lack committed entries.
     [Fact]
     public void A_voter_with_a_newer_log_than_all_candidates_brings_their_logs_up_to_date()
     {
@@ -98,7 +101,7 @@ public sealed class CampaignOrderTests
         Assert.Equal("x", group.Applied("a"));
         group.Drop();
         group.SubmitBid("b");
-        // Peer a has failed. Peer c has no candidacy and must not vote for b.
+        // Peer a has failed. Peer c has no candidacy and must not vote for peer b while b's log is behind.
         group.RunUntil(() => group["b"].IsLeader, "bc");
         Assert.Equal("x", group.Applied("b"));
         Assert.Empty(group.Events<Elected>("c"));
@@ -106,7 +109,7 @@ public sealed class CampaignOrderTests
     }
 
     [Fact]
-    public void A_lone_peer_elects_itself_and_confirms_its_own_rounds()
+    public void A_lone_peer_elects_itself_and_confirms_its_own_heartbeats()
     {
         var group = new RaftGroup("a");
         var term = group.Elect("a");

@@ -20,12 +20,12 @@ public sealed class EligibilityTests
         Assert.DoesNotContain(group["a"].WaitQueue, s => s.Id == "e");
         group.Heartbeat("a", "abe");
         Assert.Equal("x", group.Applied("e"));
-        // A majority of all peers that is not a majority of the voters does not confirm a round.
+        // A majority of all peers that is not a majority of the voters does not confirm a heartbeat round.
         group.Drop();
         Assert.False(group.Heartbeat("a", "acde"));
     }
 
-    // Thesis 4.1: the new configuration is used as soon as its entry is in the log.
+    // Raft thesis 4.1: a new voter configuration is used as soon as its entry is in the log.
     [Fact]
     public void A_promoted_peer_counts_as_a_voter_as_soon_as_its_entry_is_appended()
     {
@@ -44,8 +44,8 @@ public sealed class EligibilityTests
         Assert.True(group["b"].IsLeader);
     }
 
-    // Thesis 4.1: one change at a time, and (Ongaro, raft-dev 2015) none before an entry of the current term is
-    // committed.
+    // Raft thesis 4.1: one membership change at a time, and (Ongaro, raft-dev 2015) none before an entry of the current
+    // term is committed.
     [Fact]
     public void A_membership_change_waits_until_the_previous_one_is_committed_and_confirmed_by_a_lease()
     {
@@ -54,8 +54,8 @@ public sealed class EligibilityTests
         group.Do("a", r => r.MakeEligible(group.Now, term, "d"));
         Assert.Equal(Refusal.ChangePending, group["a"].MakeEligible(group.Now, term, "e").Refused);
         group.Deliver();
-        // The change is committed, but a's lease may rest on only a and b. After another change, c, d and e could elect
-        // a second leader during that lease.
+        // The membership change is committed, but peer a's lease may rest on only peers a and b. After another change,
+        // c, d and e could elect a second leader during that lease.
         Assert.Equal(group["a"].LastIndex, group["a"].Commit);
         Assert.Equal(Refusal.ChangePending, group["a"].MakeEligible(group.Now, term, "e").Refused);
         Assert.True(group.Heartbeat("a"));
@@ -81,7 +81,8 @@ public sealed class EligibilityTests
         Assert.Equal(Refusal.Behind, group["a"].MakeEligible(group.Now, term, "c").Refused);
     }
 
-    // Thesis 4.1: a server always uses the latest configuration in its log, so truncation reverts a change.
+    // Raft thesis 4.1: a server always uses the latest configuration in its log, so truncating the log reverts a
+    // membership change.
     [Fact]
     public void A_truncated_membership_change_is_reverted()
     {
@@ -105,10 +106,10 @@ public sealed class EligibilityTests
         Assert.Equal(["a", "b"], group["b"].Eligible);
     }
 
-    // Thesis 4.2.2 and following: a server votes regardless of the local configuration; the candidate decides which
-    // votes count.
+    // Raft thesis 4.2.2 and following: a server votes regardless of its local voter configuration; the candidate
+    // decides which votes count.
     [Fact]
-    public void A_peer_that_has_not_learned_of_its_promotion_still_votes()
+    public void A_peer_that_has_not_learned_of_its_promotion_to_voter_still_votes()
     {
         var group = new RaftGroup("abcd", "abc");
         Assert.True(group.GetResponse<VoteResponse>(new VoteRequest("b", "d", 1, 5, 1, -1)).Granted);

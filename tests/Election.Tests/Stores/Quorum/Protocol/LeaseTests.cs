@@ -9,7 +9,7 @@ public sealed class LeaseTests
 {
     private readonly RaftGroup _group = new();
 
-    // Thesis 4.2.3 and 6.4.1: during the leader's lease a voter neither grants a vote nor changes its term.
+    // Raft thesis 4.2.3 and 6.4.1: during the leader's lease a voter neither grants a vote nor changes its term.
     [Fact]
     public void A_voter_grants_no_vote_during_the_leaders_lease()
     {
@@ -25,7 +25,7 @@ public sealed class LeaseTests
 
     // The lease duration sent by the leader applies, regardless of the voter's own settings.
     [Fact]
-    public void A_shorter_lease_in_the_same_term_does_not_shorten_the_promise()
+    public void A_shorter_lease_in_the_same_term_does_not_shorten_a_voters_promise_not_to_vote()
     {
         SendHeartbeat(1, TimeSpan.FromSeconds(3), 2);
         SendHeartbeat(1, TimeSpan.FromSeconds(1), 3);
@@ -35,7 +35,8 @@ public sealed class LeaseTests
         Assert.True(_group.GetResponse<VoteResponse>(new VoteRequest("c", "b", 2, 0, 0, -1)).Granted);
     }
 
-    // The leader of a later term waited for all earlier leases to expire, so a longer earlier promise can be dropped.
+    // The leader of a later term waited for all earlier leases to expire, so a voter can drop an earlier, longer
+    // promise not to vote.
     [Fact]
     public void The_lease_of_a_later_term_replaces_a_longer_earlier_lease()
     {
@@ -46,7 +47,8 @@ public sealed class LeaseTests
         Assert.True(_group.GetResponse<VoteResponse>(new VoteRequest("c", "b", 3, 0, 0, -1)).Granted);
     }
 
-    // A promise is persisted before it is sent, and a restarted voter waits for the longest one.
+    // A voter persists its promise not to vote before sending it, and after a restart waits for the longest lease it
+    // promised.
     [Fact]
     public void A_restarted_voter_grants_no_vote_for_a_full_lease_duration()
     {
@@ -62,9 +64,10 @@ public sealed class LeaseTests
         Assert.True(_group.GetResponse<VoteResponse>(new VoteRequest("c", "b", 2, 0, 0, -1)).Granted);
     }
 
-    // The promise made before the restart is longer than the first lease after it, and must still be honored.
+    // The voter's promise not to vote, made before its restart, is longer than the first lease after the restart, and
+    // must still be honored.
     [Fact]
-    public void A_heartbeat_after_a_restart_does_not_shorten_the_promise_for_that_term()
+    public void A_heartbeat_after_a_voter_restarts_does_not_shorten_its_promise_not_to_vote()
     {
         SendHeartbeat(1, TimeSpan.FromSeconds(3), 1);
         _group.Restart("b");
@@ -75,16 +78,17 @@ public sealed class LeaseTests
     }
 
     [Fact]
-    public void A_new_peer_has_promised_nothing_and_does_not_wait()
+    public void A_new_peer_campaigns_and_votes_without_waiting_for_a_lease_to_expire()
     {
         _group.SubmitBid("a");
         Assert.True(_group["a"].WakeAt - _group.Now < TimeSpan.FromMilliseconds(50));
         Assert.True(_group.GetResponse<VoteResponse>(new VoteRequest("c", "b", 1, 0, 0, -1)).Granted);
     }
 
-    // Thesis 6.4.1: the lease starts when the confirmed round was sent, so each response counts only for its own round.
+    // Raft thesis 6.4.1: the lease starts when the confirmed heartbeat round was sent, so each response counts only for
+    // its own round.
     [Fact]
-    public void A_round_is_confirmed_only_by_responses_to_that_round()
+    public void A_heartbeat_round_is_confirmed_only_by_responses_to_that_round()
     {
         var group = new RaftGroup("abcde");
         var term = group.Elect("a");
@@ -107,9 +111,9 @@ public sealed class LeaseTests
         AppendEntriesResponse Confirmation(string from, long round) => new(from, "a", term, true, 1, 1, 0, round);
     }
 
-    // After a slow election, the trust window is anchored at a fresh round instead of the first one.
+    // After a slow election, the trust window starts at a fresh heartbeat round instead of the first one.
     [Fact]
-    public void The_lease_is_anchored_at_the_time_a_confirmed_round_was_sent()
+    public void The_lease_starts_at_the_time_a_confirmed_heartbeat_round_was_sent()
     {
         _group.SubmitBid("a");
         _group.TickWhenDue("a");
@@ -128,8 +132,8 @@ public sealed class LeaseTests
         Assert.Equal(slow.Now, slow.Events<Elected>("a").Single().AnchoredAt);
     }
 
-    // Thesis 6.2: a leader steps down if an election timeout (here, its lease) elapses without a majority confirming a
-    // round.
+    // Raft thesis 6.2: a leader steps down if an election timeout (here, its lease) elapses without a majority
+    // confirming a heartbeat round.
     [Fact]
     public void A_leader_without_a_majority_steps_down_at_the_end_of_its_lease()
     {
@@ -144,7 +148,7 @@ public sealed class LeaseTests
         Assert.Equal(new MajorityLost(2, 5), group.Events<MajorityLost>("a").Last());
     }
 
-    // Neither new nor resent entries extend the lease.
+    // Neither new nor resent log entries extend the lease.
     [Fact]
     public void Writes_do_not_extend_a_lease_that_is_not_renewed()
     {
@@ -162,7 +166,7 @@ public sealed class LeaseTests
         _group.RunUntil(() => _group["b"].IsLeader);
     }
 
-    // Paper section 8, thesis 6.4: a read confirms leadership with a majority but does not extend the lease.
+    // Raft paper section 8, thesis 6.4: a read confirms leadership with a majority but does not extend the lease.
     [Fact]
     public void A_heartbeat_round_for_a_read_confirms_leadership_without_extending_the_lease()
     {

@@ -2,10 +2,13 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Protocol;
 
-/// <summary>Replication: paper, figure 2 (AppendEntries RPC), sections 5.3 and 5.4.2, figures 7 and 8.</summary>
+/// <summary>
+/// Log replication: Raft paper, figure 2 (AppendEntries RPC), sections 5.3 and 5.4.2, figures 7 and 8.
+/// </summary>
 public sealed class LogTests
 {
-    // Figure 7: "when the leader at the top comes to power, it is possible that any of scenarios (a-f) could occur".
+    // Raft paper, figure 7: "when the leader at the top comes to power, it is possible that any of scenarios (a-f)
+    // could occur".
     [Theory]
     [InlineData("a: one entry missing", new long[] { 1, 1, 1, 4, 4, 5, 5, 6, 6 })]
     [InlineData("b: many missing", new long[] { 1, 1, 1, 4 })]
@@ -13,7 +16,7 @@ public sealed class LogTests
     [InlineData("d: a later term's entries", new long[] { 1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7 })]
     [InlineData("e: missing and extra entries", new long[] { 1, 1, 1, 4, 4, 4, 4 })]
     [InlineData("f: missing and extra entries over two terms", new long[] { 1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3 })]
-    public void The_follower_logs_of_figure_7_converge_to_the_leaders_log(string situation, long[] follower)
+    public void The_follower_logs_of_Raft_paper_figure_7_converge_to_the_leaders_log(string situation, long[] follower)
     {
         var group = new RaftGroup("abcd");
         long[] leaders = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
@@ -27,8 +30,8 @@ public sealed class LogTests
         Assert.Equal("1 1 1 4 4 5 5 6 6 6 8", group.Terms("b"));
     }
 
-    // Figure 8: an entry from an earlier term can be overwritten even if a majority has it. Only an entry from the
-    // current term commits it.
+    // Raft paper, figure 8: a log entry from an earlier term can be overwritten even if a majority has it. Only an
+    // entry from the current term commits it.
     [Fact]
     public void An_entry_from_an_earlier_term_is_not_committed_by_counting_replicas()
     {
@@ -38,7 +41,8 @@ public sealed class LogTests
         group.Restore("c", 3, 1);
         group.Restore("d", 3, 1);
         group.Restore("e", 3, 1, 3);
-        // (c): a leads term 4. Its entry from term 2 has reached c, but its entry from term 4 has not.
+        // Raft paper, figure 8(c): peer a leads term 4. Its entry from term 2 has reached peer c, but its entry from
+        // term 4 has not.
         group.SubmitBid("a");
         group.TickWhenDue("a");
         group.Deliver(m =>
@@ -49,15 +53,16 @@ public sealed class LogTests
         foreach (var peer in new[] { "b", "c" })
             group.Step(new AppendEntriesResponse(peer, "a", term, true, 2, 1, 0, 0));
         Assert.True(group["a"].Commit < 2, "an entry of term 2 was committed by counting replicas");
-        // (e): once a majority has an entry from the current term, all earlier entries are committed.
+        // Raft paper, figure 8(e): once a majority has an entry from the current term, all earlier entries are
+        // committed.
         foreach (var peer in new[] { "b", "c" })
             group.Step(new AppendEntriesResponse(peer, "a", term, true, 3, 2, 0, 0));
         Assert.Equal(3, group["a"].Commit);
     }
 
-    // Figure 2, AppendEntries RPC, rules 1 to 5.
+    // Raft paper, figure 2, AppendEntries RPC, rules 1 to 5.
     [Fact]
-    public void A_follower_applies_the_AppendEntries_rules_of_figure_2()
+    public void A_follower_applies_the_AppendEntries_rules_in_figure_2_of_the_Raft_paper()
     {
         var group = new RaftGroup();
         group.Restore("b", 5, 1, 1, 4);
@@ -65,10 +70,10 @@ public sealed class LogTests
         Assert.False(group.GetResponse<AppendEntriesResponse>(Append(5, 4, 4)).Matched);
         Assert.False(group.GetResponse<AppendEntriesResponse>(Append(5, 3, 5)).Matched);
         Assert.Equal("1 1 4", group.Terms("b"));
-        // A reordered request that matches does not truncate the log.
+        // A reordered AppendEntries request whose entries match does not truncate the log.
         Assert.Equal(2, group.GetResponse<AppendEntriesResponse>(Append(5, 1, 1, 1)).Match);
         Assert.Equal("1 1 4", group.Terms("b"));
-        // A conflict truncates the log from that index.
+        // A conflicting entry truncates the log from its index.
         Assert.Equal(3, group.GetResponse<AppendEntriesResponse>(Append(5, 1, 1, 1, 5)).Match);
         Assert.Equal("1 1 5", group.Terms("b"));
 
@@ -78,7 +83,7 @@ public sealed class LogTests
             TimeSpan.Zero, []);
     }
 
-    // Figure 2, rule 5: commitIndex = min(leaderCommit, index of last new entry).
+    // Raft paper, figure 2, AppendEntries rule 5: commitIndex = min(leaderCommit, index of last new entry).
     [Fact]
     public void A_follower_commits_only_entries_known_to_match_the_leaders_log()
     {
@@ -89,7 +94,8 @@ public sealed class LogTests
         Assert.Equal("11", group.Applied("b"));
     }
 
-    // Figure 3 (leader completeness) and section 5.3: a committed entry is never truncated, even on a leader's request.
+    // Raft paper, figure 3 (leader completeness) and section 5.3: a committed entry is never truncated, even on a
+    // leader's request.
     [Fact]
     public void A_committed_entry_is_never_truncated()
     {
@@ -101,9 +107,9 @@ public sealed class LogTests
         Assert.Throws<InvalidOperationException>(() => group["b"].Step(group.Now, wrong));
     }
 
-    // Section 5.3: the leader retries lost and reordered requests until all logs match.
+    // Raft paper, section 5.3: the leader retries lost and reordered requests until all logs match.
     [Fact]
-    public void Lost_entries_are_resent_without_a_renewal()
+    public void Log_entries_lost_in_transit_are_resent_without_waiting_for_a_lease_renewal()
     {
         var group = new RaftGroup();
         var term = group.Elect("a");

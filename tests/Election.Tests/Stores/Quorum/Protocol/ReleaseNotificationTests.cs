@@ -3,7 +3,8 @@ using AspireElection.Stores.Quorum.Protocol;
 namespace AspireElection.Tests.Stores.Quorum.Protocol;
 
 /// <summary>
-/// Release notifications can be lost. A peer that misses one would wait for a lease that has already been released.
+/// Notifications of a lease release can be lost. A peer that misses one would wait for a lease that has already been
+/// released.
 /// </summary>
 public sealed class ReleaseNotificationTests
 {
@@ -11,9 +12,9 @@ public sealed class ReleaseNotificationTests
 
     private readonly RaftGroup _group = new();
 
-    // A heartbeat that is reordered after the release must not create a new promise.
+    // A heartbeat that arrives after the lease release must not make the voter promise again to withhold its vote.
     [Fact]
-    public void A_heartbeat_that_arrives_after_the_release_of_its_term_promises_nothing()
+    public void A_heartbeat_that_arrives_after_its_term_was_released_does_not_keep_a_peer_from_voting()
     {
         var heartbeat = new AppendEntries("a", "b", 1, 0, 0, [], 0, 1, RaftGroup.LeaseDuration, []);
         _group.Step(heartbeat);
@@ -24,7 +25,8 @@ public sealed class ReleaseNotificationTests
         Assert.Single(_group.Events<LeaseVacated>("b"));
     }
 
-    // If the notification is lost, the voters would wait for the released lease to expire, so the candidate repeats it.
+    // If the release notification is lost, the voters would wait for the released lease to expire, so the candidate
+    // repeats the notification.
     [Fact]
     public void A_candidate_repeats_a_lost_release_notification()
     {
@@ -40,9 +42,10 @@ public sealed class ReleaseNotificationTests
         Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(50), $"{_group.Now - freeAt}");
     }
 
-    // A late response to another campaign raises b's term while it is bound. The release must still free it.
+    // A late response to another campaign raises peer b's term while b still honors the old leader's lease. The release
+    // of that lease must still let b campaign.
     [Fact]
-    public void The_release_of_an_older_term_frees_a_peer_that_is_still_bound_to_it()
+    public void The_release_of_an_older_term_lets_a_peer_that_still_honors_its_lease_campaign()
     {
         _group.SubmitBid("b", leaseDuration: LongLease);
         _group.Step(new AppendEntries("a", "b", 1, 0, 0, [], 0, 1, LongLease, []));
@@ -65,9 +68,9 @@ public sealed class ReleaseNotificationTests
         Assert.Equal(TimeSpan.MaxValue, _group["a"].WakeAt);
     }
 
-    // The releasing peer restarts before any other peer has received the release.
+    // The peer that releases the lease restarts before any other peer has received the release.
     [Fact]
-    public void A_restarted_peer_recovers_a_release_from_its_log()
+    public void A_restarted_peer_learns_from_its_log_that_it_had_released_the_lease()
     {
         Elect("a", LongLease);
         _group.Do("a", r => r.Transfer(_group.Now, r.Term));
@@ -77,9 +80,10 @@ public sealed class ReleaseNotificationTests
         _group.RunWithin(100, () => _group["a"].IsLeader);
     }
 
-    // Peer b is disconnected during the first resends. While it is bound by its promise, it sends no requests itself.
+    // Peer b is disconnected during the first resends of the release. While it still honors the released lease, it
+    // sends no requests itself.
     [Fact]
-    public void A_release_is_resent_until_a_disconnected_peer_reconnects()
+    public void A_release_notification_is_resent_until_a_disconnected_peer_reconnects()
     {
         ReleaseAndDropNotifications();
         var backAt = _group.Now + TimeSpan.FromSeconds(5);
@@ -89,7 +93,7 @@ public sealed class ReleaseNotificationTests
     }
 
     [Fact]
-    public void A_release_is_resent_only_for_a_limited_time_if_no_peer_campaigns()
+    public void A_release_notification_is_resent_only_for_a_limited_time_if_no_peer_campaigns()
     {
         Elect("a", LongLease);
         _group.Do("a", r => r.Transfer(_group.Now, r.Term));
@@ -115,7 +119,7 @@ public sealed class ReleaseNotificationTests
         _group.Step(new LeaseReleased("a", "b", 1));
         _group.Step(new TimeoutNow("a", "b", 1));
         Assert.False(_group.GetResponse<VoteResponse>(new VoteRequest("a", "b", 3, 9, 9, -1)).Granted);
-        // Neither must a campaign that the previous leader initiated.
+        // A campaign that the previous leader initiated must not end its successor's lease either.
         Assert.False(_group.GetResponse<VoteResponse>(new VoteRequest("a", "b", 2, 9, 9, 1)).Granted);
         Assert.Equal("c", _group["b"].Leader);
     }

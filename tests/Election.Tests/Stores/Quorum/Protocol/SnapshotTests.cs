@@ -2,7 +2,7 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Protocol;
 
-/// <summary>Snapshots: paper, section 7 and figure 13.</summary>
+/// <summary>Snapshots: Raft paper, section 7 and figure 13.</summary>
 public sealed class SnapshotTests
 {
     private readonly RaftGroup _group = new();
@@ -30,7 +30,7 @@ public sealed class SnapshotTests
         Assert.Contains(_group.Events<RoundConfirmed>("a"), e => e.Round == round);
     }
 
-    // Figure 13, steps 6 and 7.
+    // Raft paper, figure 13 (InstallSnapshot RPC), steps 6 and 7.
     [Theory]
     [InlineData(3, 2, "3 3", "entries that match the snapshot are kept")]
     [InlineData(3, 9, "", "entries that conflict with the snapshot are discarded")]
@@ -51,7 +51,7 @@ public sealed class SnapshotTests
         _group.Step(new InstallSnapshot("a", "b", 5, new Snapshot(10, 4, ["a", "b", "c"], [])));
         _group.Step(new InstallSnapshot("a", "b", 5, new Snapshot(7, 4, ["a", "b", "c"], [])));
         Assert.Equal(10, _group["b"].Commit);
-        // This request starts inside the snapshot and ends after it.
+        // This AppendEntries request starts inside the snapshot and ends after it.
         var append = new AppendEntries(
             "a",
             "b",

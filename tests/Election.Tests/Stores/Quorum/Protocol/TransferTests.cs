@@ -7,9 +7,10 @@ public sealed class TransferTests
 {
     private readonly RaftGroup _group = new();
 
-    // Thesis 3.10: the target is brought up to date, sent TimeoutNow, and elected despite the lease (4.2.3).
+    // Raft thesis 3.10: the transfer target is brought up to date, sent TimeoutNow, and elected despite the lease
+    // (4.2.3).
     [Fact]
-    public void A_transfer_elects_the_best_waiting_peer_immediately()
+    public void A_leadership_transfer_elects_the_highest_priority_waiting_peer_immediately()
     {
         _group.Elect("a");
         _group.SubmitBid("b", 1);
@@ -56,9 +57,9 @@ public sealed class TransferTests
         Assert.True(_group.Now - freeAt < TimeSpan.FromMilliseconds(250));
     }
 
-    // The transfer target has failed, so the next peer campaigns one slot later without waiting for the lease.
+    // The transfer target has failed, so the next peer campaigns in its turn, without waiting for the lease to expire.
     [Fact]
-    public void A_failed_successor_delays_the_election_by_a_slot_rather_than_a_lease()
+    public void If_the_transfer_target_has_failed_the_next_peer_campaigns_before_the_lease_expires()
     {
         var group = new RaftGroup("abcd");
         var term = group.Elect("a");
@@ -71,9 +72,10 @@ public sealed class TransferTests
         group.RunWithin(400, () => group["c"].IsLeader, "acd");
     }
 
-    // The best peer does not respond, so after the campaign timeout the best up-to-date peer is chosen.
+    // The highest-priority peer does not respond, so after the campaign timeout the highest-priority peer with an
+    // up-to-date log is chosen.
     [Fact]
-    public void A_successor_that_cannot_be_brought_up_to_date_is_skipped()
+    public void A_transfer_target_whose_log_cannot_be_brought_up_to_date_is_skipped()
     {
         var term = _group.Elect("a");
         _group.SubmitBid("b", 5);
@@ -89,8 +91,8 @@ public sealed class TransferTests
         Assert.True(_group["c"].IsLeader);
     }
 
-    // The leader of term 1 sent TimeoutNow to b. Meanwhile c was elected in term 2; b is unaware of that and skips to
-    // term 9.
+    // The leader of term 1 sent TimeoutNow to peer b. Meanwhile peer c was elected in term 2; b is unaware of that and
+    // skips to term 9.
     [Fact]
     public void A_campaign_that_skips_terms_does_not_release_the_leases_of_those_terms()
     {
@@ -111,7 +113,7 @@ public sealed class TransferTests
         Assert.Equal((RaftRole.Follower, 1L), (_group["b"].Role, _group["b"].Term));
     }
 
-    // The term is the fencing token, so another candidacy at the same peer needs a new one.
+    // The Raft term is the fencing token, so another candidacy at the same peer needs a new term.
     [Fact]
     public void The_next_candidacy_of_the_same_peer_gets_a_new_term()
     {

@@ -2,12 +2,14 @@ using AspireElection.Stores.Quorum.Protocol;
 
 namespace AspireElection.Tests.Stores.Quorum.Protocol;
 
-/// <summary>Elections: paper, figure 2 (RequestVote RPC) and sections 5.2 and 5.4.1; thesis, section 9.6.</summary>
+/// <summary>
+/// Elections: Raft paper, figure 2 (RequestVote RPC) and sections 5.2 and 5.4.1; Raft thesis, section 9.6.
+/// </summary>
 public sealed class VoteTests
 {
     private readonly RaftGroup _group = new();
 
-    // Figure 2, RequestVote RPC, receiver implementation, rule 2.
+    // Raft paper, figure 2, RequestVote RPC, receiver implementation, rule 2.
     [Fact]
     public void A_peer_votes_once_in_a_term()
     {
@@ -17,7 +19,7 @@ public sealed class VoteTests
         Assert.True(_group.GetResponse<VoteResponse>(new VoteRequest("c", "a", 2, 0, 0, -1)).Granted);
     }
 
-    // Figure 2, state: votedFor and currentTerm are persistent, and updated before responding.
+    // Raft paper, figure 2, state: votedFor and currentTerm are persistent, and updated before responding.
     [Fact]
     public void A_vote_survives_a_restart_and_is_persisted_before_it_is_sent()
     {
@@ -32,7 +34,7 @@ public sealed class VoteTests
         Assert.Equal(3, _group["a"].Term);
     }
 
-    // Figure 2, rule 1: reply false if term < currentTerm.
+    // Raft paper, figure 2, RequestVote rule 1: reply false if term < currentTerm.
     [Fact]
     public void A_vote_request_from_an_old_term_is_rejected_with_the_current_term()
     {
@@ -41,7 +43,8 @@ public sealed class VoteTests
         Assert.Equal((false, 5L), (response.Granted, response.Term));
     }
 
-    // Section 5.4.1: the log with the later last term is more up to date; if the terms are equal, the longer log is.
+    // Raft paper, section 5.4.1: the log with the later last term is more up to date; if the terms are equal, the
+    // longer log is.
     [Theory]
     [InlineData(3, 2, true)]
     [InlineData(4, 2, true)]
@@ -58,7 +61,7 @@ public sealed class VoteTests
             granted, _group.GetResponse<VoteResponse>(new VoteRequest("b", "a", 4, lastIndex, lastTerm, -1)).Granted);
     }
 
-    // Section 5.2: a candidate wins with the votes of a majority for the same term.
+    // Raft paper, section 5.2: a candidate wins with the votes of a majority for the same term.
     [Fact]
     public void Duplicate_votes_and_votes_from_an_earlier_term_do_not_count()
     {
@@ -73,7 +76,7 @@ public sealed class VoteTests
         Assert.Equal(RaftRole.Leader, group["a"].Role);
     }
 
-    // Thesis 9.6: Pre-Vote changes no terms, so a partitioned peer does not disrupt the cluster when it rejoins.
+    // Raft thesis 9.6: Pre-Vote changes no terms, so a partitioned peer does not disrupt the cluster when it rejoins.
     [Fact]
     public void A_partitioned_peer_does_not_increase_its_term()
     {
@@ -94,9 +97,10 @@ public sealed class VoteTests
         Assert.NotEmpty(_group.Events<MajorityRestored>("c"));
     }
 
-    // Thesis 9.6: a grant applies only to the campaign that requested it; one for an earlier campaign may be outdated.
+    // Raft thesis 9.6: a granted pre-vote applies only to the campaign that requested it; one for an earlier campaign
+    // may be outdated.
     [Fact]
-    public void A_late_response_to_an_earlier_campaign_for_the_same_term_does_not_count()
+    public void A_late_pre_vote_for_an_earlier_campaign_in_the_same_term_does_not_count()
     {
         _group.SubmitBid("a");
         _group.TickWhenDue("a");
@@ -108,7 +112,7 @@ public sealed class VoteTests
         Assert.Equal((RaftRole.PreCandidate, 0L), (_group["a"].Role, _group["a"].Term));
     }
 
-    // Figure 2, rules for all servers: a higher term converts to follower.
+    // Raft paper, figure 2, rules for all servers: a server that sees a higher term converts to follower.
     [Fact]
     public void A_higher_term_deposes_a_leader_and_a_current_leader_ends_a_candidacy()
     {

@@ -16,9 +16,9 @@ internal sealed class EtcdData
 
     public KeyValue? Find(string key) => _keys.GetValueOrDefault(key);
 
-    /// <summary>Executes a transaction atomically, in one revision.</summary>
-    /// <param name="transaction">The transaction.</param>
-    /// <param name="changed">The resulting change events.</param>
+    /// <summary>Executes an etcd transaction atomically, in one revision.</summary>
+    /// <param name="transaction">The etcd transaction to execute.</param>
+    /// <param name="changed">The watch events for the keys that the transaction changed.</param>
     public TxnResponse Execute(TxnRequest transaction, out IReadOnlyList<Event> changed)
     {
         var before = _log.Count;

@@ -38,7 +38,9 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
 
     public override void OnDisconnected(Connection connection) => _watches.RemoveAll(w => w.Connection == connection);
 
-    /// <summary>Returns the name of a request for the history log and the checkers.</summary>
+    /// <summary>
+    /// Returns the name under which an etcd request appears in the simulation's event log and to the checkers.
+    /// </summary>
     public static string NameOf(object request) => request switch
     {
         LeaseGrantRequest => "grant a lease",
@@ -70,7 +72,9 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
         _ => throw new NotSupportedException($"The simulated etcd does not implement {request.GetType().Name}."),
     };
 
-    /// <summary>Starts a watch at its start revision, or at the current revision if that is 0.</summary>
+    /// <summary>
+    /// Starts an etcd watch at the requested start revision, or at the current revision if the request gives 0.
+    /// </summary>
     public WatchResponse Watch(EtcdWatch watch)
     {
         _watches.Add(watch);
@@ -94,7 +98,7 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     }
 
     /// <summary>
-    /// Resets all leases to their full TTL, because a new etcd leader does not know how much of it has elapsed.
+    /// Resets all leases to their full TTL, because a new etcd leader does not know how much of each TTL has elapsed.
     /// </summary>
     protected override void OnStarted()
     {
@@ -184,7 +188,7 @@ internal sealed class SimulatedEtcd(History history, double rate) : Server(histo
     }
 
     /// <summary>
-    /// Schedules the expiry of a lease. etcd checks for expired leases twice a second, so it may be late.
+    /// Schedules the expiry of a lease. etcd checks for expired leases twice a second, so the expiry may be late.
     /// </summary>
     private void ScheduleExpiry(long id)
     {

@@ -114,7 +114,7 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
             }
             catch (StoreUnavailableException lost)
             {
-                // gRPC tries to connect even if there is no connection, so it never fails synchronously.
+                // gRPC tries to connect even if there is no connection, so a call never fails synchronously.
                 await Task.Yield();
                 throw CreateConnectionError(lost);
             }
@@ -134,7 +134,9 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         }
     }
 
-    /// <summary>A keep-alive stream. The store uses it for a single request and response.</summary>
+    /// <summary>
+    /// A simulated etcd lease keep-alive stream. The etcd store uses it for a single request and response.
+    /// </summary>
     private sealed class KeepAliveStream(Calls calls)
         : IClientStreamWriter<LeaseKeepAliveRequest>, IAsyncStreamReader<LeaseKeepAliveResponse>
     {

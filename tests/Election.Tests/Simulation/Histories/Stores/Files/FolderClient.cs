@@ -54,8 +54,8 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
     public async ValueTask<ILeaseFile?> CreateAsync(string name, bool locked = false)
     {
         var file = new FolderFile(this, name);
-        // Other processes see the lock as soon as the file exists. The operating system releases it when the process
-        // exits.
+        // Other processes see the file lock as soon as the file exists. The operating system releases the lock when the
+        // process exits.
         if (locked)
             _locked.Add(file);
         try
@@ -118,7 +118,8 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
         }
         catch (StoreUnavailableException)
         {
-            // The file is no longer locked, so other candidates ignore it.
+            // The waiter's queue file is no longer locked, so other candidates ignore it even though it was not
+            // deleted.
         }
     }
 

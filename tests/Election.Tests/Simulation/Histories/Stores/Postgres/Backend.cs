@@ -8,7 +8,8 @@ internal sealed class Backend(int pid, SessionClient client)
     public SessionClient Client => client;
 
     /// <summary>
-    /// The lock key on which other sessions wait for this one. It changes whenever the session releases its last lease.
+    /// The advisory lock key on which other sessions wait for this session. It changes whenever the session releases
+    /// its last lease.
     /// </summary>
     public long Holder { get; set; } = pid * 1_000_000L;
 
@@ -19,7 +20,7 @@ internal sealed class Backend(int pid, SessionClient client)
 
     public long IdleSince { get; set; }
 
-    /// <summary>When the server next checks the idle timeout, by its own clock.</summary>
+    /// <summary>When the server next checks the session's idle timeout, by the server's clock.</summary>
     public long NextIdleCheckAt { get; set; } = long.MaxValue;
 
     /// <summary>Aborts the running statement. Null if none is running; while one is, the session is not idle.</summary>

@@ -36,7 +36,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
 
     public Connection Owner => Connection;
 
-    /// <summary>Whether the server has an open listening session for this client.</summary>
+    /// <summary>Whether the server has an open LISTEN session for this client.</summary>
     public bool IsListening { get; set; }
 
     public SimulatedListeningSession? Listening { get; private set; }
@@ -73,7 +73,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     public async Task<ILeaseSession> OpenAsync(Candidacy first, CancellationToken cancellationToken)
     {
         // Npgsql times out after 15 s, but concurrent requests use separate connections and would find the network
-        // healed. The shorter timeout models that.
+        // healed. Timing out after one lease duration models that.
         var backend = await WithNpgsqlErrorsAsync(RequestAsync(
             "open a session",
             () => _server.Open(this),
@@ -82,7 +82,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
             onLateResponse: backend => _ = CloseAsync(backend)));
         var session = new SimulatedLeaseSession(this, _server, backend, first.LeaseDuration);
         _open.Add(session);
-        // The session may have ended before the response to its opening arrived.
+        // The database session may have ended before the response to the open request arrived.
         if (_ended.Contains(session.Pid) || !Connection.IsUp)
             session.End();
         return session;
@@ -130,7 +130,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
         }
         catch (StoreUnavailableException)
         {
-            // The server ends the session after its idle timeout.
+            // If the close request fails, the server ends the session after its idle timeout.
         }
     }
 

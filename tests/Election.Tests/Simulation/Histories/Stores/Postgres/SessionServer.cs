@@ -137,7 +137,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
     }
 
     /// <summary>
-    /// Responds with true when the holder has ended or released one of the leases, or with false after the timeout.
+    /// Responds with true when the session that holds the leases has ended or released one of them, or with false after
+    /// the timeout.
     /// </summary>
     public void Wait(Backend backend, long holder, List<string> elections, TimeSpan timeout, IResponder<bool> responder)
     {
@@ -160,7 +161,9 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         });
     }
 
-    /// <summary>Returns the row of the last term, and whether that term's session still holds the lock.</summary>
+    /// <summary>
+    /// Returns the database row of the election's last term, and whether that term's session still holds the lock.
+    /// </summary>
     public (TermRow? Row, bool IsHeld) ReadLease(string election) =>
         (
             Tables.RowOf(election),
@@ -232,8 +235,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         _epoch++;
         foreach (var client in _clients)
             client.IsListening = false;
-        // Half of all stops are crashes. The choice is a hash of the time, because drawing a random number would change
-        // the history of every seed.
+        // Half of all server stops are crashes. The choice is a hash of the time, because drawing a random number would
+        // change the simulated history of every seed.
         Tables.Stop(((ulong)Now * 0x9E3779B97F4A7C15) >> 63 == 0, losesData, Now);
         if (!losesData)
             return;
@@ -303,7 +306,10 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
             ScheduleIdleCheck(backend, Now + backend.IdleTimeout);
     }
 
-    /// <summary>Schedules an idle check, unless an earlier one is pending. That check schedules the next one.</summary>
+    /// <summary>
+    /// Schedules a check of the session's idle timeout, unless an earlier check is pending, which then schedules the
+    /// next one.
+    /// </summary>
     private void ScheduleIdleCheck(Backend backend, long due)
     {
         if (due >= backend.NextIdleCheckAt)
@@ -340,7 +346,8 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
         _waiting.RemoveAll(w => w.Backend == backend);
         if (notify)
             backend.Client.Owner.Notify(() => backend.Client.OnSessionEnded(backend.Pid));
-        // The lock that other sessions wait on is released first, and then the leases one at a time.
+        // When a session ends, the lock that other sessions wait on is released first, and then its leases one at a
+        // time.
         WakeAll(w => w.Holder == backend.Holder);
         var at = Now;
         foreach (var election in Tables.LeasesOf(backend.Pid))

@@ -2,7 +2,7 @@ using AspireElection.Stores.Postgres;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The row of the last term, which survives restarts.</summary>
+/// <summary>The database row that describes an election's last term. It survives server restarts.</summary>
 internal sealed record TermRow(
     long Token,
     CandidateId Id,
@@ -28,11 +28,14 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
     private readonly Dictionary<string, TermRow> _rows = [];
     private readonly Dictionary<string, MemberRows> _members = [];
 
-    /// <summary>The previous row for each change that may not be flushed yet, oldest first.</summary>
+    /// <summary>
+    /// The previous term row for each asynchronous commit that may not be flushed to disk yet, oldest first.
+    /// </summary>
     private readonly List<(long At, string Election, TermRow? Before)> _unflushed = [];
 
     /// <summary>
-    /// A marker that survives a clean restart and changes after a crash, with its creation time expressed as a token.
+    /// A marker that survives a clean server restart and changes after a crash, with its creation time expressed as a
+    /// fencing token.
     /// </summary>
     private (int Number, long CreatedAt) _crashMarker;
 
@@ -98,8 +101,8 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
             return new AcquireResult.Busy();
         _leaseHolders[candidacy.Election] = backend.Pid;
         var token = FencingToken.Next(last?.Token ?? 0, candidacy.HighestToken, microseconds);
-        // The commit may be asynchronous only if losing it in a crash is safe: the previous row must cover the new
-        // lease duration, and the token must not be issued again.
+        // The commit may be asynchronous only if losing it in a crash is safe: the previous term's row must cover the
+        // new lease duration, and the fencing token must not be issued again.
         var durable = last is null || last.LeaseDuration < candidacy.LeaseDuration ||
             token == Math.Max(last.Token, candidacy.HighestToken) + 1;
         Write(
@@ -112,7 +115,9 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         return new AcquireResult.Acquired(token, last?.OnReleased);
     }
 
-    /// <summary>Acquires only the lock, which an aborted statement keeps.</summary>
+    /// <summary>
+    /// Acquires the election's advisory lock without starting a term, as an aborted acquire statement does.
+    /// </summary>
     public void LockOnly(int pid, string election) => _leaseHolders.TryAdd(election, pid);
 
     /// <summary>

@@ -5,8 +5,8 @@ using Npgsql;
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The client side of a session that holds leases. It reports failures as Npgsql does, and notices the end of the
-/// session immediately while it is idle.
+/// The client side of a simulated PostgreSQL session that holds leases. It reports failures as Npgsql does, and notices
+/// the end of the session immediately while it is idle.
 /// </summary>
 internal sealed class SimulatedLeaseSession(
     SessionClient client, SessionServer server, Backend backend, TimeSpan leaseDuration) : ILeaseSession

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>The client side of the session that listens for notifications.</summary>
+/// <summary>The client side of the simulated PostgreSQL session that listens for notifications.</summary>
 internal sealed class SimulatedListeningSession(SessionClient client, SessionServer server) : IListeningSession
 {
     private (Action<string> Changed, Action<string> Free)? _listeners;
@@ -19,7 +19,7 @@ internal sealed class SimulatedListeningSession(SessionClient client, SessionSer
 
     public async Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken)
     {
-        // Hash table order is not deterministic, so a seed would not replay.
+        // Sort the elections, because hash table order is not deterministic and a simulation seed would not replay.
         elections.Sort(StringComparer.Ordinal);
         var leases = await client.RequestWithTimeoutAsync<List<(TermRow? Row, bool IsHeld)>>(
             "poll",

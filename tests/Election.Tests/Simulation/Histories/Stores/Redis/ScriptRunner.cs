@@ -9,7 +9,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </summary>
 internal sealed class ScriptRunner
 {
-    // Lua holds a native pointer to this delegate, so it must not be garbage collected and must not throw.
+    // Lua holds a native pointer to this delegate, so the delegate must not be garbage collected and must not throw.
     private static readonly LuaFunction s_call = static state => Call(Lua.FromIntPtr(state));
 
     [ThreadStatic]

@@ -44,7 +44,7 @@ internal sealed class SimulatedRedis : Server
             _clients.RemoveAll(c => c.Connection == connection);
     }
 
-    /// <summary>Runs a script and reports its effect to the checkers.</summary>
+    /// <summary>Runs one of the Redis store's Lua scripts and reports its effect to the invariant checkers.</summary>
     public object? Run(RedisScript script, string[] keys, string[] arguments)
     {
         var result = ScriptRunner.ForCurrentThread.Run(script.Text, _data, keys, arguments);
@@ -102,7 +102,7 @@ internal sealed class SimulatedRedis : Server
     }
 
     /// <summary>
-    /// Turns a renewal that timed out into one that never completes, so that the core must apply its own timeout.
+    /// Turns a renewal that timed out into one that never completes, so that the candidate must apply its own timeout.
     /// </summary>
     private static async ValueTask<RenewAnswer> RenewWithoutTimeoutAsync(
         Func<ValueTask<RenewAnswer>> renew, CancellationToken cancellationToken)

@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
-/// The subscriptions of one connection. Changes are versioned so that they take effect in order even if requests are
-/// delayed: a late unsubscribe cannot cancel a newer subscription.
+/// The Redis Pub/Sub subscriptions of one connection. Changes are versioned so that they take effect in order even if
+/// requests are delayed: a late unsubscribe cannot cancel a newer subscription.
 /// </summary>
 internal sealed class Subscriptions
 {
@@ -10,7 +10,7 @@ internal sealed class Subscriptions
     private readonly Dictionary<string, int> _active = [];
     private readonly Dictionary<string, int> _versions = [];
 
-    /// <summary>The distinct channels that the client has requested.</summary>
+    /// <summary>The distinct Pub/Sub channels to which the client has requested a subscription.</summary>
     public IEnumerable<string> Requested => _requested.Keys;
 
     /// <summary>Whether the server has any subscription for this connection.</summary>
