@@ -11,8 +11,8 @@ internal static class Signal
     public const int Stop = 19;
 
     /// <summary>
-    /// Sends a signal. A process that has already exited is not an error: either the sender wanted that, or the test
-    /// will detect it.
+    /// Sends a Linux signal to a process. It is not an error if the process has already exited: either the sender
+    /// wanted it to exit, or the test will detect the exit.
     /// </summary>
     public static void Send(int process, int signal) => _ = KillNative(process, signal);
 

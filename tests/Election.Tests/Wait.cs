@@ -24,7 +24,8 @@ internal static class Wait
             if (stopwatch.Elapsed > timeout)
                 throw new TimeoutException(
                     $"Condition not met within {timeout.TotalSeconds} s: {description}.\n{diagnostics?.Invoke()}");
-            // A poll can render a whole page, so long waits back off. Benchmarks need the full resolution.
+            // Checking a condition can render a whole page, so long waits poll less often. Runs that enforce timing
+            // bounds need the full 5 ms resolution.
             var delayMs = TimingBounds.Enforced ? 5 : Math.Clamp(stopwatch.ElapsedMilliseconds / 10, 5, 50);
             await Task.Delay(TimeSpan.FromMilliseconds(delayMs));
         }

@@ -111,7 +111,7 @@ public sealed class WebApplicationTests : IAsyncLifetime
         foreach (var command in new[] { "cut?for=1s", "kill", "pause", "pause?for=0s", "pause?for=301s" })
             Assert.Equal((command, HttpStatusCode.BadRequest), (command, await SendSignedAsync(command)));
         Assert.Equal(HttpStatusCode.Unauthorized, await SendBearerAsync("_election/shop/resign"));
-        // Only the catch-all GET route of this application matches the path.
+        // Only the test application's catch-all GET route matches this path, so a POST returns 405.
         Assert.Equal(HttpStatusCode.MethodNotAllowed, await SendBearerAsync("election/shop/resign"));
         Assert.True(node.IsLeader);
 

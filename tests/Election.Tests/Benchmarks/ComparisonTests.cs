@@ -6,7 +6,7 @@ public sealed class ComparisonTests
     private const string Figure = "Redis: hand-over";
 
     [Fact]
-    public void A_ratio_more_than_50_percent_above_the_committed_one_is_a_regression()
+    public void A_benchmark_ratio_more_than_50_percent_above_the_committed_baseline_is_a_regression()
     {
         Assert.True(Compare(committed: 1.2, 1.81).IsWorse);
         Assert.False(Compare(committed: 1.2, 1.79).IsWorse);
@@ -14,7 +14,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void The_best_of_several_measurements_is_compared()
+    public void The_best_of_several_benchmark_measurements_is_compared_with_the_baseline()
     {
         Assert.False(Compare(committed: 1.2, 9, 1.3, 4).IsWorse);
         Assert.True(Compare(committed: 1.2, 9, 4).IsWorse);

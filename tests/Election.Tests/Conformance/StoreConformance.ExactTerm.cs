@@ -40,7 +40,7 @@ public abstract partial class StoreConformance<TStore>
     [InlineData("node-2", "mine")]
     [InlineData("NODE-1", "mine")]
     [InlineData("node-1", "MINE")]
-    public async Task Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_token(
+    public async Task Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_fencing_token(
         string node, string incarnation)
     {
         var (one, two) = await OpenTwoStoresAsync();
@@ -57,7 +57,7 @@ public abstract partial class StoreConformance<TStore>
     [Theory]
     [InlineData(-1)]
     [InlineData(1)]
-    public async Task The_holder_cannot_renew_or_release_the_lease_with_a_different_token(int difference)
+    public async Task The_holder_cannot_renew_or_release_the_lease_with_a_different_fencing_token(int difference)
     {
         var store = await OpenStoreAsync();
         var held = await Acquire(store, CreateCandidacy("node-1"));
@@ -79,7 +79,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_incarnation_that_missed_its_grant_reacquires_the_lease_with_a_higher_token()
+    public async Task An_incarnation_that_missed_its_grant_reacquires_the_lease_with_a_higher_fencing_token()
     {
         SkipUnless(ReclaimsOrphans, "an orphaned lease ends with its session or expires");
         var (one, two) = await OpenTwoStoresAsync();

@@ -8,7 +8,7 @@ public abstract partial class StoreConformance<TStore>
         Assert.Matches("^[a-z]+$", (await OpenStoreAsync()).Kind);
 
     [Fact]
-    public async Task A_free_lease_is_granted_immediately_and_anchored_during_the_acquire_call()
+    public async Task A_free_lease_is_granted_immediately_with_a_start_time_inside_the_acquire_call()
     {
         var store = await OpenStoreAsync();
         var candidacy = CreateCandidacy("node-1");
@@ -117,7 +117,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Terms_never_overlap_and_tokens_increase_when_candidates_repeatedly_compete()
+    public async Task Terms_never_overlap_and_fencing_tokens_increase_when_candidates_repeatedly_compete()
     {
         IElectionStore[] stores = [await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync()];
         var holders = 0;

@@ -10,7 +10,7 @@ namespace AspireElection.Conformance;
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task Any_client_can_read_a_leaders_writes_by_key_prefix()
+    public async Task Any_client_can_read_a_leaders_ledger_writes_by_key_prefix()
     {
         var (one, two) = await OpenTwoStoresAsync();
         var term = CreateTerm("node-1", 5);
@@ -23,7 +23,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Special_characters_in_keys_values_and_prefixes_are_treated_literally()
+    public async Task Special_characters_in_ledger_keys_values_and_prefixes_are_treated_literally()
     {
         var store = await OpenStoreAsync();
         var term = CreateTerm("node-1", 5);
@@ -39,7 +39,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_caller_that_blocks_in_its_continuation_does_not_block_other_callers()
+    public async Task A_caller_that_blocks_after_awaiting_a_store_call_does_not_block_other_callers()
     {
         const int Callers = 6;
         var store = await OpenStoreAsync();
@@ -83,7 +83,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_write_with_the_current_token_from_a_different_candidate_is_rejected()
+    public async Task A_ledger_write_with_the_current_fencing_token_from_a_different_candidate_is_rejected()
     {
         var (one, two) = await OpenTwoStoresAsync();
         await Write(one, CreateTerm("node-1", 5), "key", "mine");
@@ -95,7 +95,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_successor_keeps_earlier_values_and_replaces_only_the_keys_that_it_writes()
+    public async Task A_new_leader_keeps_earlier_ledger_values_and_replaces_only_the_keys_that_it_writes()
     {
         var (one, two) = await OpenTwoStoresAsync();
         await Write(one, CreateTerm("node-1", 5), "kept", "1");
@@ -107,7 +107,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_log_retains_its_newest_entries_in_append_order_across_terms()
+    public async Task A_ledger_log_retains_its_newest_entries_in_append_order_across_terms()
     {
         var (one, two) = await OpenTwoStoresAsync();
         Assert.Empty(await ReadLog(one));
@@ -164,7 +164,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_acknowledged_write_is_visible_to_a_successor_that_races_with_it()
+    public async Task An_acknowledged_ledger_write_is_visible_to_a_new_leader_that_races_with_the_write()
     {
         var (one, two) = await OpenTwoStoresAsync();
         for (var round = 1; round <= 10; round++)

@@ -25,7 +25,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_sighting_reports_the_leader_and_the_expiry_of_its_lease()
+    public async Task An_observer_receives_the_leaders_identity_and_the_expiry_of_its_lease()
     {
         var (one, two) = await OpenTwoStoresAsync();
         var candidacy = CreateCandidacy("node-1");
@@ -44,7 +44,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_new_observer_sees_the_extended_expiry_after_a_renewal()
+    public async Task A_new_observer_sees_the_extended_lease_expiry_after_a_renewal()
     {
         var (one, two) = await OpenTwoStoresAsync();
         var grant = await Acquire(
@@ -87,7 +87,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Canceling_the_token_ends_the_observation()
+    public async Task Canceling_the_cancellation_token_ends_the_observation_of_the_lease()
     {
         var store = await OpenStoreAsync();
         using var cancellation = new CancellationTokenSource();
@@ -118,7 +118,7 @@ public abstract partial class StoreConformance<TStore>
         public Task<(Sighting Sighting, long ReceivedAt)> FirstAsync() => UntilAsync(_ => true);
 
         /// <summary>
-        /// Waits for the next sighting that matches the predicate, and skips the sightings before it.
+        /// Waits for the next observed lease state that matches the predicate, and skips the states before it.
         /// </summary>
         public async Task<(Sighting Sighting, long ReceivedAt)> UntilAsync(Func<Sighting, bool> predicate)
         {

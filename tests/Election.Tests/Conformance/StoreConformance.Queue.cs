@@ -7,7 +7,7 @@ namespace AspireElection.Conformance;
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task A_waiters_grant_is_anchored_after_the_previous_leaders_release()
+    public async Task A_waiters_lease_starts_after_the_previous_leaders_release()
     {
         var (one, two) = await OpenTwoStoresAsync();
         var leader = await Acquire(one, CreateCandidacy("node-1"));
@@ -18,7 +18,7 @@ public abstract partial class StoreConformance<TStore>
         var grant = await waiting.WaitAsync(WaitTimeout);
         Assert.InRange(grant.AnchoredAt, released, Clock.GetTimestamp());
         // The quorum store reports a release only to observers, which it notifies a full voting round before the grant.
-        // In other stores the grant can arrive first, so the grant has to carry this information.
+        // In other stores the grant can arrive first, so it must say whether the previous term was released.
         Assert.Equal(two.Kind == "quorum" ? null : true, grant.PreviousTermReleased);
     }
 
@@ -87,7 +87,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task An_acquire_with_an_already_canceled_token_throws_and_leaves_the_lease_free()
+    public async Task An_acquire_that_is_canceled_before_it_starts_throws_and_leaves_the_lease_free()
     {
         var store = await OpenStoreAsync();
         using var canceled = new CancellationTokenSource();
@@ -98,15 +98,18 @@ public abstract partial class StoreConformance<TStore>
     }
 
     /// <summary>
-    /// Asserts the order in which waiters acquire the lease. A reservation is short, so a successor that is stalled by
-    /// the machine loses it to the next waiter. That is not a store defect, and the run is inconclusive.
+    /// Asserts the order in which waiters acquire the lease. A released lease is reserved for the next waiter only
+    /// briefly, so a waiter that a busy machine stalls loses its turn. That is not a store defect, and the test attempt
+    /// is inconclusive.
     /// </summary>
     private Task AssertHandoverOrderAsync((string Node, int Priority)[] arrivals, string[] expected) =>
         RunUnlessStalledAsync(
             election => TryAssertHandoverOrderAsync(arrivals, expected, election),
             "a successor did not acquire the lease before its reservation expired");
 
-    /// <returns>False if the order was wrong because a handover took longer than the reservation lasts.</returns>
+    /// <returns>
+    /// False if waiters acquired the lease out of order because a handover outlasted the next waiter's reservation.
+    /// </returns>
     private async Task<bool> TryAssertHandoverOrderAsync(
         (string Node, int Priority)[] arrivals, string[] expected, string election)
     {

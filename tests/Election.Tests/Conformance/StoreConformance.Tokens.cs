@@ -7,7 +7,7 @@ namespace AspireElection.Conformance;
 public abstract partial class StoreConformance<TStore>
 {
     [Fact]
-    public async Task Tokens_increase_from_term_to_term()
+    public async Task Fencing_tokens_increase_from_term_to_term()
     {
         var (one, two) = await OpenTwoStoresAsync();
         var last = 0L;
@@ -22,7 +22,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task A_token_exceeds_the_highest_token_the_candidate_has_seen_and_so_do_later_tokens()
+    public async Task A_granted_fencing_token_and_all_later_ones_exceed_the_highest_that_the_candidate_has_seen()
     {
         var (one, two) = await OpenTwoStoresAsync();
         var informed = CreateCandidacy("node-1");
@@ -37,7 +37,7 @@ public abstract partial class StoreConformance<TStore>
     }
 
     [Fact]
-    public async Task Tokens_keep_increasing_after_the_store_loses_its_data()
+    public async Task Fencing_tokens_keep_increasing_after_the_store_loses_its_data()
     {
         SkipUnless(Wipe is not null, "it cannot lose its data");
         var before = await Acquire(await OpenStoreAsync(), CreateCandidacy("node-1"));
@@ -68,7 +68,7 @@ public abstract partial class StoreConformance<TStore>
         }
         catch (StoreUnavailableException)
         {
-            // The store reports that the outcome is unknown.
+            // The store reports that the outcome of the old leader's renewal or release is unknown.
         }
 
         Assert.Equal(RenewAnswer.Renewed, await Renew(two, after.Term));
@@ -99,7 +99,7 @@ public abstract partial class StoreConformance<TStore>
         var expiresAt = Clock.GetTimestamp() + Ticks(ShortLease);
         informed.Saw(new Sighting(LeaderOf(held), expiresAt));
         var store = await OpenStoreAsync();
-        // This candidate never observed the lost term, so it acquires the lease immediately.
+        // The newcomer never observed the term that the store lost, so it acquires the lease immediately.
         var newcomer = await Acquire(store, CreateCandidacy("node-2"));
         informed.Saw(new Sighting(LeaderOf(newcomer), expiresAt));
         await Release(store, newcomer.Term);
@@ -127,7 +127,7 @@ public abstract partial class StoreConformance<TStore>
         grant.Term.Token,
         DateTimeOffset.UnixEpoch);
 
-    /// <summary>Returns a token higher than any token that could be derived from the clock today.</summary>
+    /// <summary>Returns a fencing token higher than any that a store could derive from today's clock.</summary>
     private static long GetFutureToken() =>
         (DateTime.UtcNow.Date.AddDays(2) - DateTime.UnixEpoch).Ticks / 10;
 }

@@ -37,7 +37,8 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     protected virtual bool BreaksTiesByNodeId => true;
 
     /// <summary>
-    /// Whether an incarnation that missed the response to its acquire request can reacquire the lease with a new token.
+    /// Whether an incarnation that missed the response to its acquire request can reacquire the lease with a new
+    /// fencing token.
     /// </summary>
     protected virtual bool ReclaimsOrphans => true;
 
@@ -93,7 +94,7 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     /// free of stalls.
     /// </summary>
     /// <param name="scenario">Takes an election name. Returns false if it measured a stall.</param>
-    /// <param name="stall">Describes the stall.</param>
+    /// <param name="stall">Describes the process stall in the skip or failure message.</param>
     private async Task RunUnlessStalledAsync(Func<string, Task<bool>> scenario, string stall)
     {
         for (var attempt = 1; !await scenario($"{Election}-{attempt}"); attempt++)

@@ -26,7 +26,7 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
     /// <summary>The name of this test's election.</summary>
     protected string Election { get; } = election ?? $"fact-{Guid.NewGuid():N}";
 
-    /// <summary>A token that is canceled at the end of the test.</summary>
+    /// <summary>A cancellation token that is canceled at the end of the test.</summary>
     protected CancellationToken TestCancellation => _testCancellation.Token;
 
     public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;

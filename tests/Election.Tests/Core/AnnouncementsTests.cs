@@ -83,7 +83,7 @@ public sealed class AnnouncementsTests
     });
 
     [Fact]
-    public async Task A_late_listener_receives_the_current_leader_but_not_an_ended_term()
+    public async Task A_late_announcement_listener_receives_the_current_leader_but_not_an_ended_term()
     {
         var announcements = new Announcements("jobs");
         announcements.PublishLeader(SampleLeader);

@@ -27,6 +27,6 @@ internal sealed class BlockedThread : SynchronizationContext
 
     public override void Post(SendOrPostCallback d, object? state)
     {
-        // The message loop is not running.
+        // The simulated UI thread is blocked, so posted callbacks never run.
     }
 }

@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Core;
 
 /// <summary>A logger that captures formatted messages for a test to read.</summary>
 /// <param name="minLevel">The lowest level that is captured.</param>
-/// <param name="onLog">Called on the logging thread before a message is captured.</param>
+/// <param name="onLog">Called on the logging thread before a log message is captured.</param>
 internal sealed class CapturingLogger(LogLevel minLevel = LogLevel.Trace, Action<EventId>? onLog = null)
     : ILogger, ILoggerProvider
 {
@@ -31,6 +31,6 @@ internal sealed class CapturingLogger(LogLevel minLevel = LogLevel.Trace, Action
 
     public void Dispose()
     {
-        // The test may still read the captured lines after disposal.
+        // The test may still read the captured log lines after the logger is disposed.
     }
 }

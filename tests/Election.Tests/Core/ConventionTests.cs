@@ -22,10 +22,11 @@ public sealed partial class ConventionTests
 
     [Theory]
     [MemberData(nameof(Stores))]
-    public void A_store_depends_only_on_the_contracts_on_timing_and_on_its_own_client(string store)
+    public void A_store_depends_only_on_the_contracts_the_Timing_namespace_and_its_own_client_library(string store)
     {
         var folder = Path.Combine(Election, store);
-        // Extension methods are exempt, because they register a store with a host or count a rejected write.
+        // A store's extension methods may use other namespaces, because they register the store with a host or count a
+        // rejected write.
         var forbidden = StoreSources(folder)
             .Where(file => !Path.GetFileName(file).EndsWith("Extensions.cs", StringComparison.Ordinal))
             .SelectMany(file =>
@@ -56,7 +57,7 @@ public sealed partial class ConventionTests
     }
 
     [Fact]
-    public void Core_neither_compares_store_names_nor_refers_to_the_test_election()
+    public void Core_code_neither_branches_on_the_store_kind_nor_refers_to_TestElection()
     {
         var offenders = Sources(Path.Combine(Election, "Core"))
             .Where(file => Path.GetFileName(file) != "TestElection.cs")
@@ -102,8 +103,8 @@ public sealed partial class ConventionTests
     }
 
     /// <summary>
-    /// If only one of the two versions were raised, the AppHost would silently be generated and run by an SDK that does
-    /// not match its Aspire packages.
+    /// If only the AppHost SDK version or only the Aspire package version were raised, the AppHost would silently be
+    /// generated and run by an SDK that does not match its Aspire packages.
     /// </summary>
     [Fact]
     public void The_AppHost_SDK_version_matches_the_Aspire_package_version()

@@ -2,7 +2,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>Tests, on the real clock, the threads that end a trust window on time and cancel its tokens.</summary>
+/// <summary>
+/// Tests, on the real clock, the threads that end a trust window on time and cancel its cancellation tokens.
+/// </summary>
 public sealed class DeadlineThreadTests
 {
     private static readonly TimeSpan WaitLimit = TimingBounds.Generous;
@@ -60,7 +62,7 @@ public sealed class DeadlineThreadTests
     }
 
     [Fact]
-    public async Task Cancellation_continues_after_a_throwing_callback_or_a_disposed_source()
+    public async Task Later_token_sources_are_still_canceled_after_a_throwing_callback_or_a_disposed_source()
     {
         var threads = new CancellationThreads();
         using var throwing = new CancellationTokenSource();
@@ -78,7 +80,7 @@ public sealed class DeadlineThreadTests
     }
 
     [Fact]
-    public async Task A_blocking_callback_does_not_delay_other_cancellations()
+    public async Task A_blocking_cancellation_callback_does_not_delay_other_cancellations()
     {
         var threads = new CancellationThreads();
         using var unblock = new ManualResetEventSlim();

@@ -3,7 +3,7 @@ namespace AspireElection.Tests.Core;
 public sealed class FanOutTests
 {
     [Fact]
-    public async Task A_subscriber_that_joins_after_completion_receives_the_error_without_waiting()
+    public async Task A_subscriber_that_joins_a_failed_broadcast_receives_the_error_without_waiting()
     {
         var fanOut = new FanOut<int>(3);
         fanOut.Complete(new InvalidOperationException("the end"));

@@ -31,7 +31,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Hosts_that_share_a_folder_take_over_from_each_other()
+    public async Task Hosts_that_share_a_file_store_folder_take_over_leadership_from_each_other()
     {
         using var folder = new LockFolder();
         await TwoHosts.AssertHandoverAsync(election => election.UseFile(folder.Path));

@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Core;
 public sealed class LeadingTests
 {
     [Fact]
-    public void Without_a_response_trust_ends_at_send_time_plus_lease_duration_minus_margin() =>
+    public void Without_a_renewal_response_trust_ends_at_send_time_plus_lease_duration_minus_safety_margin() =>
         SimulatedWorld.Run(async world =>
         {
             var (candidate, interceptor) = await new Nodes(world).LeaderAsync("node-1");
@@ -58,7 +58,7 @@ public sealed class LeadingTests
         });
 
     [Fact]
-    public void A_slow_successful_renewal_extends_trust_only_from_its_send_time() => SimulatedWorld.Run(async world =>
+    public void A_slow_successful_renewal_extends_the_trust_window_only_from_its_send_time() => SimulatedWorld.Run(async world =>
     {
         var (candidate, interceptor) = await new Nodes(world).LeaderAsync("node-1");
         var held = candidate.Leadership!;
@@ -153,7 +153,7 @@ public sealed class LeadingTests
     });
 
     [Fact]
-    public void After_a_suspend_longer_than_the_lease_the_node_is_immediately_not_the_leader() =>
+    public void After_a_machine_suspend_longer_than_the_lease_the_node_is_immediately_not_the_leader() =>
         SimulatedWorld.Run(async world =>
         {
             var (candidate, _) = await new Nodes(world).LeaderAsync("node-1");
@@ -228,7 +228,7 @@ public sealed class LeadingTests
         });
 
     [Fact]
-    public void Work_is_canceled_at_the_end_of_trust_even_if_IsLeader_detects_the_expiry_first() =>
+    public void Leader_work_is_canceled_when_the_trust_window_ends_even_if_IsLeader_detects_the_expiry_first() =>
         SimulatedWorld.Run(async world =>
         {
             CancellationToken lost = default;

@@ -29,7 +29,7 @@ public sealed class LostWriteTests
         });
 
     [Fact]
-    public void A_new_campaign_keeps_a_known_renewal_that_the_watch_missed() => SimulatedWorld.Run(async world =>
+    public void A_new_campaign_remembers_a_renewal_by_the_leader_that_the_lease_watch_missed() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.LeaderAsync("node-1");
@@ -46,7 +46,7 @@ public sealed class LostWriteTests
     });
 
     [Fact]
-    public void A_term_that_the_store_revokes_before_its_confirmed_expiry_is_reported() =>
+    public void A_term_that_the_store_revokes_before_its_confirmed_expiry_is_logged_as_a_lost_lease() =>
         SimulatedWorld.Run(async world =>
         {
             using var log = new CapturingLogger();
@@ -105,7 +105,7 @@ public sealed class LostWriteTests
         Assert.False(held.Lost.IsCancellationRequested);
         unblock.Set();
         await released.Task.WaitAsync(waitLimit);
-        // The token is canceled on a dedicated thread, which may run late.
+        // The leadership's Lost token is canceled on a dedicated thread, which may run late.
         await SimulatedWorld.CancelledAsync(held.Lost).WaitAsync(waitLimit);
     }
 }

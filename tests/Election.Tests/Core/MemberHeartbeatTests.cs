@@ -99,7 +99,7 @@ public sealed class MemberHeartbeatTests
         });
 
     [Fact]
-    public void A_node_publishes_becoming_a_candidate_and_an_unchanged_role_only_once_per_period() =>
+    public void A_heartbeat_is_sent_early_on_becoming_a_candidate_and_otherwise_once_per_lease_duration() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
@@ -149,7 +149,8 @@ public sealed class MemberHeartbeatTests
             var next = Assert.Single(followers, f => f.IsLeader);
             foreach (var follower in followers.Where(f => f != next))
             {
-                // The heartbeats must be a full period apart, because an extra one would carry no new information.
+                // A follower's heartbeats must be a full lease duration apart, because an extra one would carry no new
+                // information.
                 var times =
                     heartbeats.Where(b => b.Node == follower.Id.NodeId && b.At >= settled).Select(b => b.At).ToList();
                 Assert.InRange(times.Count, 3, 4);
@@ -159,7 +160,7 @@ public sealed class MemberHeartbeatTests
         });
 
     [Fact]
-    public void A_leader_whose_trust_has_ended_is_not_listed_as_leader_while_its_work_drains() =>
+    public void A_leader_whose_trust_window_has_ended_is_not_listed_as_leader_while_its_work_drains() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
@@ -178,7 +179,7 @@ public sealed class MemberHeartbeatTests
         });
 
     [Fact]
-    public void The_leader_removes_unresponsive_members_from_the_list() => SimulatedWorld.Run(async world =>
+    public void The_leader_removes_unresponsive_members_from_the_member_list() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         await nodes.Store.HeartbeatAsync(
@@ -193,7 +194,7 @@ public sealed class MemberHeartbeatTests
     });
 
     [Fact]
-    public void A_dead_member_leaves_all_lists_within_one_lease_duration_after_the_node_timeout() =>
+    public void A_dead_member_leaves_all_member_lists_within_one_lease_duration_after_the_node_timeout() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
@@ -243,7 +244,7 @@ public sealed class MemberHeartbeatTests
         });
 
     [Fact]
-    public void With_all_members_alive_only_the_leader_runs_cleanup_once_per_node_timeout() =>
+    public void With_all_members_alive_only_the_leader_checks_for_stale_members_once_per_node_timeout() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);

@@ -134,8 +134,8 @@ public sealed class ObservingTests
             Assert.Equal(["new node-1", "follows node-1", "follows node-1", "new node-2"], called);
             Assert.Equal(["new node-1", "leaderless", "again node-1"], streamed.Take(3));
 
-            // Such a gap is reported by a quorum peer that receives nothing for a lease duration, or by a store after a
-            // process pause.
+            // Briefly reports no leader and then the same leader again, as a quorum peer does when it receives nothing
+            // for a lease duration, or a store does after a process pause.
             async IAsyncEnumerable<Sighting> WithGap(IAsyncEnumerable<Sighting> sightings)
             {
                 var leaderSightings = 0;
@@ -152,7 +152,7 @@ public sealed class ObservingTests
         });
 
     [Fact]
-    public void A_slow_subscriber_can_read_how_many_changes_it_missed() => SimulatedWorld.Run(async world =>
+    public void A_slow_subscriber_can_read_how_many_election_changes_it_missed() => SimulatedWorld.Run(async world =>
     {
         var (single, _) = new Nodes(world).New("node-1");
         using var slow = single.Subscribe();
@@ -188,7 +188,7 @@ public sealed class ObservingTests
         });
 
     [Fact]
-    public void A_new_leader_knows_the_leaderless_time_whether_the_grant_or_the_watch_arrives_first() =>
+    public void A_new_leader_knows_the_leaderless_duration_whether_its_grant_or_a_watch_event_arrives_first() =>
         SimulatedWorld.Run(async world =>
         {
             foreach (var delay in new[] { TimeSpan.Zero, TimeSpan.FromMilliseconds(50) })

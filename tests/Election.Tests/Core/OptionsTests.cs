@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Core;
 public sealed class OptionsTests
 {
     [Fact]
-    public void All_problems_are_reported_together_with_the_value_and_the_allowed_range()
+    public void All_invalid_options_are_reported_together_each_with_its_value_and_allowed_range()
     {
         var problems = ElectionOptionsValidator.Problems("no spaces", new ElectionOptions
         {
@@ -49,7 +49,7 @@ public sealed class OptionsTests
     [InlineData("DrainLimit", 86_400_000, null)]
     [InlineData("DrainLimit", 0, null)]
     [InlineData("DrainLimit", -1, "DrainLimit")]
-    public void Durations_are_validated_against_a_10_s_lease_and_against_each_other(
+    public void Duration_options_are_validated_against_a_10_second_lease_duration_and_against_each_other(
         string setting, int milliseconds, string? problem)
     {
         var options = new ElectionOptions { NodeId = "a" };
@@ -66,7 +66,7 @@ public sealed class OptionsTests
 
     [Theory]
     [MemberData(nameof(Durations))]
-    public void A_duration_above_24_h_or_far_below_0_is_reported_as_a_problem_without_throwing(string setting)
+    public void A_duration_option_above_24_hours_or_far_below_0_is_reported_as_invalid_without_throwing(string setting)
     {
         foreach (var invalid in (TimeSpan[])
         [
@@ -108,11 +108,11 @@ public sealed class OptionsTests
     [InlineData("a b", false)]
     [InlineData("a\n", false)]
     [InlineData("a/b", false)]
-    public void A_name_allows_only_ASCII_letters_digits_dots_underscores_and_hyphens(string name, bool allowed) =>
+    public void An_election_or_node_name_allows_only_ASCII_letters_digits_dots_underscores_and_hyphens(string name, bool allowed) =>
         Assert.Equal(allowed, ElectionOptionsValidator.IsName(name));
 
     [Fact]
-    public void A_name_has_at_most_128_characters()
+    public void An_election_or_node_name_has_at_most_128_characters()
     {
         Assert.True(ElectionOptionsValidator.IsName(new string('a', 128)));
         Assert.False(ElectionOptionsValidator.IsName(new string('a', 129)));

@@ -7,8 +7,8 @@ namespace AspireElection.Tests.Core;
 public sealed class PublicApiTests
 {
     /// <summary>
-    /// New members are listed in their project's <c>PublicAPI.Shipped.txt</c> and need not be added to
-    /// <c>public-api.txt</c>.
+    /// New public members are listed in their project's <c>PublicAPI.Shipped.txt</c> and need not be added to
+    /// <c>public-api.txt</c>, the list of released members.
     /// </summary>
     [Fact]
     public void Every_released_public_member_still_exists()
@@ -19,7 +19,7 @@ public sealed class PublicApiTests
     }
 
     [Fact]
-    public void Setting_an_option_by_its_previous_name_sets_the_current_one()
+    public void Setting_a_renamed_option_by_its_old_name_also_sets_it_under_its_new_name()
     {
         var options = new ElectionOptions { Rehearses = false, ReplacesDeadAtOnce = false };
         Assert.Equal((false, false), (options.WarmUp, options.FailoverOnProcessExit));

@@ -109,7 +109,7 @@ public sealed class ResignTests
         var (second, interceptor) = nodes.New("node-2");
         interceptor.OnAcquire = async acquire =>
         {
-            // A cold process needs a moment before it joins the queue.
+            // A process that has just started needs a moment before it joins the queue for the lease.
             await Task.Delay(TimeSpan.FromMilliseconds(200), world.Clock);
             return await acquire();
         };

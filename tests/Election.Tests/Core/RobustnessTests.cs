@@ -52,7 +52,7 @@ public sealed class RobustnessTests
         });
 
     [Fact]
-    public void Waiting_for_work_of_the_previous_term_does_not_count_as_a_stalled_loop() =>
+    public void Waiting_for_work_of_the_previous_term_does_not_count_as_a_stalled_election_loop() =>
         SimulatedWorld.Run(async world =>
         {
             var (leader, interceptor) = await new Nodes(world).LeaderAsync("node-1", o =>

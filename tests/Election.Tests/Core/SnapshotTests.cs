@@ -56,7 +56,7 @@ public sealed class SnapshotTests
         });
 
     [Fact]
-    public void A_leader_whose_trust_ended_before_the_deadline_fired_does_not_follow_itself() =>
+    public void A_leader_whose_trust_window_ended_before_its_deadline_timer_fired_does_not_follow_itself() =>
         SimulatedWorld.Run(async world =>
         {
             var interceptor = new InterceptedStore(new Nodes(world).Store);
@@ -99,7 +99,10 @@ public sealed class SnapshotTests
             Assert.Equal(snapshot.Leader!.Term, member.Term));
     }
 
-    /// <summary>Never fires deadlines, which holds a node in the moment just before the deadline thread runs.</summary>
+    /// <summary>
+    /// Never fires trust window deadlines, which holds a leader in the moment just before the deadline thread ends its
+    /// term.
+    /// </summary>
     private sealed class StalledDeadlineThreads(ElectionThreads threads) : ElectionThreads
     {
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval)

@@ -6,7 +6,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>Verifies that an application's decorator behaves like the store that it wraps.</summary>
+/// <summary>Verifies that an application's store decorator behaves like the store that it wraps.</summary>
 public sealed class StoreCapabilitiesTests
 {
     [Fact]

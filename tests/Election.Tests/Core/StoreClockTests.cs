@@ -27,7 +27,7 @@ public sealed class StoreClockTests
     }
 
     [Fact]
-    public async Task A_suspend_that_only_the_candidates_clock_counts_does_not_extend_the_trust_window()
+    public async Task A_machine_suspend_that_only_the_candidates_clock_counts_does_not_extend_the_trust_window()
     {
         var (storeClock, candidateClock) = (new OtherClock(), new OtherClock());
         await using var store = new InProcessStore(storeClock);
@@ -64,7 +64,7 @@ public sealed class StoreClockTests
         return node;
     }
 
-    /// <summary>Differs from the candidate's clock in both origin and frequency.</summary>
+    /// <summary>A clock that differs from the candidate's default clock in both origin and frequency.</summary>
     private sealed class OtherClock : TimeProvider
     {
         public TimeSpan Shift { get; set; }

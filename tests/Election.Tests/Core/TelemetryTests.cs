@@ -30,7 +30,8 @@ public sealed class TelemetryTests
     }
 
     /// <summary>
-    /// Otherwise the caller's span would be the parent of everything that the background loops do for days.
+    /// If a detached task inherited its caller's span, that span would be the parent of everything that the background
+    /// loops do for days.
     /// </summary>
     [Fact]
     public async Task A_detached_task_does_not_inherit_the_span_of_its_caller()
@@ -142,7 +143,7 @@ public sealed class TelemetryTests
         });
 
     [Fact]
-    public void A_rejected_stale_write_is_tagged_with_the_election_store_and_the_sink() =>
+    public void The_rejected_stale_write_metric_is_tagged_with_the_election_its_store_and_the_write_target() =>
         SimulatedWorld.Run(async world =>
         {
             const string node = "telemetry-of-refusals";
@@ -163,7 +164,7 @@ public sealed class TelemetryTests
         });
 
     [Fact]
-    public void Elections_without_election_attributes_share_one_series_per_store() => SimulatedWorld.Run(async world =>
+    public void With_ElectionAttributes_disabled_elections_share_one_metric_series_per_store() => SimulatedWorld.Run(async world =>
     {
         const string node = "telemetry-of-many";
         var measured = new Dictionary<string, List<double>>();

@@ -43,7 +43,7 @@ public sealed class TransitionTests
     [Theory]
     [InlineData("stopped")]
     [InlineData("preempted")]
-    public void The_transition_has_the_reason_that_the_previous_leader_recorded(string reason) =>
+    public void A_leadership_transition_has_the_reason_that_the_previous_leader_recorded_for_ending_its_term(string reason) =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
@@ -67,7 +67,8 @@ public sealed class TransitionTests
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
-            // The handover note of an earlier leader must not be attributed to the unresponsive one.
+            // The handover note that an earlier leader wrote to the ledger must not be attributed to the leader that
+            // later becomes unresponsive.
             var earlier = CreateNode(world, nodes, "node-0");
             await earlier.Candidate.UntilLeadingAsync();
             await earlier.Candidate.StopAsync();
@@ -149,15 +150,15 @@ public sealed class TransitionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void After_a_store_freeze_the_leaderless_time_is_measured_from_the_end_of_trust(bool leaderRecovers) =>
+    public void After_a_store_freeze_the_leaderless_time_is_measured_from_the_end_of_the_trust_window(bool leaderRecovers) =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
             var (first, second) = (CreateNode(world, nodes, "node-1"), CreateNode(world, nodes, "node-2"));
             var unavailable = new StoreUnavailableException("unavailable");
             var isFrozen = false;
-            // A frozen store applies pending requests when it resumes, after the caller has stopped waiting. That
-            // creates a term in which no node ever led.
+            // A frozen store applies pending acquire requests when it resumes, after the caller has stopped waiting.
+            // That creates a term in which no node ever led.
             second.Interceptor.OnAcquire = async acquire =>
             {
                 var grant = await acquire();
@@ -184,7 +185,7 @@ public sealed class TransitionTests
         });
 
     [Fact]
-    public void A_node_that_never_saw_a_leader_reads_the_handover_note_of_the_previous_one() =>
+    public void A_new_leader_that_never_saw_its_predecessor_reads_the_handover_reason_from_the_ledger() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
@@ -205,7 +206,7 @@ public sealed class TransitionTests
         });
 
     [Fact]
-    public void A_crashed_leader_that_no_node_observed_is_taken_from_the_history_with_an_unknown_gap() =>
+    public void An_unobserved_crashed_leader_is_found_in_the_history_and_the_leaderless_time_is_unknown() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
@@ -239,15 +240,15 @@ public sealed class TransitionTests
         await world.UntilAsync(() => second.Candidate.IsLeader, ShortWait, "the second node leads");
         Assert.InRange(TimeSpan.FromTicks(world.Clock.Now - signal), TimeSpan.Zero, TimeSpan.FromMilliseconds(5));
         await world.DelayAsync(ShortWait);
-        // The first leader could write neither its transition nor its handover note, but its successor observed the
-        // release of the lease.
+        // The first leader could write neither its history entry nor its handover note to the ledger, but its successor
+        // observed the release of the lease.
         var transition = Assert.Single(await ReadAsync(nodes));
         Assert.Equal(
             ("released", held.Token, "node-1"), (transition.Reason, transition.PreviousTerm, transition.PreviousNode));
     });
 
     [Fact]
-    public void A_brief_store_outage_loses_no_history() => SimulatedWorld.Run(async world =>
+    public void A_brief_store_outage_loses_no_leadership_history() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var first = CreateNode(world, nodes, "node-1");
@@ -266,7 +267,7 @@ public sealed class TransitionTests
     });
 
     [Fact]
-    public void The_history_is_bounded_and_lists_each_term_once() => SimulatedWorld.Run(async world =>
+    public void The_leadership_history_is_bounded_and_lists_each_term_once() => SimulatedWorld.Run(async world =>
     {
         var nodes = new Nodes(world);
         var node = CreateNode(world, nodes, "node-1");

@@ -8,7 +8,7 @@ public sealed class TrustWindowTests
     private readonly SimulatedClock _clock = new();
 
     [Fact]
-    public void The_window_is_open_before_its_end_and_closed_at_its_end()
+    public void The_trust_window_is_open_before_its_end_and_closed_at_its_end()
     {
         var window = new TrustWindow(_clock, 100);
         _clock.MoveTo(99);
@@ -18,7 +18,7 @@ public sealed class TrustWindowTests
     }
 
     [Fact]
-    public void A_window_that_was_observed_closed_cannot_be_reopened()
+    public void A_trust_window_that_was_observed_closed_cannot_be_reopened()
     {
         var window = new TrustWindow(_clock, 100);
         _clock.MoveTo(100);
@@ -28,7 +28,7 @@ public sealed class TrustWindowTests
     }
 
     [Fact]
-    public void Extending_an_expired_window_fails_even_if_the_expiry_was_not_observed()
+    public void Extending_an_expired_trust_window_fails_even_if_the_expiry_was_not_observed()
     {
         var window = new TrustWindow(_clock, 100);
         _clock.MoveTo(150);
@@ -37,7 +37,7 @@ public sealed class TrustWindowTests
     }
 
     [Fact]
-    public void A_late_response_to_an_earlier_renewal_does_not_shorten_the_window()
+    public void A_late_response_to_an_earlier_renewal_does_not_shorten_the_trust_window()
     {
         var window = new TrustWindow(_clock, 200);
         Assert.True(window.Extend(150));
@@ -45,7 +45,7 @@ public sealed class TrustWindowTests
     }
 
     [Fact]
-    public void EndedAt_is_the_time_of_closing_or_expiry_and_not_the_time_of_detection()
+    public void EndedAt_is_when_the_trust_window_closed_or_expired_and_not_when_that_was_detected()
     {
         var closed = new TrustWindow(_clock, 100);
         var expired = new TrustWindow(_clock, 100);
@@ -61,7 +61,7 @@ public sealed class TrustWindowTests
     }
 
     [Fact]
-    public void Reading_IsOpen_does_not_allocate()
+    public void Checking_whether_the_trust_window_is_open_does_not_allocate()
     {
         var window = new TrustWindow(BootClock.Instance, long.MaxValue);
         _ = window.IsOpen;

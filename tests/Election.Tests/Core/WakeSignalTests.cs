@@ -9,7 +9,7 @@ public sealed class WakeSignalTests
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void Each_of_a_thousand_waits_completes_at_its_due_time_or_immediately_when_signaled() =>
+    public void Each_of_a_thousand_timed_waits_completes_at_its_due_time_or_immediately_when_signaled() =>
         SimulatedWorld.Run(async world =>
         {
             var random = new Random(7);
@@ -37,14 +37,14 @@ public sealed class WakeSignalTests
         });
 
     [Fact]
-    public void A_wait_that_came_due_during_a_suspend_completes_within_one_slice_of_the_resume() =>
+    public void A_wait_that_came_due_during_a_machine_suspend_completes_at_the_next_periodic_clock_check() =>
         SimulatedWorld.Run(async world =>
         {
             var wake = new WakeSignal(world.Clock, Slice);
             var due = world.Clock.Now + TimeSpan.FromSeconds(60).Ticks;
             var waiting = WaitAsync();
             await world.DelayAsync(TimeSpan.FromSeconds(1.5));
-            // Simulates a suspend, during which the clock advances but the timers do not.
+            // Simulates a machine suspend, during which the clock advances but the timers do not.
             world.Clock.Skip(TimeSpan.FromSeconds(120));
             var resumedAt = world.Clock.Now;
             Assert.False(await waiting);
@@ -54,11 +54,11 @@ public sealed class WakeSignalTests
         });
 
     [Fact]
-    public void Up_to_128_waits_within_their_slack_complete_together_at_the_earliest_due_time() =>
+    public void Up_to_128_timed_waits_that_may_fire_early_complete_together_at_the_earliest_due_time() =>
         SimulatedWorld.Run(async world =>
         {
-            // The periodic clock check after four slices falls within the slack of the first wait, and must not
-            // complete it early.
+            // The fourth periodic clock check falls within the interval by which the first wait may fire early (its
+            // slack), and must not complete that wait.
             var (first, slack) = (world.Clock.Now + (Slice * 4.2).Ticks, (Slice / 2).Ticks);
             var dueTimes = Enumerable.Range(0, 1024).Select(i => first + i * TimeSpan.TicksPerMillisecond).ToList();
             var ends = await Task.WhenAll(dueTimes.Select(WaitAsync));
@@ -72,7 +72,7 @@ public sealed class WakeSignalTests
         });
 
     [Fact]
-    public void A_wait_shorter_than_its_slack_lasts_at_least_three_quarters_of_its_duration() =>
+    public void A_wait_shorter_than_its_early_firing_tolerance_lasts_at_least_three_quarters_of_its_duration() =>
         SimulatedWorld.Run(async world =>
         {
             var startedAt = world.Clock.Now;
@@ -85,7 +85,7 @@ public sealed class WakeSignalTests
         });
 
     [Fact]
-    public void A_signal_set_in_advance_completes_only_the_next_wait() => SimulatedWorld.Run(async world =>
+    public void A_wake_signal_set_in_advance_completes_only_the_next_wait() => SimulatedWorld.Run(async world =>
     {
         var wake = new WakeSignal(world.Clock, Slice);
         wake.Set();

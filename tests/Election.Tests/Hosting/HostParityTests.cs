@@ -27,14 +27,14 @@ public sealed class HostParityTests
     public static TheoryData<string> Names => [.. Scenarios.Keys];
 
     [Theory, MemberData(nameof(Names))]
-    public async Task Services_observe_the_same_calls_and_tokens_as_in_the_generic_host(string scenario) =>
+    public async Task Hosted_services_observe_the_same_calls_and_cancellation_tokens_as_in_the_generic_host(string scenario) =>
         Assert.Equal(
             await ObserveAsync(scenario, underElection: false), await ObserveAsync(scenario, underElection: true));
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_missing_dependency_of_a_dependency_fails_the_start(bool underElection)
+    public async Task A_missing_transitive_dependency_of_a_hosted_service_fails_host_startup(bool underElection)
     {
         using var host = Build(new Journal(), underElection, registrar =>
         {
@@ -59,11 +59,12 @@ public sealed class HostParityTests
             foreach (var line in Scenarios[scenario].ReadyAfter)
                 await journal.UntilAsync(line);
             journal.Write("shutdown");
-            // The generic host rethrows what a stop call threw; an election logs it.
+            // The generic host rethrows an exception that a service throws while stopping; an election logs it.
             await Task.WhenAny(host.StopAsync());
         }
 
-        // ExecuteAsync starts concurrently with the calls that follow StartAsync.
+        // The "executing" line has no fixed position, because ExecuteAsync starts concurrently with the lifecycle calls
+        // that follow StartAsync.
         return [.. journal.Lines.Where(line => line != "executing")];
     }
 

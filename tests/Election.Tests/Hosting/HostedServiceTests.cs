@@ -40,7 +40,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_service_that_throws_is_restarted_and_the_others_keep_running()
+    public async Task A_hosted_service_that_throws_is_restarted_and_the_other_services_keep_running()
     {
         await using var replica = await CreateReplica(election =>
             election.AddHostedService<Importer>().AddHostedService<Failing>())
@@ -89,7 +89,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_loop_on_the_start_token_ends_with_the_term(bool asLeaderService)
+    public async Task The_cancellation_token_passed_to_a_services_StartAsync_is_canceled_when_the_term_ends(bool asLeaderService)
     {
         await using var replica = await CreateReplica(election =>
             _ = asLeaderService
@@ -104,7 +104,7 @@ public sealed class HostedServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Work_that_outlives_the_drain_limit_is_reported_by_name_while_it_still_runs()
+    public async Task Leader_work_that_outlives_the_drain_limit_is_logged_by_name_while_it_still_runs()
     {
         var release = new TaskCompletionSource();
         await using var replica = await new Replica(

@@ -10,28 +10,28 @@ public sealed class ScopedJobTests
     private interface ISender;
 
     [Fact]
-    public Task A_job_with_a_mediator_is_recreated() => AssertAsync<Mediator>(isRecreated: true);
+    public Task A_job_that_depends_on_a_mediator_is_recreated_for_each_run() => AssertAsync<Mediator>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_a_mediator_that_a_factory_provides_is_recreated() => AssertAsync<ISender>(isRecreated: true);
+    public Task A_job_that_depends_on_a_mediator_from_a_factory_is_recreated_for_each_run() => AssertAsync<ISender>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_a_scoped_service_that_is_only_asynchronously_disposable_is_recreated() =>
+    public Task A_job_that_depends_on_a_scoped_service_with_only_DisposeAsync_is_recreated_for_each_run() =>
         AssertAsync<UnitOfWork>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_a_scoped_service_among_several_of_one_type_is_recreated() =>
+    public Task A_job_that_depends_on_a_collection_containing_a_scoped_service_is_recreated_for_each_run() =>
         AssertAsync<IEnumerable<Handler>>(isRecreated: true);
 
     [Fact]
-    public Task A_job_with_the_service_provider_is_created_only_once() =>
+    public Task A_job_that_depends_on_IServiceProvider_is_created_only_once() =>
         AssertAsync<IServiceProvider>(isRecreated: false);
 
     [Fact]
-    public Task A_job_with_a_typed_HTTP_client_is_created_only_once() => AssertAsync<Client>(isRecreated: false);
+    public Task A_job_that_depends_on_a_typed_HTTP_client_is_created_only_once() => AssertAsync<Client>(isRecreated: false);
 
     [Fact]
-    public async Task A_recreated_job_follows_a_changed_schedule_without_a_run_in_between()
+    public async Task A_job_that_is_recreated_for_each_run_picks_up_a_changed_schedule_without_having_to_run_first()
     {
         var settings = new Settings();
         await using var test = new TestElection();

@@ -5,7 +5,7 @@ using static AspireElection.Tests.Jobs.JobNodes;
 namespace AspireElection.Tests.Jobs;
 
 /// <summary>
-/// Tests runs that are interrupted by the loss of their leader, and results that cannot be written immediately.
+/// Tests job runs that are interrupted by the loss of their leader, and job results that cannot be written immediately.
 /// </summary>
 public sealed class InterruptedJobsTests
 {
@@ -14,7 +14,7 @@ public sealed class InterruptedJobsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_next_leader_immediately_repeats_an_interrupted_run(bool killed) => SimulatedWorld.Run(async world =>
+    public void The_next_leader_immediately_repeats_an_interrupted_job_run(bool killed) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var job = Every("job", 3600, nodes.RunFor(TimeSpan.FromMinutes(1)));
@@ -40,13 +40,13 @@ public sealed class InterruptedJobsTests
     }, Hour);
 
     /// <summary>
-    /// Uses the job state of a worker of the first release, which has no fields for interrupted runs and no run
+    /// Uses job state as the library's first release wrote it, without fields for interrupted runs and without a run
     /// history.
     /// </summary>
     [Theory]
     [InlineData("running", 0)]
     [InlineData("waiting", 3600 - 600)]
-    public void A_run_of_an_old_worker_is_repeated_only_if_the_worker_was_killed_during_it(
+    public void A_job_run_by_an_older_release_is_repeated_only_if_its_worker_was_killed_during_the_run(
         string storedState, int delaySeconds) => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
@@ -80,7 +80,7 @@ public sealed class InterruptedJobsTests
     }, Hour * 2);
 
     [Fact]
-    public void A_completed_periodic_run_is_not_repeated_when_the_record_of_its_start_arrives_last() =>
+    public void A_completed_periodic_job_run_is_not_repeated_when_its_start_is_recorded_after_its_result() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new JobNodes(world);
@@ -123,7 +123,7 @@ public sealed class InterruptedJobsTests
     }, Hour);
 
     [Fact]
-    public void A_result_is_written_when_the_store_becomes_available_again() => SimulatedWorld.Run(async world =>
+    public void A_job_result_is_written_when_the_store_becomes_available_again() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         InterceptedStore? interceptor = null;

@@ -9,7 +9,7 @@ internal sealed class JobNodes(SimulatedWorld world)
 {
     public Nodes Nodes { get; } = new(world);
 
-    /// <summary>The start time of each run, in simulated seconds.</summary>
+    /// <summary>The start time of each job run, in simulated seconds.</summary>
     public List<double> StartTimes { get; } = [];
 
     public Candidate Create(string nodeId, params ILeaderJob[] jobs) =>

@@ -21,7 +21,7 @@ public sealed class JobTimingTests
     }, Day);
 
     [Fact]
-    public void A_failed_run_is_not_retried_past_its_next_due_time() =>
+    public void A_failed_job_run_is_not_retried_past_the_jobs_next_due_time() =>
         AssertFailsAt([0, 1, 3, 7, 10, 11, 13, 17], period: 10, JobRetry.Default, within: TimeSpan.FromSeconds(19));
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class JobTimingTests
     }
 
     [Fact]
-    public void A_run_that_exceeds_its_time_limit_fails() => SimulatedWorld.Run(async world =>
+    public void A_job_run_that_exceeds_its_time_limit_fails() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var retry = new JobRetry { TimeLimit = TimeSpan.FromSeconds(5), MaxRetries = 1 };

@@ -12,7 +12,7 @@ public sealed class JobsTests
     [InlineData("1", false)]
     [InlineData("0", true)]
     [InlineData(null, true)]
-    public void A_late_start_record_does_not_undo_a_success_of_the_same_version(string? version, bool runsAgain) =>
+    public void A_job_start_recorded_after_its_success_does_not_rerun_the_same_version_of_a_run_once_job(string? version, bool runsAgain) =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new JobNodes(world);
@@ -109,7 +109,7 @@ public sealed class JobsTests
     });
 
     [Fact]
-    public void A_job_is_canceled_on_resignation_and_its_state_is_written_before_the_release() =>
+    public void A_job_is_canceled_on_resignation_and_its_state_is_written_before_the_lease_is_released() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new JobNodes(world);
@@ -137,7 +137,7 @@ public sealed class JobsTests
         });
 
     [Fact]
-    public void The_job_state_contains_the_recent_durations_and_the_next_run() => SimulatedWorld.Run(async world =>
+    public void The_job_state_contains_the_durations_of_recent_runs_and_the_time_of_the_next_run() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var run = 0;
@@ -216,7 +216,7 @@ public sealed class JobsTests
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
-    public void A_period_must_be_positive(int ticks) =>
+    public void The_period_of_a_job_schedule_must_be_positive(int ticks) =>
         Assert.Throws<ArgumentOutOfRangeException>(() => JobSchedule.Every(TimeSpan.FromTicks(ticks)));
 
     /// <summary>A ledger whose writes hang until they are canceled.</summary>

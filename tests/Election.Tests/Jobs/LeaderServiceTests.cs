@@ -19,7 +19,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task A_background_service_runs_only_on_the_leader_and_stops_before_the_next_one_starts()
+    public async Task A_background_service_runs_only_on_the_leader_and_stops_before_it_starts_on_the_next_leader()
     {
         using var first = await StartAsync("node-1", election => election.AddLeaderService<Consumer>());
         await _journal.UntilAsync("node-1 begins");
@@ -40,7 +40,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_service_that_throws_or_returns_is_restarted()
+    public async Task A_leader_service_that_throws_or_returns_is_restarted()
     {
         using var host = await StartAsync("node-1", election => election.AddLeaderService<FlakyService>("unsteady"));
         await _journal.UntilAsync("start 3");
@@ -56,7 +56,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_running_metric_shows_whether_a_service_is_running()
+    public async Task The_job_running_metric_shows_whether_a_leader_service_is_running()
     {
         const string Node = "node-of-metrics";
         var running = 0L;
@@ -157,7 +157,7 @@ public sealed class LeaderServiceTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Canceling_the_token_of_ResignAsync_or_StopAsync_cancels_only_the_wait()
+    public async Task Canceling_ResignAsync_or_StopAsync_cancels_only_the_callers_wait()
     {
         await using var candidate = new Candidate(
             "held", _store, new ElectionOptions { NodeId = "node-1", DrainLimit = TimeSpan.FromMinutes(1) });

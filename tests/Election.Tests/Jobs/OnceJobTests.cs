@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Jobs;
 public sealed class OnceJobTests
 {
     [Fact]
-    public void A_version_is_not_repeated_after_its_run_has_left_the_history() => SimulatedWorld.Run(async world =>
+    public void A_version_of_a_run_once_job_is_not_repeated_after_its_run_has_left_the_run_history() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var versions = Enumerable.Range(1, PastRun.Kept + 5).Select(i => $"v{i}").ToList();
@@ -26,11 +26,11 @@ public sealed class OnceJobTests
     });
 
     [Fact]
-    public void The_remembered_versions_are_bounded() =>
+    public void The_number_of_completed_versions_remembered_for_a_run_once_job_is_bounded() =>
         Assert.Equal(JobRecord.MaxVersions, JobRecord.Recent(Enumerable.Range(0, 1000).Select(i => $"v{i}")).Count);
 
     [Fact]
-    public void A_job_waits_for_the_one_before_it_to_succeed_and_periodic_jobs_do_not() =>
+    public void A_run_once_job_waits_for_the_previous_run_once_job_to_succeed_and_periodic_jobs_do_not() =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new JobNodes(world);
@@ -53,7 +53,7 @@ public sealed class OnceJobTests
         });
 
     [Fact]
-    public void A_skipped_job_does_not_block_the_next() => SimulatedWorld.Run(async world =>
+    public void A_skipped_run_once_job_does_not_block_the_next_run_once_job() => SimulatedWorld.Run(async world =>
     {
         var ran = false;
         var skipped =

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Jobs;
 
-/// <summary>Tests schedules that change, throw or were written for another scheduler.</summary>
+/// <summary>Tests job schedules that change, throw or were written for another scheduler.</summary>
 public sealed class ScheduleTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -38,7 +38,7 @@ public sealed class ScheduleTests
         }, Hour * 4);
 
     [Fact]
-    public void A_changed_schedule_takes_effect_within_seconds() => SimulatedWorld.Run(async world =>
+    public void A_changed_job_schedule_takes_effect_within_seconds() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var cron = "0 0 29 2 *";
@@ -55,7 +55,7 @@ public sealed class ScheduleTests
     });
 
     [Fact]
-    public void A_version_that_differs_on_every_read_runs_once_per_term() => SimulatedWorld.Run(async world =>
+    public void A_run_once_job_whose_version_differs_on_every_read_runs_once_per_term() => SimulatedWorld.Run(async world =>
     {
         var nodes = new JobNodes(world);
         var reads = 0;
@@ -67,7 +67,7 @@ public sealed class ScheduleTests
     });
 
     [Fact]
-    public async Task A_schedule_that_throws_is_logged_once_and_the_last_valid_one_stays_in_force()
+    public async Task A_job_Schedule_property_that_throws_is_logged_once_and_the_last_valid_schedule_is_kept()
     {
         await using var store = new InProcessStore();
         var (journal, period) = (new Journal(), 20);
@@ -95,7 +95,7 @@ public sealed class ScheduleTests
     [InlineData("0 0 30 2 *", "this date never occurs")]
     [InlineData("0 0 8 ? * MON#2", null)]
     [InlineData("0 8 * * 1-5", null)]
-    public async Task A_suspicious_expression_is_accepted_with_a_warning(string expression, string? warning)
+    public async Task A_cron_expression_that_differs_in_Quartz_or_never_occurs_is_accepted_with_a_warning(string expression, string? warning)
     {
         await using var store = new InProcessStore();
         await using var replica = await new Replica("one", store, election =>
@@ -115,12 +115,12 @@ public sealed class ScheduleTests
     [InlineData("0\t8 * * monday-Thursday", "2026-01-01T08:00:00Z")]
     [InlineData("0 8 1 March *", "2026-03-01T08:00:00Z")]
     [InlineData("0 8 13 * FRI", "2026-02-13T08:00:00Z")]
-    public void White_space_and_full_names_are_accepted_and_both_day_fields_must_match(
+    public void Cron_accepts_white_space_and_full_day_and_month_names_and_both_day_fields_must_match(
         string expression, string next) =>
         Assert.Equal(Time(next), JobSchedule.Cron(expression).NextAfter(Time("2026-01-01T00:00:00Z")));
 
     [Fact]
-    public void An_interval_runs_in_both_passes_of_the_repeated_autumn_hour() =>
+    public void A_cron_interval_runs_in_both_passes_of_the_hour_repeated_when_daylight_saving_time_ends() =>
         Assert.Equal(
             Time("2026-10-25T01:00:00Z"),
             JobSchedule.Cron("*/30 * * * *", "Europe/Berlin").NextAfter(Time("2026-10-25T00:30:00Z")));
@@ -129,14 +129,14 @@ public sealed class ScheduleTests
     [InlineData("H 2 * * *", "H (a hashed value")]
     [InlineData("H/15 * * * *", "H (a hashed value")]
     [InlineData("0 0 8 ? * MON 2030", "Quartz's seventh field")]
-    public void Unsupported_syntax_is_explained(string expression, string explanation) =>
+    public void The_error_for_unsupported_cron_syntax_explains_what_is_unsupported(string expression, string explanation) =>
         Assert.Contains(
             explanation,
             Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression)).Message,
             StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_job_that_the_leader_does_not_have_is_shown_as_removed_until_a_build_has_it_again()
+    public async Task A_job_that_the_leader_does_not_have_is_shown_as_removed_until_a_later_leader_has_it_again()
     {
         await using var store = new InProcessStore();
         await using (var old = await WithJob().LeadAsync())

@@ -26,10 +26,10 @@ public sealed partial class DocumentTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Every_table_has_a_header_row(string page)
+    public void Every_table_in_the_docs_has_a_header_row(string page)
     {
         var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, page));
-        // Rows that follow an empty line without a header are rendered as plain text.
+        // Markdown table rows that follow an empty line without a header row are rendered as plain text.
         Assert.All(
             Enumerable.Range(0, lines.Length).Where(i => IsRow(lines[i]) && (i == 0 || !IsRow(lines[i - 1]))),
             first => Assert.Matches(@"^\|[\s:|-]+\|$", first + 1 < lines.Length ? lines[first + 1] : lines[first]));
@@ -39,7 +39,7 @@ public sealed partial class DocumentTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void Every_relative_link_points_to_an_existing_file_and_heading(string page)
+    public void Every_relative_link_in_the_docs_points_to_an_existing_file_and_heading(string page)
     {
         var file = Path.Combine(SourceFolder.Root, page);
         Assert.All(
@@ -62,7 +62,7 @@ public sealed partial class DocumentTests
         Assert.InRange(File.ReadLines(Path.Combine(SourceFolder.Root, "README.md")).Count(), 1, 120);
 
     [Fact]
-    public void The_demo_page_has_a_row_for_every_worker_setting()
+    public void The_demo_documentation_has_a_table_row_for_every_worker_setting()
     {
         var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
         Assert.All(SettingsTable.All, setting => Assert.Contains(
@@ -76,7 +76,7 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void The_demo_page_names_every_setting_of_the_election_page()
+    public void The_demo_documentation_names_every_setting_of_the_election_page()
     {
         var settings = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
         var page = Section(settings, "The election page");
@@ -88,7 +88,7 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void The_configuration_page_has_a_row_for_every_visible_settable_option()
+    public void The_configuration_documentation_has_a_table_row_for_every_visible_settable_option()
     {
         var configuration = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "configuration.md"));
         var types = LibraryAssemblies.All.SelectMany(assembly => assembly.GetExportedTypes())
@@ -109,7 +109,7 @@ public sealed partial class DocumentTests
             member.GetCustomAttribute<EditorBrowsableAttribute>()?.State != EditorBrowsableState.Never;
     }
 
-    /// <summary>Returns the text from a second-level heading to the next one, or to the end of the page.</summary>
+    /// <summary>Returns the Markdown from a second-level heading to the next one, or to the end of the page.</summary>
     private static string Section(string page, string heading)
     {
         var start = page.IndexOf($"\n## {heading}\n", StringComparison.Ordinal);

@@ -31,7 +31,7 @@ public sealed partial class OperationsPageTests
     };
 
     [Fact]
-    public void Every_instrument_is_documented_with_its_kind_and_unit()
+    public void Every_metric_instrument_is_documented_with_its_kind_and_unit()
     {
         RuntimeHelpers.RunClassConstructor(typeof(ElectionTelemetry).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(Alerts).TypeHandle);
@@ -80,7 +80,7 @@ public sealed partial class OperationsPageTests
     }
 
     [Fact]
-    public void The_example_responses_have_the_same_properties_as_real_responses()
+    public void The_example_HTTP_responses_in_the_docs_have_the_same_properties_as_real_responses()
     {
         var examples = Block().Matches(s_page).Select(m => m.Groups[1].Value).ToList();
         Assert.Equal(2, examples.Count);
@@ -95,7 +95,8 @@ public sealed partial class OperationsPageTests
             Assert.Equal(Names(real.RootElement), Names(shown.RootElement));
         }
 
-        // The order is compared too, because readers compare the example with a real response.
+        // The order of the JSON properties is compared too, because readers compare the documented example with a real
+        // response.
         static IEnumerable<string> Names(JsonElement element) => element.ValueKind switch
         {
             JsonValueKind.Array => element.EnumerateArray().SelectMany(Names),
@@ -105,7 +106,7 @@ public sealed partial class OperationsPageTests
     }
 
     [Fact]
-    public void The_example_event_lines_have_the_format_of_real_event_lines()
+    public void The_example_worker_output_in_the_docs_has_the_format_of_real_worker_output()
     {
         const long Term = 1_795_338_843_234_567;
         var text = new EventText("node-1", useColors: false);

@@ -28,7 +28,10 @@ public sealed partial class ReadmeTests
         global using Microsoft.Extensions.Logging;
         """;
 
-    /// <summary>Shared, so that the compiler reads the metadata of several hundred assemblies only once.</summary>
+    /// <summary>
+    /// The assembly references for all compiled examples. They are shared so that the compiler reads the metadata of
+    /// several hundred assemblies only once.
+    /// </summary>
     private static readonly Lazy<MetadataReference[]> s_references = new(() =>
         [
             .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
@@ -44,7 +47,7 @@ public sealed partial class ReadmeTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public void Every_example_compiles(string page, int number)
+    public void Every_CSharp_example_in_the_docs_compiles(string page, int number)
     {
         using var assembly = new MemoryStream();
         Assert.Empty(Compile($"shown-{number}", Programs(page)[number], assembly));
@@ -59,7 +62,7 @@ public sealed partial class ReadmeTests
                     running.Output.Any(line =>
                         Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")),
                 "the job has run");
-            // Windows has no SIGTERM, so only the election is checked there.
+            // Windows has no SIGTERM, so the example's graceful exit is not checked there.
             if (!OperatingSystem.IsWindows())
             {
                 running.Stop();
@@ -68,7 +71,7 @@ public sealed partial class ReadmeTests
         });
 
     [Fact]
-    public Task The_example_without_a_host_becomes_leader_and_resigns() =>
+    public Task The_documented_example_without_a_host_becomes_leader_and_resigns() =>
         RunAsync(
             "docs/getting-started.md",
             Programs("docs/getting-started.md").FindIndex(p => p.Contains("new Candidate(", StringComparison.Ordinal)),
@@ -87,7 +90,7 @@ public sealed partial class ReadmeTests
     {
         Assert.SkipWhen(
             WorkerProcess.IsSelfContained, "Requires the dotnet host, which a self-contained build does not have.");
-        // The assembly is written next to its dependencies, so that the runtime finds them.
+        // The compiled example is written next to its dependencies, so that the runtime finds them.
         var program = Path.Combine(
             AppContext.BaseDirectory, $"shown-{Environment.ProcessId}-{Path.GetFileNameWithoutExtension(page)}.dll");
         using var folder = new LockFolder();
@@ -118,8 +121,8 @@ public sealed partial class ReadmeTests
             s_references.Value,
             new CSharpCompilationOptions(
                 OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
-        // Warnings are ignored: several test assemblies can define types with the same name, which the example does not
-        // use.
+        // Compiler warnings are ignored: several test assemblies can define types with the same name, which the
+        // documentation example does not use.
         return
         [
             .. compilation.Emit(output).Diagnostics.Where(d => d.Severity == DiagnosticSeverity.Error)

@@ -13,7 +13,7 @@ public sealed class TestElectionTests
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task The_chosen_node_leads_until_the_test_revokes_its_lease()
+    public async Task The_node_chosen_in_a_TestElection_leads_until_the_test_revokes_its_lease()
     {
         using var timeout = new CancellationTokenSource(s_timeout);
         await using var test = new TestElection();
@@ -66,13 +66,14 @@ public sealed class TestElectionTests
         printer.HasPaper = true;
         await test.LeadAsync(host.GetElection("shop"), timeout.Token);
         await Wait.UntilAsync(() => printer.Printed == 1, "the job has run");
-        // The next run is scheduled when the first one completes.
+        // The job's next run is scheduled when its first run completes.
         await host.GetElection("shop").WaitForJobAsync("report", timeout.Token);
         clock.Advance(TimeSpan.FromHours(24));
         await Wait.UntilAsync(
             () =>
             {
-                // If the scheduler created its timer just after the jump, the timer fires only when the clock moves on.
+                // If the job scheduler created its timer just after the fake clock jumped, the timer fires only when
+                // the clock advances again.
                 clock.Advance(TimeSpan.FromMilliseconds(100));
                 return printer.Printed == 2;
             },

@@ -42,7 +42,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_replica_resigns_if_the_job_it_took_over_for_fails()
+    public async Task A_replica_that_took_over_leadership_to_run_a_job_resigns_if_that_job_fails()
     {
         await using var old = await CreateWithShortLease("old", _ => { }).LeadAsync();
         var firstTerm = old.Node.Snapshot().Term;
@@ -57,7 +57,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_replica_logs_the_error_and_requests_no_handover_if_the_job_fails_on_the_leader()
+    public async Task A_replica_logs_the_error_and_requests_no_handover_if_the_awaited_job_fails_on_the_leader()
     {
         await using var leader = await CreateFailing("leader").LeadAsync();
         await using var follower = CreateFailing("follower");
@@ -92,7 +92,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Until_the_host_starts_only_the_awaited_job_and_the_Once_jobs_before_it_run()
+    public async Task Until_the_host_starts_only_the_awaited_job_and_the_run_once_jobs_before_it_run()
     {
         await using var replica = new Replica(
             "one",

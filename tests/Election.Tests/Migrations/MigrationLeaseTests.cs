@@ -7,7 +7,7 @@ using AspireElection.Tests.Hosting;
 
 namespace AspireElection.Tests.Migrations;
 
-/// <summary>Tests migrations while several builds run side by side.</summary>
+/// <summary>Tests database migrations while several builds of an application run side by side.</summary>
 public sealed class MigrationLeaseTests : IAsyncDisposable
 {
     private readonly InProcessStore _store = new();
@@ -17,7 +17,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task A_failing_migration_does_not_interrupt_the_leader_even_with_a_higher_priority()
+    public async Task A_replica_whose_migration_fails_does_not_preempt_the_leader_even_with_a_higher_priority()
     {
         await using var old = await HealthyLeaderAsync();
         var term = old.Node.Leadership!;
@@ -39,7 +39,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_slow_migration_delays_no_failover_and_is_cancelled_and_released_by_a_stop()
+    public async Task A_slow_migration_delays_no_failover_and_stopping_its_node_cancels_it_and_releases_its_lease()
     {
         await using var old = await HealthyLeaderAsync();
         await using var standby = await CreateReplica("standby", Healthy).StartAsync();
@@ -62,7 +62,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Without_a_version_every_start_migrates_so_that_the_database_decides()
+    public async Task A_migration_step_without_a_version_runs_once_on_every_application_start()
     {
         for (var start = 1; start <= 2; start++)
         {
@@ -75,7 +75,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Replicas_that_start_together_share_a_run()
+    public async Task Replicas_that_start_together_share_a_single_migration_run()
     {
         await using var blocker = new Candidate(
             "shop.migrations",
@@ -96,7 +96,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Steps_run_in_order_and_a_versioned_step_that_succeeded_is_never_repeated()
+    public async Task Migration_steps_run_in_order_and_a_versioned_step_that_succeeded_is_never_repeated()
     {
         await using var replica = CreateReplica("one", election => election
             .AddStep(() => _journal.Write("users"), "1")
@@ -116,7 +116,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_version_that_an_earlier_release_recorded_is_skipped()
+    public async Task A_migration_version_that_an_earlier_library_release_recorded_as_done_is_skipped()
     {
         var done = new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "v1", Runs = 1 };
         await _store.WriteAsync(
@@ -129,7 +129,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_leader_that_never_waits_migrates_before_its_work_and_mirrors_the_success_for_earlier_releases()
+    public async Task A_leader_migrates_before_its_work_unprompted_and_records_the_success_for_older_releases_too()
     {
         await using var replica = await CreateReplica("one", Healthy, options =>
             options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function"))))
@@ -147,7 +147,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_leader_whose_first_migration_fails_resigns_for_a_build_that_has_succeeded()
+    public async Task A_leader_whose_first_migration_fails_resigns_for_a_build_whose_migrations_have_succeeded()
     {
         await (await HealthyLeaderAsync()).DisposeAsync();
         await using var next = await CreateReplica("next", Breakable, options =>
@@ -162,7 +162,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_leader_with_a_recorded_success_works_while_its_database_is_unavailable()
+    public async Task A_leader_whose_migrations_succeeded_earlier_runs_its_jobs_while_the_database_is_unavailable()
     {
         await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
             await first.WaitForAsync();
@@ -175,7 +175,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_replica_with_a_recorded_success_leads_after_its_wait_was_cancelled()
+    public async Task A_replica_whose_migrations_succeeded_earlier_leads_after_its_wait_for_them_was_canceled()
     {
         await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
             await first.WaitForAsync();
@@ -203,7 +203,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_new_step_does_not_inherit_an_old_version_of_another_step()
+    public async Task A_new_migration_step_does_not_inherit_an_old_version_of_another_step()
     {
         var term = new Term(Replica.Election, new CandidateId("old", "gone"), 1);
         await _store.WriteAsync(
@@ -221,7 +221,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_observer_logs_why_it_waits_and_never_migrates()
+    public async Task An_observer_logs_why_it_waits_for_migrations_and_never_runs_them()
     {
         await using var observer = CreateReplica("observer", Healthy, options => options.Observer = true);
         var waiting = observer.WaitForAsync();
@@ -234,7 +234,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task TestElection_grants_the_lease_automatically_and_can_run_the_migrations_again()
+    public async Task TestElection_grants_the_migration_lease_automatically_and_can_run_the_migrations_again()
     {
         await using var test = new TestElection();
         await using var replica = new Replica("one", test, Healthy);
@@ -247,7 +247,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_election_of_the_application_with_the_derived_name_does_not_block_the_migrations()
+    public async Task An_application_election_named_like_the_migration_election_does_not_block_the_migrations()
     {
         await using var replica = await CreateReplica("one", election =>
         {
@@ -260,7 +260,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_derived_name_that_would_be_too_long_is_valid_stable_and_distinct()
+    public void A_migration_election_name_that_would_be_too_long_is_shortened_to_a_valid_and_distinct_name()
     {
         var (one, other) =
             (MigrationElection.NameOf(new string('a', 128)), MigrationElection.NameOf(new string('a', 127)));

@@ -24,7 +24,7 @@ public sealed class SqlScriptTests
         "here\n\\.\nSELECT 1;\n\\unrestrict abc",
         2)]
     [InlineData("SAVEPOINT s; ROLLBACK TO s; REFRESH MATERIALIZED VIEW CONCURRENTLY v", 3)]
-    public void A_script_is_split_by_the_rules_of_PostgreSQL(string sql, int statements) =>
+    public void A_SQL_script_is_split_into_statements_by_the_rules_of_PostgreSQL(string sql, int statements) =>
         Assert.Equal(statements, SqlScript.Parse(new SqlMigration("1.sql", sql)).Statements.Count);
 
     [Theory]
@@ -35,14 +35,14 @@ public sealed class SqlScriptTests
     [InlineData("SELECT 1;\n\nSELECT 'open", "1.sql: line 3: the quotation is not closed")]
     [InlineData("COPY t FROM stdin;\n1\n", "COPY data")]
     [InlineData("S\0E\0L\0", "1.sql: it is not valid UTF-8")]
-    public void A_script_that_cannot_be_applied_as_written_is_refused_by_name(string sql, string reason) =>
+    public void A_SQL_script_that_cannot_be_applied_as_written_is_rejected_with_its_file_name_and_the_reason(string sql, string reason) =>
         Assert.Contains(
             reason,
             Assert.Throws<InvalidOperationException>(() => SqlScript.Parse(new SqlMigration("1.sql", sql))).Message,
             StringComparison.Ordinal);
 
     [Fact]
-    public void Files_are_ordered_by_number_and_hidden_files_and_subfolders_are_ignored()
+    public void SQL_migration_files_are_ordered_by_number_and_hidden_files_and_subfolders_are_ignored()
     {
         using var folder = new LockFolder();
         string[] expected = ["V1__a.sql", "V1.1__b.sql", "V2__c.SQL", "V10__d.sql"];
@@ -54,7 +54,7 @@ public sealed class SqlScriptTests
     }
 
     [Fact]
-    public void A_folder_with_files_only_in_subfolders_is_refused()
+    public void A_migrations_folder_with_SQL_files_only_in_subfolders_is_rejected()
     {
         using var folder = new LockFolder();
         File.WriteAllText(
@@ -71,7 +71,7 @@ public sealed class SqlScriptTests
     [InlineData("utf-16", true)]
     [InlineData("utf-16BE", true)]
     [InlineData("latin1", false)]
-    public void A_file_is_decoded_by_its_byte_order_mark_or_refused(string encoding, bool isValid)
+    public void A_SQL_file_is_decoded_by_its_byte_order_mark_and_rejected_if_its_encoding_is_invalid(string encoding, bool isValid)
     {
         using var folder = new LockFolder();
         File.WriteAllText(Path.Combine(folder.Path, "1.sql"), "SELECT 'Köln'", Encoding.GetEncoding(encoding));

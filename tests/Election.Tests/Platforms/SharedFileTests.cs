@@ -23,7 +23,7 @@ public sealed class SharedFileTests : FolderFixture
     }
 
     [Fact]
-    public void A_folder_below_a_file_is_reported_as_unusable() =>
+    public void An_election_folder_whose_parent_is_a_file_is_reported_as_unusable() =>
         Assert.Contains(
             "cannot be used",
             FileStore.FindFolderProblem(Path.Combine(Create("file", ""), "locks")),
@@ -46,7 +46,7 @@ public sealed class SharedFileTests : FolderFixture
     }
 
     [Fact]
-    public void A_busy_operation_is_retried_until_it_succeeds()
+    public void A_file_operation_is_retried_while_the_file_is_in_use_until_it_succeeds()
     {
         var failures =
             new Queue<Exception>([new IOException("busy", SharingViolation), new UnauthorizedAccessException()]);
@@ -60,7 +60,7 @@ public sealed class SharedFileTests : FolderFixture
     }
 
     [Fact]
-    public void Retries_end_after_about_a_second_with_the_original_error()
+    public void Retries_of_a_file_operation_end_after_about_a_second_with_the_original_error()
     {
         var delays = new List<int>();
 
@@ -71,7 +71,7 @@ public sealed class SharedFileTests : FolderFixture
     }
 
     [Fact]
-    public void A_full_disk_is_not_retried() =>
+    public void A_file_operation_that_fails_on_a_full_disk_is_not_retried() =>
         Assert.Throws<IOException>(() =>
             SharedFile.Retry<bool>(() => throw new IOException("full", DiskFull), SharedFile.IsBusyOnWindows, _ =>
                 Assert.Fail("The operation was retried.")));
@@ -94,7 +94,8 @@ public sealed class SharedFileTests : FolderFixture
         {
             Assert.Matches(@"^version \d+\.$", SharedFile.TryRead(path));
             read.Release();
-            // Without POSIX renames, a reader that never pauses could keep the file open at every retry.
+            // Without POSIX renames, a reader that never pauses could have the file open whenever the writer retries
+            // replacing it.
             await Task.Delay(1);
         }
 
@@ -115,7 +116,7 @@ public sealed class SharedFileTests : FolderFixture
     }
 
     [Fact]
-    public async Task A_renewal_fails_without_leftovers_while_a_scanner_holds_the_term_file_and_succeeds_afterwards()
+    public async Task A_renewal_fails_cleanly_while_a_virus_scanner_holds_the_term_file_and_succeeds_afterwards()
     {
         Assert.SkipUnless(OperatingSystem.IsWindows(), "Only Windows lets a reader prevent a rename.");
         var store = CreateStore();
@@ -146,7 +147,7 @@ public sealed class SharedFileTests : FolderFixture
     /// <summary>FileRenameInfo takes the same structure as FileRenameInfoEx, and Wine implements it.</summary>
     [Fact]
     [SupportedOSPlatform("windows")]
-    public void Windows_accepts_the_layout_of_the_rename_request()
+    public void Windows_accepts_the_memory_layout_of_the_file_rename_structure()
     {
         Assert.SkipUnless(OperatingSystem.IsWindows(), "This test calls the Win32 API.");
         const int fileRenameInfo = 3, replaceIfExists = 1;

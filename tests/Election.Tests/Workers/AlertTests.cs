@@ -31,7 +31,7 @@ public sealed class AlertTests
         worker.Services.GetRequiredService<ILoggerFactory>().AddProvider(log);
         await worker.WaitUntilLeaderAsync();
         await UntilRunsAsync(0);
-        // A slow start may already have counted as a gap.
+        // A slow worker start may already have been counted as a period without a leader.
         var countedBefore = Interlocked.Read(ref counted);
         log.Lines.Clear();
 
@@ -44,7 +44,7 @@ public sealed class AlertTests
         Directory.Move($"{disk}.away", disk);
         await worker.WaitUntilLeaderAsync();
         await Wait.UntilAsync(() => Alerts().Any(), "the alert");
-        // Later runs of the job must not report the same gap again.
+        // Later runs of the alerts job must not report the same period without a leader again.
         await UntilRunsAsync(await RunsAsync() + 1);
 
         var line = Assert.Single(Alerts());

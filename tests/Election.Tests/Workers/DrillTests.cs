@@ -57,7 +57,7 @@ public sealed class DrillTests : IDisposable
     }
 
     [Fact]
-    public async Task A_signed_command_is_accepted_once_and_only_with_the_right_token_and_node()
+    public async Task A_signed_admin_command_is_accepted_once_and_only_with_the_right_admin_token_and_target_node()
     {
         const string Election = "leader-election-demo";
         const string Pause = $"/election/{Election}/pause?for=1ms";
@@ -87,7 +87,7 @@ public sealed class DrillTests : IDisposable
     }
 
     [Fact]
-    public async Task Admin_endpoints_do_not_exist_without_a_token()
+    public async Task Admin_endpoints_do_not_exist_without_a_configured_admin_token()
     {
         await using var worker = await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1");
         Assert.Equal(404, await worker.PostAsync("/election/leader-election-demo/resign", Token));
@@ -126,7 +126,7 @@ public sealed class DrillTests : IDisposable
     [InlineData("?for=301s", 400)]
     [InlineData("?for=0s", 400)]
     [InlineData("?for=soon", 400)]
-    public async Task A_pause_must_be_positive_and_at_most_five_minutes(string query, int status)
+    public async Task The_duration_of_the_admin_pause_command_must_be_positive_and_at_most_five_minutes(string query, int status)
     {
         await using var worker =
             await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");
@@ -134,7 +134,7 @@ public sealed class DrillTests : IDisposable
     }
 
     [Fact]
-    public async Task Kill_terminates_the_process_without_resigning()
+    public async Task The_admin_kill_command_terminates_the_worker_process_without_resigning()
     {
         await using var worker =
             new WorkerProcess($"--node-id n1 --lock-dir \"{_folder.Path}\"", $"ELECTION_ADMIN_TOKEN={Token}");

@@ -13,8 +13,8 @@ internal sealed class LockFolder : IDisposable
     public string[] AsTempDirectory => [$"TMPDIR={Path}", $"TMP={Path}"];
 
     /// <summary>
-    /// Retries the deletion, because a leader writes its handover record in the background as it stops and may create a
-    /// file while the folder is being deleted.
+    /// Deletes the folder with retries, because a leader writes its handover record in the background as it stops and
+    /// may create a file while the folder is being deleted.
     /// </summary>
     public void Dispose()
     {

@@ -3,14 +3,14 @@ using AspireElection.Workers.Output;
 
 namespace AspireElection.Workers;
 
-/// <summary>Tests the format and delivery of event lines.</summary>
+/// <summary>Tests the format and delivery of the event lines that a worker prints to standard output.</summary>
 public sealed class OutputTests
 {
     private static readonly DateTimeOffset At =
         new DateTimeOffset(2026, 3, 4, 6, 7, 8, TimeSpan.FromHours(1)).AddMicroseconds(123456);
 
     [Fact]
-    public void Event_lines_have_the_documented_format()
+    public void Worker_console_lines_for_election_events_have_the_documented_format()
     {
         var text = new EventText("n1", useColors: false);
         const string Time = "2026-03-04T05:07:08.123456Z";
@@ -25,7 +25,7 @@ public sealed class OutputTests
     }
 
     [Fact]
-    public void Color_codes_surround_a_line_without_changing_its_text()
+    public void Color_codes_surround_a_console_line_without_changing_its_text()
     {
         var plain = new EventText("n1", useColors: false).BecameLeader(At, 7);
         Assert.Equal($"\e[32m{plain}\e[0m", new EventText("n1", useColors: true).BecameLeader(At, 7));
@@ -45,7 +45,7 @@ public sealed class OutputTests
     }
 
     [Fact]
-    public void Dispose_flushes_the_queued_lines()
+    public void Disposing_the_line_writer_flushes_the_queued_output_lines()
     {
         using var output = new MemoryStream();
         using (var lines = new LineWriter(output))
@@ -58,7 +58,7 @@ public sealed class OutputTests
     }
 
     [Fact]
-    public void A_closed_output_stream_does_not_throw()
+    public void Writing_lines_to_a_closed_output_stream_does_not_throw()
     {
         using var closed = new BlockedStream { IsBroken = true };
         using var lines = new LineWriter(closed);

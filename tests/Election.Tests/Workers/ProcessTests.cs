@@ -8,7 +8,7 @@ namespace AspireElection.Workers;
 public sealed class ProcessTests
 {
     [Fact]
-    public async Task Invalid_settings_exit_with_code_2_and_print_one_line_each()
+    public async Task A_worker_with_invalid_settings_exits_with_code_2_and_prints_one_line_per_setting()
     {
         await using var worker = new WorkerProcess("--store floppy --bogus 3", "NODE_PRIORITY=high");
         Assert.Equal(2, await worker.WaitForExitAsync());
@@ -36,7 +36,7 @@ public sealed class ProcessTests
     }
 
     [Fact]
-    public async Task Help_exits_with_code_0()
+    public async Task The_workers_help_flag_exits_with_code_0()
     {
         await using var worker = new WorkerProcess("--help");
         Assert.Equal(0, await worker.WaitForExitAsync());
@@ -82,7 +82,8 @@ public sealed class ProcessTests
             () => first.Address is not null,
             "the first worker has claimed the only peer",
             within: WorkerProcess.StartTimeout);
-        // The second worker waits several seconds for a free peer before it starts its host.
+        // The second worker waits several seconds for an unclaimed entry in the quorum peer list before it starts its
+        // host.
         await using var second = new WorkerProcess(flags, "ELECTION_CLUSTER_KEY=a key of sixteen characters");
         using var process = Process.GetProcessById(second.Id);
         var (cpuTime, idleTime) = (TimeSpan.Zero, Stopwatch.StartNew());
@@ -97,7 +98,8 @@ public sealed class ProcessTests
         bool IsIdle()
         {
             process.Refresh();
-            // A process that is starved of CPU uses none either, but its threads are runnable.
+            // A process that is starved of CPU also uses no CPU time, but unlike an idle process it has runnable
+            // threads.
             if (process.TotalProcessorTime != cpuTime ||
                 ThreadStats(second).Any(stat => !stat.Contains(") S ", StringComparison.Ordinal)))
                 (cpuTime, idleTime) = (process.TotalProcessorTime, Stopwatch.StartNew());
@@ -121,8 +123,8 @@ public sealed class ProcessTests
     }
 
     [Theory, IntegrationTier]
-    // If standard input is closed too, the runtime reuses the descriptors for a pipe, and descriptor 1 is its write
-    // end.
+    // If both standard input and standard output are closed, the runtime reuses descriptors 0 and 1 for a pipe, and
+    // descriptor 1 is its write end.
     [InlineData(">&-")]
     [InlineData("<&- >&-")]
     [InlineData("<&- >&- 2>&-")]

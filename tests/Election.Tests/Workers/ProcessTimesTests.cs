@@ -20,8 +20,8 @@ public sealed class ProcessTimesTests
     {
         using var http = new HttpClient();
         var durations = new List<TimeSpan>();
-        // The first attempt warms up the test process. One fast attempt after that is enough, because slow ones may be
-        // caused by a busy machine.
+        // The first worker only warms up the test process. One fast response from a later worker is enough, because
+        // slow ones may be caused by a busy machine.
         for (var worker = 0; worker < 10 && !durations.Skip(1).Any(t => t < MaxFirstResponseTime); worker++)
         {
             await using var started = new WorkerProcess($"--store memory --node-id n{worker}");

@@ -26,7 +26,7 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("run tricks", "Unknown command 'tricks': see ./run --help")]
     [InlineData("test --onyl Election.Tests", "Unknown flag --onyl: see ./test --help")]
     [InlineData("test --filter", "--filter needs a value: see ./test --help")]
-    public async Task An_invalid_argument_is_rejected_with_a_one_line_error(string command, string expectedError)
+    public async Task The_run_and_test_scripts_reject_an_invalid_argument_with_a_one_line_error(string command, string expectedError)
     {
         var (code, output, errors) = await RunAsync(command);
         Assert.Equal(2, code);
@@ -50,7 +50,7 @@ public sealed class RunScriptTests : IDisposable
         "test all --filter Name=A",
         "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- " +
         "xUnit.MaxParallelThreads=2")]
-    public async Task Valid_arguments_are_passed_to_dotnet(string command, string expectedCommand)
+    public async Task The_run_and_test_scripts_pass_valid_arguments_to_dotnet(string command, string expectedCommand)
     {
         var (code, output, errors) = await RunAsync(command);
         Assert.Equal((0, ""), (code, string.Join('\n', errors)));
@@ -60,7 +60,7 @@ public sealed class RunScriptTests : IDisposable
     [Theory]
     [InlineData("run", "./run [--store ")]
     [InlineData("test", "./test [--only ")]
-    public async Task Help_works_without_a_home_directory(string script, string expectedPrefix)
+    public async Task The_run_and_test_scripts_print_help_without_a_home_directory(string script, string expectedPrefix)
     {
         var info = new ProcessStartInfo(Path.Combine(SourceFolder.Root, script), "--help");
         info.Environment.Remove("HOME");
@@ -73,8 +73,8 @@ public sealed class RunScriptTests : IDisposable
     /// <summary>Runs a script with a stub <c>dotnet</c> that only echoes its arguments, so nothing is built.</summary>
     private async Task<(int Code, IReadOnlyList<string> Output, IReadOnlyList<string> Errors)> RunAsync(string command)
     {
-        // A shell writes the stub. If this process wrote it, a child process of a parallel test could inherit the open
-        // handle, and a file that is open for writing cannot be executed.
+        // A shell writes the stub dotnet script. If this process wrote it, a child process of a parallel test could
+        // inherit the open handle, and a file that is open for writing cannot be executed.
         const string Tool = "printf '#!/bin/sh\\necho \"dotnet $*\"\\n' > \"$1\" && chmod u+rx \"$1\"";
         using (var written = Process.Start("/bin/sh", ["-c", Tool, "sh", Path.Combine(_tools, "dotnet")]))
             await written.WaitForExitAsync();

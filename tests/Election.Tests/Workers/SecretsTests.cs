@@ -82,7 +82,7 @@ public sealed class SecretsTests
                 pending.Push(item!);
         }
 
-        // If no object held a secret, the walk proved nothing.
+        // If no visited settings object held a secret, the ToString checks proved nothing.
         Assert.NotEmpty(holders);
     }
 

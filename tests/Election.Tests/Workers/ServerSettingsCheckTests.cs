@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Workers;
 
-/// <summary>Tests how a worker handles a setting that only the server can reject.</summary>
+/// <summary>Tests how a worker handles a setting that only the store's server can reject.</summary>
 public sealed class ServerSettingsCheckTests : IAsyncDisposable
 {
     private readonly ApplicationLifetime _lifetime = new(NullLogger<ApplicationLifetime>.Instance);
@@ -37,7 +37,7 @@ public sealed class ServerSettingsCheckTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Other_store_errors_do_not_stop_the_worker()
+    public async Task Store_errors_other_than_a_rejected_lease_duration_do_not_stop_the_worker()
     {
         RejectCampaigns(leaseIsTooShort: false);
         await _candidate.StartAsync();
@@ -62,7 +62,9 @@ public sealed class ServerSettingsCheckTests : IAsyncDisposable
         throw new StoreUnavailableException("rejected by the server") { LeaseIsTooShort = leaseIsTooShort };
     };
 
-    /// <summary>A second attempt shows that the first rejection has been handled.</summary>
+    /// <summary>
+    /// Waits for a second acquire attempt, which shows that the store's rejection of the first has been handled.
+    /// </summary>
     private Task WaitForRetryAsync() =>
         Wait.UntilAsync(() => Volatile.Read(ref _rejections) >= 2, "the candidate campaigns again");
 }

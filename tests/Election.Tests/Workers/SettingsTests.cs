@@ -145,7 +145,7 @@ public sealed class SettingsTests
             StringComparison.Ordinal);
 
     [Fact]
-    public void An_invalid_variable_is_reported_under_its_variable_name() => Assert.Equal(
+    public void An_invalid_environment_variable_is_reported_under_its_variable_name() => Assert.Equal(
         [
             "NODE_PRIORITY is 'x'; allowed: a whole number from -2147483648 to 2147483647",
             "LOCK_NAME is 'a b'; allowed: " + Names,
@@ -244,7 +244,7 @@ public sealed class SettingsTests
     public void The_listen_URLs_come_from_the_port_and_URL_settings(string flags, string variable, string urls) =>
         Assert.Equal(urls, Read(flags, ("ASPNETCORE_URLS", variable)).Settings!.Urls);
 
-    // An overridden value is not validated. Legacy Docker links set PORT to a tcp:// URL.
+    // PORT is not validated when ASPNETCORE_URLS overrides it. Legacy Docker links set PORT to a tcp:// URL.
     [Theory]
     [InlineData("81")]
     [InlineData("tcp://10.0.0.1:80")]
@@ -259,7 +259,7 @@ public sealed class SettingsTests
     [InlineData("8080", "", "PORT=83", "http://*:8080", "ASPNETCORE_HTTP_PORTS")]
     [InlineData("8080", "--urls http://127.0.0.1:84", "", "http://127.0.0.1:84", "--urls")]
     [InlineData("8080", "--port 85", "", "http://127.0.0.1:85", "--port")]
-    // An overridden value is not validated.
+    // ASPNETCORE_HTTP_PORTS is not validated when --port overrides it.
     [InlineData("none", "--port 85", "", "http://127.0.0.1:85", "--port")]
     public void ASPNETCORE_HTTP_PORTS_applies_unless_a_URL_or_the_port_flag_is_set(
         string ports, string flags, string variable, string urls, string source)
@@ -278,7 +278,7 @@ public sealed class SettingsTests
         Read("", ("ASPNETCORE_HTTP_PORTS", ports)).Problems);
 
     [Fact]
-    public void The_peer_list_overrides_ASPNETCORE_HTTP_PORTS()
+    public void The_port_in_the_quorum_peer_list_overrides_ASPNETCORE_HTTP_PORTS()
     {
         var settings = Read(
             "--store quorum --peers a=http://peer-a:7101,b=http://peer-b:7102 --node-id a",
@@ -325,7 +325,8 @@ public sealed class SettingsTests
             ["NODE_NAME"] = "machine-3",
         };
         Assert.Equal("worker-7d9-x", Read("", [.. pod.Select(v => (v.Key, v.Value))]).Settings!.Election.NodeId);
-        // These variables also occur outside Kubernetes, so they alone are not enough.
+        // POD_NAME, POD_NAMESPACE and NODE_NAME also occur outside Kubernetes, so they alone do not prove that the
+        // process runs in a pod.
         Assert.Null(DefaultNodeId.GetPodLocation(pod.GetValueOrDefault));
         pod["KUBERNETES_SERVICE_HOST"] = "10.0.0.1";
         Assert.Equal("shop.machine-3", DefaultNodeId.GetPodLocation(pod.GetValueOrDefault));
@@ -360,7 +361,7 @@ public sealed class SettingsTests
     [InlineData("--node-id b --port 7102", "b", "http://127.0.0.1:7102", false)]
     [InlineData("--node-id c", "c", "http://*:7103", false)]
     [InlineData("", null, "http://127.0.0.1:0", true)]
-    public void A_named_peer_listens_on_its_listed_address_and_an_unnamed_one_claims_a_free_peer(
+    public void A_quorum_node_listens_on_its_peer_list_address_or_claims_a_free_entry_if_it_has_no_node_ID(
         string flags, string? node, string urls, bool claims)
     {
         var settings = Read(

@@ -105,7 +105,8 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Splits at spaces outside double quotes, because the path of the temporary directory can contain spaces.
+    /// Splits a command line at spaces outside double quotes, because the path of the temporary directory can contain
+    /// spaces.
     /// </summary>
     private static string[] SplitArguments(string flags) =>
         [

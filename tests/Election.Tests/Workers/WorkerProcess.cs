@@ -37,7 +37,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
         _onOutput = onOutput;
         info.RedirectStandardOutput = true;
         info.RedirectStandardError = true;
-        // The default on Windows is the code page of the console.
+        // The default encoding of redirected output on Windows is the code page of the console.
         info.StandardOutputEncoding = info.StandardErrorEncoding = Encoding.UTF8;
         foreach (var variable in variables.Select(v => v.Split('=', 2)))
             info.Environment[variable[0]] = variable[1];

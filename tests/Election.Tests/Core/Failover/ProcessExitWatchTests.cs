@@ -9,8 +9,8 @@ using AspireElection.Workers;
 namespace AspireElection.Failover;
 
 /// <summary>
-/// Verifies that a process counts as exited only when that is certain: its socket is closed and the process no longer
-/// exists.
+/// Verifies that a leader's process counts as exited only when that is certain: its liveness socket is closed and the
+/// process no longer exists.
 /// </summary>
 public sealed class ProcessExitWatchTests : IDisposable
 {
@@ -22,7 +22,7 @@ public sealed class ProcessExitWatchTests : IDisposable
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The library detects the exit of a local leader only on Linux.");
         _socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        // Creating this process's own socket also creates the socket folder.
+        // Creating this process's own liveness socket also creates the folder that holds the sockets.
         Assert.NotNull(LivenessSocket.Name);
         // Bind under a temporary name and rename the file: disposing a socket deletes the bound path, whereas a killed
         // process leaves its socket file behind.
@@ -55,7 +55,8 @@ public sealed class ProcessExitWatchTests : IDisposable
         {
             process.Kill();
             await process.WaitForExitAsync();
-            // A child process may have inherited the socket and may still be working.
+            // The exit is not reported while the liveness socket is open, because a child process may have inherited
+            // the socket and may still be working.
             Assert.False(watch.IsCompleted);
         }
 
@@ -67,12 +68,12 @@ public sealed class ProcessExitWatchTests : IDisposable
     [Theory]
     [InlineData("died")]
     [InlineData(null)]
-    public async Task A_node_granted_the_lease_before_its_watch_fires_distinguishes_a_crash_from_a_release(
+    public async Task A_node_granted_the_lease_before_its_process_exit_watch_fires_tells_a_crash_from_a_release(
         string? endReason)
     {
         var process = StartSleepProcess();
         WriteProcessFile(ProcessIdentity.Of(process.Id));
-        // The socket stays open, so the watch never fires.
+        // The leader's liveness socket stays open, so the process exit watch never fires.
         _socket.Listen();
         using var folder = new LockFolder();
         await using var store = new FileStore(folder.Path, BootClock.Instance);
@@ -97,7 +98,7 @@ public sealed class ProcessExitWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task A_running_process_with_a_closed_socket_is_not_reported_as_exited()
+    public async Task A_running_process_with_a_closed_liveness_socket_is_not_reported_as_exited()
     {
         WriteProcessFile(ProcessIdentity.Of(StartSleepProcess().Id));
         _socket.Dispose();
@@ -105,7 +106,7 @@ public sealed class ProcessExitWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task A_full_socket_backlog_is_not_reported_as_an_exit()
+    public async Task A_full_backlog_on_the_liveness_socket_is_not_reported_as_a_process_exit()
     {
         WriteProcessFile(ProcessIdentity.Of(StartSleepProcess().Id));
         _socket.Listen(0);
@@ -121,7 +122,7 @@ public sealed class ProcessExitWatchTests : IDisposable
         var parent = Start("sh", "-c", "sleep 600 & echo $!; exec sleep 600");
         var child = int.Parse((await parent.StandardOutput.ReadLineAsync())!, CultureInfo.InvariantCulture);
         WriteProcessFile(ProcessIdentity.Of(child));
-        // Until its exec, the shell would reap the child.
+        // Until the parent shell has replaced itself with sleep, it would reap the killed child.
         await Wait.UntilAsync(
             () => File.ReadAllText($"/proc/{parent.Id}/cmdline").StartsWith("sleep", StringComparison.Ordinal),
             "the shell has become sleep");
@@ -158,7 +159,7 @@ public sealed class ProcessExitWatchTests : IDisposable
     [InlineData("")]
     [InlineData("no note")]
     [InlineData("-1 2 3")]
-    public async Task A_missing_or_invalid_process_file_is_not_reported_as_an_exit(string? content)
+    public async Task A_missing_or_invalid_process_identity_file_is_not_reported_as_a_process_exit(string? content)
     {
         if (content is not null)
             await File.WriteAllTextAsync(LivenessSocket.OwnerFilePath(_socketName), content);
@@ -167,7 +168,7 @@ public sealed class ProcessExitWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task A_deleted_socket_file_is_not_reported_as_an_exit()
+    public async Task A_deleted_liveness_socket_file_is_not_reported_as_a_process_exit()
     {
         var process = StartSleepProcess();
         WriteProcessFile(ProcessIdentity.Of(process.Id));
@@ -182,7 +183,7 @@ public sealed class ProcessExitWatchTests : IDisposable
     [InlineData("pod.7.0123456789abba9876543210", "0123456789ab")]
     [InlineData("../../../../../../etc/pass", null)]
     [InlineData("0123456789ABBA9876543210", null)]
-    public void An_incarnation_yields_a_socket_name_unless_it_is_malformed_or_from_an_older_version(
+    public void An_incarnation_yields_a_liveness_socket_name_unless_it_is_malformed_or_from_an_older_version(
         string incarnation, string? socketName) => Assert.Equal(socketName, LivenessSocket.NameIn(incarnation));
 
     private void WriteProcessFile(ProcessIdentity process) =>

@@ -14,7 +14,7 @@ public sealed class DatabaseUrlTests
         @"host = db.example port=6543 user=u password=p@s/s dbname=my\ db sslmode=verify-full application_name=x")]
     [InlineData(
         "Host=db.example;Port=6543;Username=u;Password=p@s/s;Database=my db;SSL Mode=VerifyFull;Application Name=x")]
-    public void All_formats_produce_the_same_settings(string text)
+    public void All_PostgreSQL_connection_string_formats_produce_the_same_settings(string text)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
         Assert.Equal("db.example", settings.Host);
@@ -34,14 +34,14 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://a:1,b:2/db", "a:1,b:2", 5432)]
     [InlineData("host=h", "h", 5432)]
     [InlineData("Host=h;User ID=u", "h", 5432)]
-    public void The_host_and_port_are_parsed_from_each_format(string text, string host, int port)
+    public void The_host_and_port_are_parsed_from_each_PostgreSQL_connection_string_format(string text, string host, int port)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
         Assert.Equal(host, settings.Host);
         Assert.Equal(port, settings.Port);
     }
 
-    // Hosting providers and libpq tools add these parameters to connection strings.
+    // Hosting providers and libpq tools add TLS and keep-alive parameters like these to connection strings.
     [Theory]
     [InlineData(
         "postgres://u@h/db?sslmode=require&channel_binding=require&gssencmode=disable" +
@@ -75,7 +75,7 @@ public sealed class DatabaseUrlTests
     [InlineData("pgbouncer=true", "")]
     [InlineData("connection_limit=5", "Maximum Pool Size=5")]
     [InlineData("sslmode=no-verify", "SSL Mode=Require")]
-    public void Parameters_of_other_clients_are_mapped_to_their_Npgsql_equivalents(
+    public void URL_parameters_of_other_PostgreSQL_clients_are_mapped_to_their_Npgsql_equivalents(
         string parameter, string equivalent) => Assert.Equal(
         new NpgsqlConnectionStringBuilder($"Username=u;Password=p;Host=h;Database=db;{equivalent}").ConnectionString,
         DatabaseUrl.Parse($"postgres://u:p@h/db?{parameter}", out _));
@@ -85,7 +85,7 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://u:pass?word=secret@h/db", null)]
     [InlineData("postgres://u:p@h/db?sec%20ret=1", null)]
     [InlineData("postgres://u:p@h:0/db?sslmode=require", null)]
-    public void An_unknown_parameter_is_reported_unless_it_may_be_part_of_a_password(string text, string? name)
+    public void An_unknown_database_URL_parameter_is_reported_by_name_unless_it_may_be_part_of_a_password(string text, string? name)
     {
         Assert.Null(DatabaseUrl.Parse(text, out var unknown));
         Assert.Equal(name, unknown);
