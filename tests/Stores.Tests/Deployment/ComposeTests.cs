@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 public sealed class ComposeTests
 {
     [Fact]
-    public async Task Compose_accepts_the_file_and_requires_the_password()
+    public async Task Docker_Compose_accepts_the_compose_file_and_requires_the_PostgreSQL_password()
     {
         var compose = Command.Tool("docker-compose");
         string[] check = ["-f", ComposeFile.Path, "config", "--quiet"];
@@ -53,14 +53,14 @@ public sealed class ComposeTests
         started["worker-1"].Stop();
         Assert.Equal(0, await started["worker-1"].WaitForExitAsync());
         await WaitUntilLeaderAsync("worker-2");
-        // The worker already uses the image's port setting, so the web server must not warn about it.
+        // The worker already listens on the port in ASPNETCORE_HTTP_PORTS, so the web server must not warn about it.
         Assert.DoesNotContain(started.Values.SelectMany(w => w.Errors), l =>
             l.Contains("HTTP_PORTS", StringComparison.Ordinal));
 
         WorkerProcess Start(string worker) => processes.Track(ContainerProcess.Start(
             Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll",
             file.Environment(worker, postgres.Password).ToDictionary(v => v.Key, v =>
-                // This is the only host name that resolves only in the container network.
+                // "postgres" is the only configured host name that does not resolve outside the container network.
                 v.Value.Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal))));
 
         Task WaitUntilLeaderAsync(string worker) => Wait.UntilAsync(

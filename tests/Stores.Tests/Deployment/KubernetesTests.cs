@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 public sealed class KubernetesTests(KubernetesServer server)
 {
     [Fact]
-    public async Task The_API_server_accepts_every_resource()
+    public async Task The_Kubernetes_API_server_accepts_every_deployment_resource()
     {
         using var home = new LockFolder();
         var output = await Command.SucceedAsync(

@@ -6,14 +6,16 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>
-/// Checks that the manifest that <c>--operation publish</c> writes for each store is complete, is not machine-specific,
-/// and lets workers elect a leader.
+/// Checks that the Aspire manifest that <c>--operation publish</c> writes for each store is complete, is not
+/// machine-specific, and lets workers elect a leader.
 /// </summary>
 public sealed class ManifestTests : IDisposable
 {
     private const string Secret = "0123456789abcdef0123456789abcdef";
 
-    /// <summary>This is generous because five topologies start while other tests are running.</summary>
+    /// <summary>
+    /// The wait timeout, which is generous because five deployments start while other tests are running.
+    /// </summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     private static readonly string[] s_workers = ["worker-1", "worker-2", "worker-3"];
@@ -121,7 +123,7 @@ public sealed class ManifestTests : IDisposable
         "--store",
         "mongo")]
     [InlineData(2, "--output-path is required; specify the file to write, such as manifest.json")]
-    public async Task An_invalid_flag_exits_with_its_code_and_a_one_line_error(
+    public async Task An_invalid_AppHost_publish_flag_causes_an_error_exit_code_and_a_one_line_message(
         int exitCode, string line, params string[] flags)
     {
         var arguments = flags.Select(f => f == "FILE" ? Path.Combine(_folder, "none.json") : f);
@@ -145,7 +147,7 @@ public sealed class ManifestTests : IDisposable
     }
 
     /// <summary>
-    /// Starts a process with only the environment of the manifest and the image, and none of this test's.
+    /// Starts a process with only the environment variables of the Aspire manifest and the container image.
     /// </summary>
     private WorkerProcess Start(PublishedManifest manifest, string container, string project)
     {

@@ -6,7 +6,7 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
-/// <summary>Installs the packages outside the repository, as a new user would.</summary>
+/// <summary>Installs the NuGet packages in a project outside the repository, as a new user would.</summary>
 [Collection(SdkCommands.Name)]
 public sealed partial class PackageTests
 {

@@ -4,9 +4,9 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Reads the manifest that the AppHost publishes, as a deployment tool would.</summary>
-/// <param name="text">The manifest.</param>
+/// <param name="text">The JSON of the Aspire manifest.</param>
 /// <param name="endpoints">The host and port of each container.</param>
-/// <param name="secrets">The parameter values.</param>
+/// <param name="secrets">The values of the manifest's secret parameters, by name.</param>
 internal sealed partial class PublishedManifest(
     string text,
     IReadOnlyDictionary<string, (string Host, int Port)> endpoints,

@@ -23,7 +23,8 @@ public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)
         await EtcdHelpers.SendAsync(Admin, (c, callOptions) =>
             c.Users.AuthEnableAsync(new AuthEnableRequest(), callOptions));
         await AssertLeadsAsync(leader, grant.Term);
-        // This store's first request after the change is a watch, which etcd refuses differently.
+        // The observer's first request after authentication is enabled is a watch, which etcd refuses differently from
+        // other requests.
         Assert.Equal("node-1", (await ObserveUntilAsync(observer, s => s.Leader is not null)).Leader?.NodeId);
 
         await EtcdHelpers.SendAsync(root, (c, callOptions) =>
@@ -46,7 +47,9 @@ public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)
         await store.AppendAsync(term, "log", "entry", keep: 10, TestCancellation);
     }
 
-    /// <summary>Creates <c>root</c>, and <c>node</c> with only the documented permissions.</summary>
+    /// <summary>
+    /// Creates the etcd users <c>root</c> and <c>node</c>, the latter with only the documented permissions.
+    /// </summary>
     private async Task CreateUsersAsync()
     {
         await EtcdHelpers.SendAsync(Admin, (c, callOptions) =>

@@ -21,7 +21,7 @@ public sealed class ConcurrentKeepAliveTests
     [InlineData(1UL, 5UL, 2L, false, false)]
     [InlineData(ulong.MaxValue, 5UL, 2L, true, false)]
     [InlineData(ulong.MaxValue, 5UL, 0L, false, false)]
-    public Task A_concurrent_keep_alive_is_valid_only_from_the_same_member_in_a_current_raft_term(
+    public Task A_keep_alive_sent_with_a_transaction_is_valid_only_from_its_member_in_a_current_raft_term(
         ulong member, ulong term, long ttl, bool onOtherConnection, bool isValid)
     {
         Assert.Equal(

@@ -18,7 +18,8 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         var before = (await ReadSnapshotAsync()).Revision;
         await leading.ReleaseAsync(held.Term, TestCancellation);
         var grant = await waiting.WaitAsync(WaitTimeout);
-        // The key, the term and the fence changed in one revision, and nothing was written afterward.
+        // The leader's queue key, the term record and the write fence changed in one revision, and nothing was written
+        // afterward.
         var snapshot = await ReadSnapshotAsync();
         Assert.Equal(before + 1, snapshot.Revision);
         Assert.Equal(before + 1, snapshot.TermModified);
@@ -87,7 +88,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         var held = await Acquire(leading, CreateCandidacy("leader", priority: 7));
         var record = (await ReadSnapshotAsync()).Term!;
         var lowPriority = await PutDeadEntryAsync("worse", TimeSpan.FromMinutes(1));
-        // These keys sort after and before the leader's key. The leader's snapshot includes neither.
+        // These queue keys sort after and before the leader's key. The leader's snapshot of the queue includes neither.
         foreach (var highPriorityKey in (string[])[queue + "zz", queue + "!"])
         {
             var queueRevision = (await ReadSnapshotAsync()).Revision;
@@ -121,8 +122,8 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString);
         var waiting = await CampaignBehindAsync(proxy, "next", 3);
         var releasedRevision = await LeaveAsync(before);
-        // Once the candidate watches the older entry, any attempt to acquire the lease has been rejected. A candidate
-        // that wrongly succeeds has completed by then.
+        // Once the candidate watches the older queue entry, any attempt to acquire the lease has been rejected. A
+        // candidate that wrongly succeeds has completed by then.
         await Until(
             () =>
                 waiting.IsCompleted ||
@@ -147,7 +148,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         if (hasTermEnded)
             await EtcdHelpers.PutAsync(
                 Admin, EtcdKeys.Term(Election), (record with { Token = record.Token + 1 }).ToString());
-        // Simulate a key that has been re-created since: it has the same name but a different creation revision.
+        // Simulate a successor whose queue key was re-created: it has the same name but a different creation revision.
         var successor = isKeyRecreated ? next with { Created = next.Created - 1 } : next;
         Assert.False(await TryHandoverAsync(record, successor));
         Assert.Equal(isKeyRecreated, (await ReadSnapshotAsync()).Term!.Released);
@@ -165,7 +166,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_successor_that_has_seen_a_higher_token_acquires_a_term_above_it()
+    public async Task A_successor_that_has_seen_a_higher_fencing_token_acquires_a_term_with_a_token_above_it()
     {
         var remembering = CreateCandidacy("next");
         remembering.SawToken(FencingToken.Max / 2);
@@ -198,7 +199,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task After_a_handover_the_old_leader_can_write_only_its_note_until_the_successor_writes()
+    public async Task After_a_handover_the_old_leader_can_write_only_its_handover_note_until_the_successor_writes()
     {
         var next = Store();
         var (leading, held, waiting) = await LeadWithWaiterAsync(next, CreateCandidacy("next"));
@@ -261,8 +262,8 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
     }
 
     /// <summary>
-    /// Simulates a leader that releases its term and then deletes its key. A waiting candidate learns of these through
-    /// separate watches, and must see the term first.
+    /// Simulates a leader that releases its term and then deletes its queue key. A waiting candidate learns of the two
+    /// changes through separate watches, and must see the released term first.
     /// </summary>
     private async Task<long> LeaveAsync(QueueRecord leader)
     {
@@ -275,7 +276,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         return releasedRevision;
     }
 
-    /// <summary>Creates an entry that is never renewed, as if its process had been killed.</summary>
+    /// <summary>Creates a queue entry that is never renewed, as if its process had been killed.</summary>
     private async Task<QueueRecord> PutDeadEntryAsync(string node, TimeSpan leaseDuration)
     {
         var (id, _) = await Admin.GrantAsync(leaseDuration, default);

@@ -69,7 +69,7 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
         await AssertFailsAsync($"https://127.0.0.1:{Server.Port}", "use http:// if it does not use TLS");
 
     [Fact]
-    public async Task A_connection_that_breaks_during_a_write_to_a_stream_is_reported_and_replaced()
+    public async Task A_connection_that_breaks_during_a_write_to_a_gRPC_stream_is_reported_and_replaced()
     {
         var read = Txn.Of(Txn.Get(EtcdKeys.Terms));
         var before = await Admin.ExecuteAsync(read, TestCancellation);
@@ -82,7 +82,7 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task The_error_names_the_cause_of_each_endpoint()
+    public async Task A_connection_error_names_the_cause_of_failure_for_each_etcd_endpoint()
     {
         using var absent = new RefusingPort();
         var endpoints = $"https://127.0.0.1:{Server.Port},https://127.0.0.1:{absent.Port}";
@@ -91,7 +91,7 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task The_error_quotes_a_proxy_without_the_password_that_it_echoes()
+    public async Task An_error_message_quotes_the_proxy_response_but_redacts_the_password_that_it_echoes()
     {
         await using var proxy = await GrpcProxy.StartAsync(
             Server.ConnectionString, (_, _) => throw new RpcException(new(StatusCode.Internal, $"bad login {Secret}")));
@@ -128,7 +128,7 @@ public sealed class ErrorTests(EtcdServer server) : EtcdTests(server)
         var store = Store($"http://root:{Secret}@127.0.0.1:{dedicated.Port}");
         var grant = await Acquire(store, CreateCandidacy("node-1"));
         Assert.Equal("node-1", (await ObserveUntilAsync(store, s => s.Leader is not null)).Leader?.NodeId);
-        // A restarted server rejects all earlier tokens, as if they had expired.
+        // A restarted etcd server rejects all earlier authentication tokens, as if they had expired.
         await dedicated.RestartAsync(keepData: true);
         Assert.Equal(
             RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), TestCancellation));

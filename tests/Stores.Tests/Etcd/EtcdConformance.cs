@@ -4,7 +4,9 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Runs the conformance suite on a dedicated server, because the suite wipes it.</summary>
+/// <summary>
+/// Runs the conformance suite on a dedicated etcd server, because the suite erases the server's data.
+/// </summary>
 public sealed class EtcdConformance(EtcdServer server)
     : StoreConformance<EtcdStore>, IClassFixture<EtcdServer>
 {

@@ -58,7 +58,7 @@ public abstract class EtcdTests(EtcdServer server) : StoreTestBase, IClassFixtur
     protected Task UntilQueueLength(int count) =>
         Until(async () => (await ReadSnapshotAsync()).Queue.Count == count, $"the queue has {count} entries");
 
-    /// <summary>Observes the election until a sighting matches the predicate.</summary>
+    /// <summary>Observes the election until a reported leader state matches the predicate.</summary>
     protected async Task<Sighting> ObserveUntilAsync(EtcdStore store, Func<Sighting, bool> predicate)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestCancellation);

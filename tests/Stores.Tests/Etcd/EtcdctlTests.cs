@@ -4,7 +4,7 @@ using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Checks that <c>etcdctl elect</c> and this store take part in the same election.</summary>
+/// <summary>Checks that <c>etcdctl elect</c> and the etcd store take part in the same election.</summary>
 public sealed class EtcdctlTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]

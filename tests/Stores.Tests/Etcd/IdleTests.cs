@@ -23,9 +23,10 @@ public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : Etc
         await Until(
             () => follower.Members.Count == 2 && follower.Leader is not null,
             "the follower sees the leader and both members");
-        // The follower's second heartbeat comes at a random point in its period.
+        // The follower's second heartbeat is sent at a random point in the heartbeat interval.
         await Task.Delay(leaseDuration);
-        // A stalled machine causes an extra read, so the idle rate only has to hold in one of three windows.
+        // A stalled machine causes an extra read, so the idle request rate only has to hold in one of three
+        // measurements.
         var rate = double.MaxValue;
         for (var window = 0; window < 3 && rate > 3; window++)
         {

@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task Stores_with_different_prefixes_elect_separate_leaders_and_write_only_prefixed_keys()
+    public async Task Stores_with_different_key_prefixes_elect_separate_leaders_and_write_only_prefixed_keys()
     {
         var options = EtcdOptions.Parse(Server.ConnectionString);
         await using var shop = new EtcdStore(options.WithPrefix("shop:"), BootClock.Instance);

@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task A_lease_is_rounded_up_to_whole_seconds()
+    public async Task The_etcd_lease_duration_is_rounded_up_to_whole_seconds()
     {
         var rounded = TestLeases.ForDirectCalls;
         var leaseDuration = rounded - TimeSpan.FromMilliseconds(800);
@@ -26,7 +26,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
         await defaultServer.StartAsync();
         var store = Store(defaultServer.ConnectionString);
         StoreUnavailableException refused = null!;
-        // With this lease duration a request times out after 333 ms, and a timeout is not the server's response.
+        // With this lease duration a request may time out after 333 ms, so retry until the server's refusal arrives.
         await Until(
             async () =>
             {
@@ -62,7 +62,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_renewal_reports_lost_if_the_key_was_deleted_although_the_etcd_lease_exists()
+    public async Task A_renewal_reports_lost_if_the_leader_key_was_deleted_although_the_etcd_lease_exists()
     {
         var store = Store();
         var grant = await Acquire(store, CreateCandidacy("node-1"));
@@ -71,7 +71,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_renewal_reports_lost_if_the_key_was_deleted_and_recreated()
+    public async Task A_renewal_reports_lost_if_the_leader_key_was_deleted_and_recreated()
     {
         var store = Store();
         var grant = await Acquire(store, CreateCandidacy("node-1"));

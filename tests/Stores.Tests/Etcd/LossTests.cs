@@ -4,11 +4,11 @@ using Grpc.Net.Client;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Tests a server that loses its data, its connection or its members.</summary>
+/// <summary>Tests an etcd server that loses its data, its connection or its cluster members.</summary>
 public sealed class LossTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task After_a_data_loss_tokens_increase_and_a_candidate_waits_out_the_lease_it_observed()
+    public async Task After_data_loss_fencing_tokens_increase_and_a_candidate_waits_out_the_lease_it_observed()
     {
         var leaseDuration = TestLeases.ForDirectCalls;
         await using var dedicated = new EtcdServer();

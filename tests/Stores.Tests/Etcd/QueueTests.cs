@@ -42,7 +42,7 @@ public sealed class QueueTests(EtcdServer server) : EtcdTests(server)
     }
 
     [Fact]
-    public async Task A_candidate_does_not_yield_to_a_higher_priority_one_behind_an_external_candidate()
+    public async Task A_candidate_does_not_yield_to_a_higher_priority_one_queued_behind_an_etcdctl_candidate()
     {
         var store = Store();
         var held = await Acquire(store, CreateCandidacy("leader"));
@@ -70,7 +70,7 @@ public sealed class QueueTests(EtcdServer server) : EtcdTests(server)
         var held = await Acquire(store, CreateCandidacy("leader"));
         var lowPriority = Campaign(store, CreateCandidacy("worse", leaseDuration));
         await UntilQueueLength(2);
-        // This entry is never renewed, as if its process had been killed.
+        // This queue entry is never renewed, as if its process had been killed.
         var (dead, _) = await Admin.GrantAsync(leaseDuration, default);
         await EtcdHelpers.PutAsync(
             Admin,

@@ -35,7 +35,7 @@ public sealed class ServerMetricsTests(EtcdServer server) : EtcdTests(server)
         .Where(line => line.Contains($"grpc_method=\"{method}\"", StringComparison.Ordinal))
         .Sum(line => int.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
 
-    /// <summary>Returns the samples of a counter that are not zero.</summary>
+    /// <summary>Returns the nonzero samples of one of etcd's gRPC request counters.</summary>
     private async Task<IEnumerable<string>> ReadAsync(string counter)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });

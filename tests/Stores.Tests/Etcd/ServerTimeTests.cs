@@ -4,7 +4,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>The server provides the time to the second, and the node's clock only contributes the fraction.</summary>
+/// <summary>
+/// The etcd server provides the time to the second, and the node's clock only contributes the fraction.
+/// </summary>
 public sealed class ServerTimeTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]

@@ -4,11 +4,13 @@ using Grpc.Core;
 
 namespace AspireElection.Stores.Tests.Etcd;
 
-/// <summary>Tests a member that hangs, and later applies stale requests or returns stale responses.</summary>
+/// <summary>
+/// Tests an etcd cluster member that hangs, and later applies stale requests or returns stale responses.
+/// </summary>
 public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
 {
     [Fact]
-    public async Task A_renewal_moves_to_the_next_member_if_one_responds_to_keep_alives_but_not_to_reads()
+    public async Task A_renewal_moves_to_the_next_etcd_member_if_one_responds_to_keep_alives_but_not_to_reads()
     {
         var stuck = false;
         // A stalled former etcd leader responds to keep-alives locally, but never to reads.
@@ -73,7 +75,7 @@ public sealed class StaleMemberTests(EtcdServer server) : EtcdTests(server)
         var store = Store();
         var candidacy = CreateCandidacy("node-1", renewNow: () => Interlocked.Increment(ref renewalRequests));
         var first = await Acquire(store, candidacy);
-        // The first term is never released. Its key is deleted when the candidate campaigns again.
+        // The first term is never released. Its queue key is deleted when the candidate campaigns again.
         var second = await Acquire(store, candidacy);
         Assert.Equal(RenewAnswer.Lost, await store.RenewAsync(first.Term, candidacy.LeaseDuration, TestCancellation));
         Assert.Equal(

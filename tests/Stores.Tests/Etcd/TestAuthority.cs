@@ -18,7 +18,9 @@ internal sealed class TestAuthority : IDisposable
     private readonly X509Certificate2 _root;
     private readonly X509Certificate2 _intermediate;
 
-    /// <summary>Creates the authorities, and the certificates <c>server</c> and <c>client</c> under the root.</summary>
+    /// <summary>
+    /// Creates both certificate authorities, and root-signed certificates named <c>server</c> and <c>client</c>.
+    /// </summary>
     public TestAuthority()
     {
         if (!OperatingSystem.IsWindows())
@@ -33,7 +35,7 @@ internal sealed class TestAuthority : IDisposable
         Sign("client");
     }
 
-    /// <summary>The root certificate.</summary>
+    /// <summary>The path of the root certificate's PEM file.</summary>
     public string File => Path.Combine(_folder.FullName, "ca.pem");
 
     public string Certificate(string name) => Path.Combine(_folder.FullName, $"{name}.pem");

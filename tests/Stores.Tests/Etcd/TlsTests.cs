@@ -50,7 +50,7 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreTestBase, IClassFixture<TlsEtc
     [InlineData("truncated intermediate")]
     [InlineData("missing key")]
     [InlineData("mismatched key")]
-    public async Task A_leader_reconnects_with_its_previous_certificates_during_a_rotation(string state)
+    public async Task A_leader_reconnects_with_its_previous_certificates_while_the_files_are_being_rotated(string state)
     {
         Authority.Sign(Election, byIntermediate: true);
         var (caFile, certificate) = (Authority.Certificate($"{Election}-ca"), Authority.Certificate(Election));
@@ -70,12 +70,12 @@ public sealed class TlsTests(TlsEtcd etcd) : StoreTestBase, IClassFixture<TlsEtc
         proxy.Cut();
 
         await Until(async () => await TryRenewAsync(store, grant.Term) == RenewAnswer.Renewed, "the leader renews");
-        // A new store has no previous certificates to use.
+        // A new store has no previously loaded certificates to fall back on.
         Assert.Contains("cannot be loaded", Assert.Throws<ArgumentException>(() => Store(Election, caFile)).Message);
     }
 
     [Fact]
-    public async Task A_connection_error_reports_files_that_could_not_be_reloaded()
+    public async Task A_connection_error_reports_certificate_files_that_could_not_be_reloaded()
     {
         Authority.Sign(Election, expired: true);
         var store = Store(Election);

@@ -4,7 +4,10 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>client-go restarts its expiry timer only if a Lease differs from the last one in whole seconds.</summary>
+/// <summary>
+/// client-go restarts its expiry timer only if a Lease, with its times truncated to whole seconds, differs from the one
+/// it last read.
+/// </summary>
 public sealed class ClientGoTests(KubernetesServer server) : KubernetesFacts(server)
 {
     [Fact]
@@ -25,7 +28,7 @@ public sealed class ClientGoTests(KubernetesServer server) : KubernetesFacts(ser
     [InlineData(0)]
     [InlineData(900)]
     [InlineData(5000)]
-    public void No_record_repeats_and_the_times_do_not_drift_if_the_servers_clocks_differ(int skewMs)
+    public void No_Lease_record_repeats_and_its_timestamps_do_not_drift_if_API_server_clocks_differ(int skewMs)
     {
         var random = new Random(skewMs);
         var start = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);

@@ -57,7 +57,7 @@ public sealed class ErrorTests(KubernetesServer server) : KubernetesFacts(server
     }
 
     [Fact]
-    public Task A_proxy_that_echoes_the_token_is_quoted_without_it() => AssertFailsAsync(
+    public Task An_error_quotes_the_proxy_response_but_redacts_the_bearer_token_that_it_echoes() => AssertFailsAsync(
         Server.Configuration(token: Secret),
         "(400: invalid header Bearer ***)",
         new RequestInterceptor(request => new HttpResponseMessage(HttpStatusCode.BadRequest)

@@ -12,7 +12,9 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 /// </summary>
 public sealed class FaultToleranceTests(KubernetesServer server) : KubernetesFacts(server)
 {
-    /// <summary>The event that a server sends when the version to watch from has expired.</summary>
+    /// <summary>
+    /// The watch event that the API server sends when the resource version to watch from has expired.
+    /// </summary>
     private const string VersionExpired =
         """{"type":"ERROR","object":{"kind":"Status","apiVersion":"v1","metadata":""" +
         """{},"status":"Failure","message":"too old resource version: 1 (200)","reason":"Expired","code":410}}""" +
@@ -131,7 +133,7 @@ public sealed class FaultToleranceTests(KubernetesServer server) : KubernetesFac
     }
 
     [Fact]
-    public async Task Metadata_set_by_other_clients_is_preserved()
+    public async Task Lease_metadata_set_by_other_clients_is_preserved()
     {
         var lease = new V1Lease
         {

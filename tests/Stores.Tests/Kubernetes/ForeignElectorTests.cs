@@ -3,13 +3,15 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>This library and KubernetesClient's elector compete in the same election, whichever leads first.</summary>
+/// <summary>
+/// This library and KubernetesClient's leader elector compete in the same election, whichever leads first.
+/// </summary>
 public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFacts(server)
 {
     private static readonly TimeSpan s_leaseDuration = TestLeases.Short;
 
     [Fact]
-    public async Task A_foreign_leader_is_reported_as_leader_and_replaced_only_after_its_lease_expires()
+    public async Task A_leader_from_another_library_is_reported_and_replaced_only_after_its_lease_expires()
     {
         await using var foreign = StartForeignElector("their-node");
         await Until(() => foreign.IsLeader, "the foreign elector leads");
@@ -42,7 +44,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
     }
 
     [Fact]
-    public async Task A_foreign_elector_respects_our_leader_and_takes_over_after_it_releases_the_lease()
+    public async Task Another_librarys_elector_respects_our_leader_and_takes_over_after_the_lease_is_released()
     {
         await using var ours = Candidate("our-node", s_leaseDuration);
         await ours.StartAsync();
@@ -68,7 +70,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
     }
 
     [Fact]
-    public async Task Our_candidate_and_a_foreign_elector_never_lead_at_the_same_time()
+    public async Task Our_candidate_and_another_librarys_elector_never_lead_at_the_same_time()
     {
         var (leading, maxLeading, gate) = (0, 0, new Lock());
         void Changed(bool isLeader)

@@ -21,9 +21,10 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
         await Until(
             () => follower.Members.Count == 2 && leader.Members.Count == 2 && follower.Leader is not null,
             "both nodes know the members and the leader");
-        // The follower's second heartbeat is sent at a random point in its interval.
+        // The follower's second heartbeat is sent at a random point in the heartbeat interval.
         await Task.Delay(leaseDuration);
-        // A stall on the test machine causes extra reads, so one of up to six windows has to show the idle rate.
+        // A stall on the test machine causes extra reads, so only one of up to six measurements has to show the idle
+        // request rate.
         var (idle, leading) = (double.MaxValue, double.MaxValue);
         for (var window = 0; window < 6 && (idle > 1.25 || leading > 3.25); window++)
         {

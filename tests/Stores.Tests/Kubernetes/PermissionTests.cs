@@ -6,7 +6,9 @@ using k8s.Models;
 
 namespace AspireElection.Stores.Tests.Kubernetes;
 
-/// <summary>Only a denial that persists is reported as a missing permission, on which a worker exits.</summary>
+/// <summary>
+/// An authorization denial is reported as a missing permission, on which a worker exits, only if it persists.
+/// </summary>
 public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(server)
 {
     private const string Denial = """leases is forbidden: User \"worker\" cannot list resource \"leases\" """;
@@ -14,7 +16,7 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     [Theory]
     [InlineData(HttpStatusCode.Forbidden)]
     [InlineData(HttpStatusCode.Unauthorized)]
-    public async Task A_starting_server_that_refuses_everything_is_not_a_missing_permission(HttpStatusCode status)
+    public async Task Denials_by_a_starting_API_server_are_not_reported_as_a_missing_permission(HttpStatusCode status)
     {
         var isStarting = true;
         using var client = CreateInterceptedClient(_ =>
@@ -37,7 +39,7 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     }
 
     [Fact]
-    public async Task A_node_whose_requests_are_denied_briefly_after_its_review_leads()
+    public async Task A_node_leads_even_if_its_requests_are_denied_briefly_after_a_successful_access_review()
     {
         var requests = 0;
         using var client = CreateInterceptedClient(request =>
@@ -48,7 +50,7 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     }
 
     [Fact]
-    public async Task A_single_missing_verb_is_named()
+    public async Task The_permission_error_names_the_single_missing_RBAC_verb()
     {
         var rule = new V1PolicyRule
         {
@@ -68,7 +70,7 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     }
 
     [Fact]
-    public async Task An_anonymous_user_who_may_not_request_a_review_lacks_a_permission()
+    public async Task An_anonymous_user_who_may_not_request_an_access_review_gets_a_permission_error()
     {
         using var client = new k8s.Kubernetes(Server.Configuration(token: ""));
         var error = await FailAsync(Store(client));
@@ -77,10 +79,10 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     }
 
     [Fact]
-    public async Task A_namespace_that_is_being_deleted_is_not_a_missing_permission()
+    public async Task A_namespace_that_is_being_deleted_is_not_reported_as_a_missing_permission()
     {
         await Client.CoreV1.DeleteNamespaceAsync(Namespace);
-        // The admission plugin learns of the deletion asynchronously.
+        // The API server's admission plugin learns of the namespace deletion asynchronously.
         var probe = new V1Lease { Metadata = new V1ObjectMeta { Name = "probe" } };
         await Until(
             async () => await Record.ExceptionAsync(
@@ -103,7 +105,7 @@ public sealed class PermissionTests(KubernetesServer server) : KubernetesFacts(s
     private Task<StoreUnavailableException> FailAsync(KubernetesStore store) =>
         Assert.ThrowsAsync<StoreUnavailableException>(() => Acquire(store, CreateCandidacy("node-1")));
 
-    /// <summary>The system's clock, except that the delay between denied attempts is a millisecond.</summary>
+    /// <summary>The system clock, except that a request denied by RBAC is retried after only a millisecond.</summary>
     private sealed class QuickRetries : TimeProvider
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)

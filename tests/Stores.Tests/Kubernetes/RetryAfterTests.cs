@@ -12,7 +12,7 @@ public sealed class RetryAfterTests(KubernetesServer server) : KubernetesFacts(s
     [Theory]
     [InlineData(HttpStatusCode.TooManyRequests, false)]
     [InlineData(HttpStatusCode.ServiceUnavailable, true)]
-    public async Task A_refused_request_is_repeated_after_the_requested_delay(HttpStatusCode status, bool isWatch)
+    public async Task A_refused_request_is_repeated_after_the_Retry_After_delay(HttpStatusCode status, bool isWatch)
     {
         var sentAt = new ConcurrentQueue<long>();
         using var client = CreateInterceptedClient(request =>
@@ -26,12 +26,12 @@ public sealed class RetryAfterTests(KubernetesServer server) : KubernetesFacts(s
         await using var sightings = store.ObserveAsync(Election, TestCancellation).GetAsyncEnumerator();
         Assert.True(await sightings.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
         await Until(() => sentAt.Count >= 2, "the request is repeated");
-        // Timers are coarser than timestamps.
+        // The bound is slightly below the Retry-After delay because timers are coarser than timestamps.
         Assert.True(Clock.GetElapsedTime(sentAt.First(), sentAt.ElementAt(1)) > TimeSpan.FromSeconds(1.9));
     }
 
     [Fact]
-    public async Task A_delay_beyond_the_timeout_fails_a_renewal_with_the_servers_message()
+    public async Task A_Retry_After_delay_beyond_the_request_timeout_fails_a_renewal_with_the_servers_message()
     {
         var (isBusy, requests) = (false, 0);
         using var client = CreateInterceptedClient(request =>

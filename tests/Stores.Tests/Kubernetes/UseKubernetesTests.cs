@@ -9,7 +9,7 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 public sealed class UseKubernetesTests(KubernetesServer server) : KubernetesFacts(server)
 {
     [Fact]
-    public Task Hosts_configured_with_options_hand_over_leadership() =>
+    public Task Hosts_configured_with_KubernetesOptions_hand_over_leadership() =>
         TwoHosts.AssertHandoverAsync(election =>
             election.UseKubernetes(new KubernetesOptions(Server.Configuration(namespaceName: Namespace))));
 

@@ -22,7 +22,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
     }
 
     [Fact]
-    public async Task The_permissions_of_the_shipped_role_are_sufficient()
+    public async Task The_permissions_of_the_shipped_RBAC_role_are_sufficient_for_workers()
     {
         var objects = await KubernetesYaml.LoadAllFromFileAsync(
             Path.Combine(SourceFolder.Root, "deploy", "kubernetes", "role.yaml"));

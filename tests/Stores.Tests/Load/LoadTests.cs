@@ -124,10 +124,10 @@ public sealed class LoadTests(ITestOutputHelper output)
         var before = (Terms: _periods.Count, Requests: await requests());
         await Task.Delay(leaseDuration);
         var perLease = await requests() - before.Requests;
-        // Redis counts one heartbeat per candidate, plus half of one for the phase. PostgreSQL counts transactions: a
-        // heartbeat and the reset of its pooled session, and every ten seconds a timed-out wait and a read of the lease
-        // holder. A waiting session also reports its earlier statistics, including its startup, only when the wait
-        // ends.
+        // On Redis, the request budget is one heartbeat per candidate, plus half of one because heartbeats are not
+        // aligned with the measurement. On PostgreSQL it counts transactions: a heartbeat and the reset of its pooled
+        // session, and every ten seconds a timed-out lock wait and a read of the lease holder. A waiting session also
+        // reports its earlier statistics, including its startup, only when the lock wait ends.
         var maxRequests = candidates * (server is RedisServer ? 1.5 : 8) + elections * 6 + 50;
         output.WriteLine(
             string.Create(
@@ -164,8 +164,8 @@ public sealed class LoadTests(ITestOutputHelper output)
         Assert.Equal(elections, elected.Count);
         var violations = elected.SelectMany(e => RecordingOf(e).Violations().Select(v => $"{e.Key}: {v}")).ToList();
         Assert.True(violations is [], string.Join('\n', violations.Take(20)));
-        // Expect the first term, one after the resignation, one after the kill, and a few for handovers in between.
-        // More would be flapping.
+        // Expect the first term, one after the resignation, one after the process kill, and a few for handovers in
+        // between. More terms would mean that leadership is flapping.
         output.WriteLine($"  {_periods.Count} terms in all");
         Assert.True(_periods.Count <= elections * 4 + 4, $"{_periods.Count} terms in {elections} elections");
     }
@@ -183,7 +183,9 @@ public sealed class LoadTests(ITestOutputHelper output)
         return recording;
     }
 
-    /// <summary>Limits the pool, because the candidates' sessions are in addition to the pooled ones.</summary>
+    /// <summary>
+    /// Returns the connection string. The PostgreSQL pool is limited because candidates also open dedicated sessions.
+    /// </summary>
     private static string ConnectionOf(RealServer server) =>
         server is PostgresServer ? server.ConnectionString + ";Maximum Pool Size=20" : server.ConnectionString;
 
@@ -199,7 +201,9 @@ public sealed class LoadTests(ITestOutputHelper output)
             .Sum(line => long.Parse(line.Split("calls=")[1].Split(',')[0], CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Counts transactions, because each client request is a separate one.</summary>
+    /// <summary>
+    /// Counts client requests by counting transactions, because each request is a separate transaction.
+    /// </summary>
     private static async Task<long> CountPostgresRequestsAsync(PostgresServer server) =>
         (long)(await server.QueryAsync(
             "SELECT (xact_commit + xact_rollback)::bigint FROM pg_stat_database WHERE datname = current_database()"))!;

@@ -14,7 +14,10 @@ internal sealed record ReportedLeadership(
                 election, node, long.Parse(term, CultureInfo.InvariantCulture), ParseTime(first), ParseTime(last), end)
             : null;
 
-    /// <summary>Only differences matter, and all processes use the same wall clock.</summary>
+    /// <summary>
+    /// Parses a time as an offset from the Unix epoch. Offsets are comparable because all processes share one wall
+    /// clock.
+    /// </summary>
     private static TimeSpan ParseTime(string time) =>
         DateTime.Parse(time, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind) - DateTime.UnixEpoch;
 }

@@ -11,13 +11,14 @@ namespace AspireElection.Load;
 public sealed class ResourceUsageTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// .NET 10 uses nearly all of this budget. One more delegate or iterator per election adds 64 to 300 bytes.
+    /// The memory budget per election, nearly all of which is used on .NET 10. One more delegate or iterator per
+    /// election adds 64 to 300 bytes.
     /// </summary>
     private const int MaxBytesPerElection = 4_096;
 
     /// <summary>
-    /// This includes all other work of an election, and is typically 75 to 110. A timer and a task for each slice of
-    /// each wait would raise it to between 130 and 230.
+    /// The CPU budget per renewal, including all other work of an election. Typical use is 75 to 110 µs. A timer and a
+    /// task for each slice of each wait would raise it to between 130 and 230 µs.
     /// </summary>
     private const int MaxMicrosecondsPerRenewal = 130;
 

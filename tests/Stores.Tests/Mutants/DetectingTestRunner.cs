@@ -11,7 +11,7 @@ namespace AspireElection.Stores.Tests.Mutants;
 /// </summary>
 internal sealed class DetectingTestRunner(MutantLoadContext context, IReadOnlyList<RealServer> servers)
 {
-    /// <summary>Longer than every timeout in the tests themselves.</summary>
+    /// <summary>The time limit for one test, which is longer than every timeout in the tests themselves.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Returns the test's first failure message, or null if it passes with all of its data.</summary>

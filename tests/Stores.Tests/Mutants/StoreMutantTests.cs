@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Mutants;
 /// <summary>Verifies on a real server that the Redis tests detect every mutant.</summary>
 public sealed class RedisMutantTests(ITestOutputHelper output)
 {
-    // Compiling saturates both cores and the thread pool, so tests running in parallel would miss their deadlines.
+    // Compiling mutants saturates the CPU and the thread pool, so tests running in parallel would miss their deadlines.
     [Fact]
     [FullTier]
     public async Task Every_mutant_is_detected()
@@ -27,7 +27,7 @@ public sealed class RedisMutantTests(ITestOutputHelper output)
 /// <summary>Verifies on a real server that the PostgreSQL tests detect every mutant.</summary>
 public sealed class PostgresMutantTests(ITestOutputHelper output)
 {
-    // Compiling saturates both cores and the thread pool, so tests running in parallel would miss their deadlines.
+    // Compiling mutants saturates the CPU and the thread pool, so tests running in parallel would miss their deadlines.
     [Fact]
     [FullTier]
     public async Task Every_mutant_is_detected()
@@ -48,7 +48,7 @@ public sealed class PostgresMutantTests(ITestOutputHelper output)
 /// <summary>Verifies on a real server that the etcd tests detect every mutant.</summary>
 public sealed class EtcdMutantTests(ITestOutputHelper output)
 {
-    // Compiling saturates both cores and the thread pool, so tests running in parallel would miss their deadlines.
+    // Compiling mutants saturates the CPU and the thread pool, so tests running in parallel would miss their deadlines.
     [Fact]
     [FullTier]
     public async Task Every_mutant_is_detected()

@@ -15,7 +15,7 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     [Theory]
     [InlineData("No Reset On Close=true")]
     [InlineData("Multiplexing=true")]
-    public async Task The_schema_does_not_stay_on_a_pooled_connection(string pooling)
+    public async Task The_stores_schema_setting_does_not_stay_on_a_pooled_connection(string pooling)
     {
         var source =
             DisposeAfterTest(NpgsqlDataSource.Create($"{Server.ConnectionString};Maximum Pool Size=1;{pooling}"));
@@ -31,7 +31,7 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task A_login_that_gets_its_permissions_from_the_initializer_can_acquire_a_lease()
+    public async Task A_login_that_gets_its_permissions_from_a_connection_initializer_can_acquire_a_lease()
     {
         await Server.QueryAsync($"""
             CREATE ROLE {_name}_owner; CREATE SCHEMA {_name} AUTHORIZATION {_name}_owner;
@@ -46,7 +46,7 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task An_initializer_does_not_move_an_election_away_from_nodes_that_do_not_run_it()
+    public async Task A_connection_initializer_that_changes_the_search_path_does_not_split_an_existing_election()
     {
         await Server.QueryAsync($"CREATE SCHEMA {_name}");
         var earlierRelease = CreateStore();
@@ -60,7 +60,7 @@ public sealed class DataSourceTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task Tables_in_use_on_both_search_paths_are_refused_until_a_schema_is_chosen()
+    public async Task Election_tables_in_use_in_two_possible_schemas_are_an_error_until_the_Schema_option_is_set()
     {
         await Acquire(CreateStore(), CreateCandidacy("node-1"));
         await Acquire(

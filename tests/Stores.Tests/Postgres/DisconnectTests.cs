@@ -40,7 +40,7 @@ public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task By_default_the_failover_is_immediate_and_the_log_counts_from_the_end_of_the_session()
+    public async Task By_default_failover_is_immediate_and_the_logged_leaderless_time_starts_when_the_session_ends()
     {
         await using var proxy = new TcpProxy(Server.Port);
         await Acquire(CreateStore(Through(proxy)), CreateCandidacy("node-1"));

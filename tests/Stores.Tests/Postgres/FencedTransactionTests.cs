@@ -12,7 +12,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task An_older_term_is_refused_and_so_is_an_equal_token_of_another_holder()
+    public async Task A_fenced_transaction_is_refused_for_an_older_term_or_an_equal_token_of_another_holder()
     {
         await CommitAsync(TermOf("node-1", 6));
         await CommitAsync(TermOf("node-1", 6));
@@ -29,7 +29,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         await CommitAsync(TermOf("node-1", 5));
         await using (await BeginAsync(TermOf("node-2", 9)))
         {
-            // Disposed without a commit.
+            // The fenced transaction is disposed without a commit.
         }
 
         await CommitAsync(TermOf("node-1", 5));
@@ -43,7 +43,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact]
-    public async Task An_unresponsive_predecessor_does_not_block_the_next_leader()
+    public async Task An_unresponsive_predecessors_fenced_transaction_does_not_block_the_next_leader()
     {
         var leaseDuration = TestLeases.Short;
         await CommitAsync(TermOf("node-0", 4));
@@ -88,12 +88,13 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         var next = CommitAsync(TermOf("node-2", 6));
         proxy.Cut();
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => work);
-        // This completes well within the lease duration. The idle timeout would not end a running statement.
+        // The successor's commit completes well within the lease duration, so the disconnect must have canceled the
+        // predecessor's statement. The idle timeout does not end a running statement.
         await next;
     }
 
     [Fact]
-    public async Task The_timeouts_apply_to_the_transaction_and_do_not_stay_on_the_pooled_connection()
+    public async Task The_timeouts_of_a_fenced_transaction_apply_to_it_and_do_not_stay_on_the_pooled_connection()
     {
         var settings =
             new NpgsqlConnectionStringBuilder(Server.ConnectionString) { NoResetOnClose = true, MaxPoolSize = 1 };

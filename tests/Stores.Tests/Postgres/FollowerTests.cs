@@ -4,7 +4,8 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Stores.Tests.Postgres;
 
 /// <summary>
-/// Tests what an idle follower costs, and that the statements sent with a wait do not disrupt the wait.
+/// Tests how many round trips an idle follower makes, and that the statements sent with its advisory lock wait do not
+/// disrupt that wait.
 /// </summary>
 [Collection(SharedPostgres.Name)]
 public sealed class FollowerTests(PostgresServer server, ITestOutputHelper output) : PostgresFacts(server)
@@ -32,15 +33,16 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         for (var second = 0; second < 60; second++)
         {
             await UntilElapsedAsync(TimeSpan.FromSeconds(1));
-            // The follower's heartbeats are served from the cache, so only its waits show that the server is
-            // responding.
+            // The follower's heartbeats are served from a cache, so only its advisory lock waits show that the server
+            // is responding.
             Assert.Equal(TimeSpan.Zero, follower.StoreOutage);
         }
 
         var roundTrips = proxy.RoundTrips - trips;
         output.WriteLine($"{roundTrips} round trips in {Since(before).TotalSeconds:0.0} s");
         Assert.InRange(roundTrips, 5, 7);
-        // These round trips only restart the wait, and a handover benchmark must not count them as requests.
+        // These round trips only restart the advisory lock wait, and a handover benchmark must not count them as
+        // requests.
         Assert.Equal(requests, proxy.Requests);
         // The follower's heartbeat is current, and it still sees the leader.
         Assert.InRange(
@@ -51,7 +53,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         Assert.Equal(2, follower.Members.Count);
         Assert.Null(follower.StoreError);
 
-        // A change is sent immediately.
+        // A priority change is sent to the server immediately.
         follower.Priority = -2;
         await Until(
             async () =>
@@ -75,7 +77,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
 
     [Fact]
     [FullTier]
-    public async Task A_wait_that_times_out_is_restarted_in_the_same_session()
+    public async Task An_advisory_lock_wait_that_times_out_is_restarted_in_the_same_session()
     {
         const string Waiting =
             "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower' " +
@@ -105,7 +107,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task A_waiter_sends_its_heartbeat_with_its_wait_statement()
+    public async Task A_waiting_candidate_sends_its_heartbeat_with_its_lock_wait_statement()
     {
         var (store, candidacy) = (CreateStore(), CreateCandidacy("follower"));
         var leader = await Acquire(CreateStore(), CreateCandidacy("leader"));

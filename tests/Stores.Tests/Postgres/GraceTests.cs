@@ -25,7 +25,8 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
             "the workers start and wait in the queue",
             within: LeaseDuration);
 
-        // The server notices within the connection check interval, well before a waiter would restart its wait.
+        // The server notices the killed waiter within the connection check interval, well before a waiter would restart
+        // its lock wait.
         var killed = Clock.GetTimestamp();
         Signal.Send(three.Id, Signal.Kill);
         await UntilWaiting(2);
@@ -44,7 +45,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
             "The frozen candidates were not given their head starts.");
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(5), Since(released), "The handover past two frozen candidates");
 
-        // The candidates that missed their slots wait again, and one of them acquires the next term.
+        // The candidates that were frozen during their turn queue again, and one of them acquires the next term.
         Signal.Send(one.Id, Signal.Continue);
         Signal.Send(two.Id, Signal.Continue);
         await UntilWaiting(2);
@@ -105,7 +106,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task The_warm_up_leaves_no_row()
+    public async Task The_warm_up_leaves_no_row_in_the_terms_table()
     {
         var store = CreateStore();
         await Acquire(store, CreateCandidacy("leader"));

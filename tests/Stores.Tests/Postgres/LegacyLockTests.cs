@@ -22,7 +22,7 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
         $"objid::bigint) = {Key}";
 
     [Fact]
-    public async Task A_candidate_succeeds_an_old_leader_and_excludes_an_old_follower_until_it_resigns()
+    public async Task A_candidate_succeeds_an_old_version_leader_and_blocks_old_version_followers_until_it_resigns()
     {
         var (leader, store) = (await StartOldLeaderAsync(), CreateStore());
         var campaign = AcquireWhenAvailable(store, () => CreateCandidacy("new"));
@@ -42,12 +42,13 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
 
     [Fact]
     [FullTier]
-    public async Task A_queued_candidate_acquires_the_lease_before_the_old_follower_and_excludes_it()
+    public async Task A_queued_candidate_acquires_the_lease_before_an_old_version_follower_and_blocks_it()
     {
         var (leader, store) = (await StartOldLeaderAsync(), CreateStore());
         var campaign = Acquire(store, CreateCandidacy("new"));
         var follower = Task.CompletedTask;
-        // A reservation lasts 250 ms. On a busy machine the candidate may miss one, and then the old follower leads.
+        // The legacy lock is reserved for the candidate for 250 ms. On a busy machine the candidate may miss that
+        // reservation, and then the old-version follower leads.
         for (var round = 0; round < 3 && !campaign.IsCompleted; round++)
         {
             (var next, follower) = await QueueOldFollowerAsync();
@@ -95,7 +96,7 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task The_reservation_passes_to_the_old_follower_if_the_candidate_cannot_acquire_the_lease()
+    public async Task A_reserved_lock_passes_to_an_old_version_follower_if_the_candidate_cannot_acquire_the_lease()
     {
         var leader = await StartOldLeaderAsync();
         var campaign = Campaign(CreateStore(), CreateCandidacy("new"));
@@ -109,7 +110,7 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task A_frozen_candidate_loses_its_reservation()
+    public async Task A_lock_reserved_for_a_frozen_candidate_passes_to_an_old_version_follower()
     {
         var leader = await StartOldLeaderAsync();
         var frozen = DisposeAfterTest(new WorkerProcess(

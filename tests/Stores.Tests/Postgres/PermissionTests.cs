@@ -53,7 +53,7 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task Permissions_on_the_existing_tables_are_sufficient()
+    public async Task Permissions_on_the_existing_election_tables_are_sufficient_to_run_an_election()
     {
         var owner = CreateStore(AsOwner());
         await owner.ListAsync(Election, CancellationToken.None);
@@ -89,7 +89,7 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     [Theory]
     [InlineData("SELECT 1")]
     [InlineData("DROP TABLE election_log")]
-    public async Task A_logged_marker_table_is_refused_with_the_statement_that_fixes_it(string before)
+    public async Task An_election_marker_table_that_is_not_UNLOGGED_is_refused_with_the_SQL_to_fix_it(string before)
     {
         await CreateStore(AsOwner()).ListAsync(Election, CancellationToken.None);
         await RunAsOwnerAsync($"ALTER TABLE election_marker SET LOGGED; {before}");
@@ -115,11 +115,11 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact, FullTier]
-    public async Task The_timeouts_of_the_role_do_not_end_a_wait_a_term_or_a_waiter_registration()
+    public async Task The_timeouts_of_the_database_role_do_not_end_a_lock_wait_a_term_or_a_waiter_registration()
     {
         await RunAsOwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
-        // The limits are shorter than the time between two renewals, and long enough to open a session on a busy
-        // machine.
+        // The role's timeouts are shorter than the time between two renewals, and long enough to open a session on a
+        // busy machine.
         var leaseDuration = TimeSpan.FromSeconds(8);
         foreach (var limit in (string[])
         [
@@ -284,7 +284,7 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    public async Task An_existing_schema_requires_no_permission_on_the_database()
+    public async Task Electing_in_an_existing_schema_requires_no_permission_on_the_database()
     {
         await RunAsOwnerAsync($"CREATE SCHEMA own AUTHORIZATION {_name}");
         await Acquire(

@@ -23,7 +23,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     [Theory]
     [InlineData("session")]
     [InlineData("transaction")]
-    public async Task Any_pooler_is_refused_unless_it_is_declared(string mode)
+    public async Task A_connection_pooler_in_any_mode_is_refused_unless_BehindSessionPooler_is_set(string mode)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, mode);
         var refused = await GetAcquireErrorAsync(CreateStore(pooler.ConnectionString));
@@ -89,7 +89,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_refused_node_stays_unhealthy_although_its_heartbeats_succeed_and_recovers_in_session_mode()
+    public async Task A_node_behind_a_transaction_pooler_is_unhealthy_despite_heartbeats_until_session_mode_is_set()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "transaction");
         var options = new ElectionOptions { LeaseDuration = TestLeases.Short, NodeTimeout = TestLeases.Short * 1.5 };
@@ -158,7 +158,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task The_lease_is_lost_if_a_different_backend_responds_to_the_heartbeat()
+    public async Task The_lease_is_lost_if_a_different_PostgreSQL_backend_responds_to_the_renewal()
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "session");
         var store = CreateStore(pooler.ConnectionString, true);
@@ -166,7 +166,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         await pooler.ReconfigureAsync("transaction");
         var holder =
             await QueryScalarAsync<int>("SELECT backend_pid FROM election_terms WHERE token = $1", grant.Term.Token);
-        // The next heartbeat returns the backend to the pool, and another client gets it together with the lock.
+        // The next renewal returns the backend to the pool, and another client gets it together with the advisory lock.
         await Until(async () =>
         {
             Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant));

@@ -37,7 +37,7 @@ public sealed class PostgresConformance(PostgresServer server)
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
-            // No candidate has re-created the table since the server was wiped.
+            // No candidate has re-created the waiters table since the server was wiped.
             return 0;
         }
     }

@@ -93,8 +93,8 @@ public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
         Until(async () => await CountWaitingAsync() == count, $"{count} candidate(s) are waiting");
 
     /// <summary>
-    /// Fails unless the preferred node acquired the lease. On a busy machine that node may miss its head start of 100
-    /// ms. Another node may then acquire the lease, but only after that time.
+    /// Fails unless the higher-priority node acquired the lease. On a busy machine that node may miss its head start of
+    /// 100 ms. Another node may then acquire the lease, but only after that time.
     /// </summary>
     protected static void AssertPreferred(string node, Grant grant, long freedAt)
     {

@@ -8,8 +8,8 @@ public abstract class RecoveryFacts : DedicatedServerFacts
     protected static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// Acquires a lease and optionally releases it. If <paramref name="durable"/> is true, the result is then flushed
-    /// to disk.
+    /// Acquires a lease and optionally releases it. If <paramref name="durable"/> is true, the server's changes are
+    /// then flushed to disk.
     /// </summary>
     protected async Task<(PostgresStore Store, Term Term)> LeadAsync(
         TimeSpan leaseDuration, bool released, bool durable = true)

@@ -38,10 +38,10 @@ public sealed class RecoveryTests : RecoveryFacts
     }
 
     [Fact]
-    public Task After_a_promotion_the_next_term_waits_for_the_lease_to_expire() => PromoteAsync(released: false);
+    public Task After_a_standby_promotion_the_next_term_waits_for_lease_expiry() => PromoteAsync(released: false);
 
     [Fact, FullTier]
-    public Task After_a_promotion_the_next_term_waits_even_for_a_released_lease_to_expire() =>
+    public Task After_a_standby_promotion_the_next_term_waits_even_for_a_released_lease_to_expire() =>
         PromoteAsync(released: true);
 
     private async Task PromoteAsync(bool released)

@@ -10,7 +10,7 @@ public sealed class RestartTests : RecoveryFacts
     [InlineData(false, false)]
     [InlineData(false, true, Traits = ["Run", "all"])]
     [InlineData(true, true)]
-    public async Task After_a_restart_only_an_unreleased_term_must_expire_and_after_a_crash_every_term_must(
+    public async Task After_a_server_restart_only_an_unreleased_term_must_expire_and_after_a_crash_every_term_must(
         bool released, bool killed)
     {
         var immediately = released && !killed;

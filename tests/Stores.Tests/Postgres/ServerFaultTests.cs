@@ -44,7 +44,7 @@ public sealed class ServerFaultTests : DedicatedServerFacts
     }
 
     [Fact]
-    public async Task A_standby_is_refused()
+    public async Task Acquiring_a_lease_on_a_standby_server_is_refused()
     {
         // Create the tables first, so that being a standby is the server's only problem.
         await CreateStore().ReleaseAsync((await AcquireAsync(CreateStore(), WaitTimeout)).Term, CancellationToken.None);

@@ -16,8 +16,8 @@ public sealed class SeveralHostsTests : DedicatedServerFacts
     {
         await Acquire(CreateStore(), CreateCandidacy("earlier", s_leaseDuration, election: "earlier"));
         var standby = DisposeAfterTest(await PostgresServer.StandbyOfAsync(Server));
-        // Npgsql's own timeouts are too long to help. The standby comes first, and only the data source knows the
-        // target.
+        // Npgsql's own timeouts are too long to cause the switch of hosts. The standby is listed first, and only the
+        // data source, not the connection string, specifies that the primary is required.
         var hosts = new NpgsqlConnectionStringBuilder(Server.ConnectionString)
         {
             Host = $"127.0.0.1:{standby.Port},127.0.0.1:{Server.Port}",
@@ -70,7 +70,7 @@ public sealed class SeveralHostsTests : DedicatedServerFacts
     }
 
     [Fact]
-    public async Task The_error_names_each_host_and_its_failure()
+    public async Task A_multi_host_connection_error_names_each_host_and_its_failure()
     {
         using var absent = new RefusingPort();
         var hosts = new NpgsqlConnectionStringBuilder(Server.ConnectionString)

@@ -38,7 +38,7 @@ public sealed class TlsTests : DedicatedServerFacts
         request.CertificateExtensions.Add(names.Build());
         var certificate =
             request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
-        // The server writes the file itself, because it must own its key.
+        // The PostgreSQL server writes the certificate and key files itself, because it must own its key file.
         await Server.QueryAsync($"""
             COPY (SELECT string_to_table('{certificate.ExportCertificatePem()}' || chr(10)
                 || '{key.ExportPkcs8PrivateKeyPem()}', chr(10)))

@@ -85,7 +85,8 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server)
         {
             await QueryScalarAsync<long>(
                 "SELECT count(pg_notify('aspire_election', n || $1)) FROM generate_series(1, 200) AS n", flood);
-            // At 1.6 MB a statement, the socket buffers stay full without occupying a core.
+            // At 1.6 MB of notifications per statement, the socket buffers stay full despite this delay, which saves
+            // CPU time.
             await Task.Delay(TimeSpan.FromMilliseconds(100));
         }
 

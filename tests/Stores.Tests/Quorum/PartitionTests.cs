@@ -61,7 +61,7 @@ public sealed class PartitionTests
     }
 
     [Fact, FullTier]
-    public async Task A_peer_with_a_different_key_or_list_logs_why_it_is_refused_and_the_others_keep_a_leader()
+    public async Task A_peer_with_a_different_cluster_key_or_peer_list_logs_its_refusal_and_the_rest_keep_a_leader()
     {
         await using var peers = await PartitionablePeers.StartAsync(3);
         var (leader, _) = await peers.WaitForLeaderAsync(peers.Ids);

@@ -47,7 +47,7 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_release_notifies_the_waiter_in_every_slot_and_also_publishes_on_the_unrouted_channel()
+    public async Task A_release_notifies_the_waiter_in_any_hash_slot_and_also_publishes_on_the_untagged_channel()
     {
         using var one = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
         using var two = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
@@ -78,7 +78,7 @@ public sealed class ClusterTests : IAsyncLifetime
 
     /// <summary>The ACL imitates ElastiCache Serverless, which refuses channels in other hash slots.</summary>
     [Fact, FullTier]
-    public async Task A_handover_with_a_channel_prefix_needs_only_the_channel_in_the_slot_of_the_election()
+    public async Task A_handover_with_a_channel_prefix_needs_only_the_channel_in_the_hash_slot_of_the_election()
     {
         using var admin = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
         foreach (var server in admin.GetServers())

@@ -2,7 +2,9 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Tests Valkey and Garnet. The third tier runs the whole conformance suite on both.</summary>
+/// <summary>
+/// Tests Valkey and Garnet. The full test tier also runs the whole conformance suite on both servers.
+/// </summary>
 public sealed class CompatibleServerTests : RespServerTests
 {
     [Fact]

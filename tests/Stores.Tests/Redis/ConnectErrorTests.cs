@@ -5,8 +5,8 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>
-/// Errors of a client that cannot be created, whether the library creates it from a connection string or the
-/// application registers it.
+/// Tests the errors for a Redis client that cannot be created, whether the library creates it from a connection string
+/// or the application registers it.
 /// </summary>
 public sealed class ConnectErrorTests(RedisServer server) : RedisTests(server)
 {
@@ -66,7 +66,7 @@ public sealed class ConnectErrorTests(RedisServer server) : RedisTests(server)
             named ? client.Connect() : DisposeAfterTest(ConnectionMultiplexer.Connect(connectionString));
         await using var store = new LazyRedisStore(Connect, connection => new RedisStore(connection), 0);
         var message = "";
-        // On a busy machine the client can time out before it learns the reason.
+        // On a busy machine the client can time out before it learns why the connection failed.
         await Wait.UntilAsync(
             async () =>
             {

@@ -4,7 +4,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Connections of the application's client that stay open and deliver nothing.</summary>
+/// <summary>Tests connections of the application's Redis client that stay open but deliver no data.</summary>
 public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(2);
@@ -12,7 +12,7 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
     [Theory]
     [InlineData("", 1000, 5000)]
     [InlineData(",asyncTimeout=7000", 7000, 7000)]
-    public async Task Only_a_default_timeout_is_lowered_and_only_while_the_server_is_unresponsive(
+    public async Task Only_a_default_client_timeout_is_lowered_and_only_while_the_server_is_unresponsive(
         string setting, int unresponsive, int afterwards)
     {
         var proxy = DisposeAfterTest(new TcpProxy(Server.Port));
@@ -31,9 +31,11 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
         Assert.Equal(afterwards, options.AsyncTimeout);
     }
 
-    /// <summary>With the default timeout, the client replaces each of its two connections after 20 s.</summary>
+    /// <summary>
+    /// With its default timeout, the Redis client replaces each of its two dead connections after 20 s.
+    /// </summary>
     [Fact, FullTier]
-    public async Task A_node_leads_again_long_before_the_default_timeout_replaces_its_connections()
+    public async Task A_node_with_dead_connections_leads_again_long_before_the_default_client_timeout_would_allow()
     {
         var proxy = DisposeAfterTest(new TcpProxy(Server.Port));
         var store = await StoreAsync($"127.0.0.1:{proxy.Port},password={Server.Password}");

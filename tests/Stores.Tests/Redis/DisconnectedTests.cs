@@ -15,8 +15,8 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     private static readonly TimeSpan s_leaseDuration = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Process exit detection is off, as on another machine. The lease outlasts the timeout, so only the closed
-    /// connection explains the failover.
+    /// Process exit detection is off, as if the leader ran on another machine. The lease outlasts the test's timeout,
+    /// so only the leader's closed connection explains the failover.
     /// </summary>
     [Fact]
     public async Task A_killed_leader_is_replaced_long_before_its_lease_expires()
@@ -66,7 +66,8 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         var next = await two.UntilLeadingAsync().WaitAsync(WaitTimeout);
         await Until(() => held.EndedBecause == LossReason.Lost, "the disconnected leader steps down");
         Assert.True(next.Token > held.Token);
-        // With this option the order holds only if the leader notices its closed connection within about 50 ms.
+        // With failover on disconnect, the old term ends before the new one begins only if the leader notices its
+        // closed connection within about 50 ms.
         if (TimingBounds.Enforced)
             Assert.True(held.EndedAt < next.Since, "The next term began before the disconnected leader stepped down.");
     }
@@ -90,9 +91,9 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task A_leader_that_was_never_seen_connected_is_not_replaced_early()
+    public async Task A_leader_that_no_waiter_ever_saw_connected_is_not_replaced_before_its_lease_expires()
     {
-        // The leader behaves like one that runs an earlier version or has the option disabled.
+        // The leader behaves like one that runs an earlier version or has FailoverOnDisconnect disabled.
         var leader = await ConnectAsync();
         await Acquire(Store(leader), CreateCandidacy("node-1", failoverOnDisconnect: false));
         var waiting = Campaign(await StoreAsync(), CreateCandidacy("node-2", failoverOnDisconnect: true));
@@ -120,7 +121,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task If_the_first_waiter_dies_the_second_takes_over_polling_after_the_next_renewal()
+    public async Task If_the_first_waiter_dies_the_second_polls_the_leaders_connection_after_the_next_renewal()
     {
         var store = await StoreAsync();
         var held = await Acquire(store, CreateCandidacy("node-1", failoverOnDisconnect: true));
@@ -169,7 +170,8 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
             await Admin.TextAsync("CLIENT", "LIST", "TYPE", "pubsub"), "id=([0-9]+) .* name= ").Groups[1].Value);
 
     /// <summary>
-    /// Both workers use the same lease duration, because a follower waits out the longest term that it has seen.
+    /// Starts two workers with the same lease duration, because a follower waits out the longest lease that it has
+    /// seen.
     /// </summary>
     private async Task<(long Token, int Worker)> StartLeaderAndFollowerAsync(
         WorkerProcesses workers, TimeSpan leaseDuration)

@@ -32,7 +32,9 @@ public sealed class ErrorMessageTests(RedisServer server) : RedisTests(server)
         await AssertErrorAsync($"127.0.0.1:{closedPort.Port}{RetryingOptions}", "not reachable", closedPort.Port);
     }
 
-    /// <summary>Newer clients queue requests until they reconnect, so requests time out instead of failing.</summary>
+    /// <summary>
+    /// Newer StackExchange.Redis versions queue requests until they reconnect, so requests time out instead of failing.
+    /// </summary>
     [Fact]
     public async Task A_request_that_times_out_without_a_connection_reports_why_the_client_cannot_connect()
     {
@@ -139,8 +141,8 @@ public sealed class ErrorMessageTests(RedisServer server) : RedisTests(server)
     }
 
     /// <summary>
-    /// Retries until the error contains the reason. The client reports a rejected connection before its reason, so an
-    /// error in between can only describe the server as unreachable.
+    /// Retries an acquisition until its error message contains the expected reason. The Redis client reports a rejected
+    /// connection before it knows why, so an earlier error can only describe the server as unreachable.
     /// </summary>
     private async Task AssertErrorAsync(string connectionString, string reason, int? port = null)
     {

@@ -26,8 +26,8 @@ public sealed class HandoverTests(RedisServer server) : RedisTests(server)
         await FlushRequestsAsync(stores);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
         await UntilWaiting(49);
-        // The release, the acquisition and the three requests of FlushRequestsAsync. Waiters that are notified late
-        // send more.
+        // The expected requests are the release, the acquisition and the three of FlushRequestsAsync. Waiters that are
+        // notified late send more.
         if (TimingBounds.Enforced)
             Assert.Equal(2 + 3, await ScriptRequestsAsync());
     }

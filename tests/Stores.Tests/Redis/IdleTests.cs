@@ -46,7 +46,7 @@ public sealed class IdleTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Without_notifications_a_waiter_retries_only_when_the_known_expiry_passes()
+    public async Task Without_notifications_a_waiter_retries_only_when_the_last_known_lease_expiry_passes()
     {
         var leaseDuration = TimeSpan.FromSeconds(1);
         var store = await WarmStoreAsync();

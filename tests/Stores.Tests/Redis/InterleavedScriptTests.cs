@@ -5,7 +5,9 @@ namespace AspireElection.Stores.Tests.Redis;
 
 public sealed class InterleavedScriptTests(RedisServer server) : RedisTests(server)
 {
-    /// <summary>Lets a rival acquire the lease between the script's read and its write.</summary>
+    /// <summary>
+    /// A Lua prefix that lets a rival candidate acquire the lease between the acquire script's read and its write.
+    /// </summary>
     private const string Rival = """
         local server = redis
         local redis = {pcall = server.pcall, call = function(command, ...)

@@ -11,7 +11,7 @@ namespace AspireElection.Stores.Tests.Redis;
 public sealed class KeyPrefixTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task Stores_with_different_prefixes_elect_separate_leaders_and_write_only_prefixed_keys()
+    public async Task Stores_with_different_key_prefixes_elect_separate_leaders_and_write_only_prefixed_keys()
     {
         using var client = await ConnectionMultiplexer.ConnectAsync($"{Server.ConnectionString},allowAdmin=true");
         await using var shop = new RedisStore(client, BootClock.Instance) { KeyPrefix = "shop:" };
@@ -23,7 +23,7 @@ public sealed class KeyPrefixTests(RedisServer server) : RedisTests(server)
         await shop.WriteAsync(held.Term, "key", "value", TestCancellation);
         Assert.Empty(await bank.ListAsync(Election, TestCancellation));
 
-        // The waiter is notified on a channel with the same prefix.
+        // The waiter is notified on a pub/sub channel that also has the store's key prefix.
         var waiting = shop.AcquireAsync(CreateCandidacy("c"), TestCancellation).AsTask();
         await Wait.UntilAsync(
             async () => await client.GetDatabase().SortedSetLengthAsync($"shop:election:{{{Election}}}:line") == 1,

@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A leader whose server is slow or closes its connection.</summary>
+/// <summary>Tests a leader whose Redis server is slow or closes its connection.</summary>
 public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task A_grant_that_the_server_delays_is_anchored_at_the_time_of_the_request()
+    public async Task If_the_server_delays_an_acquisition_the_trust_window_starts_when_the_request_was_sent()
     {
         var (dedicated, admin) = await StartDedicatedServerAsync();
         var store = await WarmStoreAsync(dedicated.ConnectionString);

@@ -3,11 +3,11 @@ using AspireElection.Timing;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A server that loses data, drops connections, stalls or runs out of memory.</summary>
+/// <summary>Tests a Redis server that loses data, drops connections, stalls or runs out of memory.</summary>
 public sealed class LossTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task After_data_loss_a_reservation_does_not_shorten_the_wait_for_an_earlier_term()
+    public async Task After_data_loss_a_waiter_with_a_reserved_lease_still_waits_for_the_earlier_term_to_expire()
     {
         var leaseDuration = TestLeases.ForDirectCalls;
         var before = await Acquire(await StoreAsync(), CreateCandidacy("node-1", leaseDuration));
@@ -28,7 +28,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_known_term_is_not_waited_for_if_a_later_term_was_released()
+    public async Task A_candidate_does_not_wait_for_an_observed_term_to_expire_if_a_later_term_was_released()
     {
         var store = await StoreAsync();
         var older = await Acquire(store, CreateCandidacy("node-1"));
@@ -44,7 +44,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     [Theory]
     [InlineData("term")]
     [InlineData("fence")]
-    public async Task Tokens_keep_increasing_after_one_of_their_two_keys_is_evicted(string evicted)
+    public async Task Fencing_tokens_keep_increasing_after_the_term_key_or_the_fence_key_is_evicted(string evicted)
     {
         var store = await StoreAsync();
         var informed = CreateCandidacy("node-1");
@@ -57,7 +57,7 @@ public sealed class LossTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task A_grant_that_arrives_after_its_campaign_was_canceled_is_released()
+    public async Task A_lease_that_is_granted_after_its_campaign_was_canceled_is_released()
     {
         var (dedicated, admin) = await StartDedicatedServerAsync();
         var store = await WarmStoreAsync(dedicated.ConnectionString);

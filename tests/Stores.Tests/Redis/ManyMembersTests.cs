@@ -5,7 +5,8 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>
-/// With many members, a heartbeat returns the ones that affect decisions, and periodically all of them.
+/// In an election with many members, a heartbeat transfers the members that affect election decisions, and only
+/// periodically the full list.
 /// </summary>
 public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
 {
@@ -40,7 +41,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
         await Admin.ExecuteAsync("CLIENT", "UNPAUSE");
         var lastHeartbeat = (await Task.WhenAll(heartbeats)).Max(members => members[0].LastHeartbeat);
         Assert.Equal(RenewAnswer.Renewed, await renewal);
-        // Both times come from the server's clock.
+        // The renewal time and the last heartbeat time both come from the server's clock.
         var renewed = DateTimeOffset.FromUnixTimeMilliseconds(
             (long)await Admin.ExecuteAsync("PEXPIRETIME", Key("seat"))) - TimeSpan.FromMinutes(1);
         Assert.True(
@@ -81,7 +82,7 @@ public sealed class ManyMembersTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Low_ranked_members_that_join_or_leave_are_reported_within_one_refresh_cycle()
+    public async Task Low_ranked_members_that_join_or_leave_are_reported_by_the_next_full_member_list_refresh()
     {
         await JoinAsync(MemberCount);
         var store = await StoreAsync();

@@ -4,7 +4,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>Notifications with a channel prefix, and on a server that refuses them.</summary>
+/// <summary>
+/// Tests pub/sub notifications with a channel prefix, and on a Redis server that refuses to publish them.
+/// </summary>
 public sealed class NotificationTests(RedisServer server) : RedisTests(server)
 {
     [Theory]

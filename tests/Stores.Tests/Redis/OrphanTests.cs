@@ -6,13 +6,13 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>
-/// An orphaned term, whose grant never reached its candidate, is reclaimed with a new token, and only by the same
-/// incarnation.
+/// An orphaned term, which was granted but whose response never reached the candidate, is reclaimed with a new fencing
+/// token, and only by the same incarnation.
 /// </summary>
 public sealed class OrphanTests(RedisServer server) : RedisTests(server)
 {
     [Fact]
-    public async Task A_request_that_the_server_runs_after_its_deadline_acquires_nothing()
+    public async Task An_acquire_request_that_the_server_runs_after_its_deadline_acquires_no_lease()
     {
         var (store, leaseDuration) = (await WarmStoreAsync(), TestLeases.ForDirectCalls);
         var held = await Acquire(store, CreateCandidacy("leader", leaseDuration));
@@ -54,8 +54,8 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     {
         var (dedicated, admin) = await StartDedicatedServerAsync();
         await WarmStoreAsync(dedicated.ConnectionString);
-        // Use a new store, which does not know the server's clock yet. Otherwise the server would reject the late
-        // request.
+        // Use a new store, which does not know the server's clock yet. Otherwise the server would reject the delayed
+        // acquire request as past its deadline.
         var store = await StoreAsync(dedicated.ConnectionString);
         var candidacy = CreateCandidacy("node-1", TestLeases.ForDirectCalls);
         await admin.ExecuteAsync("CLIENT", "PAUSE", 60_000, "WRITE");
@@ -63,24 +63,27 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
         var again = Campaign(store, candidacy);
         await admin.ExecuteAsync("CLIENT", "UNPAUSE");
         var grant = await again.WaitAsync(WaitTimeout);
-        // The late response is handled before these renewals complete.
+        // The late response to the abandoned acquire request is handled before these renewals complete.
         for (var renewal = 0; renewal < 3; renewal++)
             Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, LongLease, TestCancellation));
         Assert.Equal($"{grant.Term.Token}:{candidacy.Id}", (string?)await admin.StringGetAsync(Key("seat")));
         await store.ReleaseAsync(grant.Term, TestCancellation);
     }
 
-    /// <summary>The late response races with the new attempt, so repetition covers more orders.</summary>
+    /// <summary>
+    /// The late response to an abandoned acquisition races with the next attempt, so repetition covers more
+    /// interleavings.
+    /// </summary>
     [Fact]
     [FullTier]
-    public async Task A_late_grant_is_harmless_in_repeated_runs()
+    public async Task A_late_lease_grant_for_an_abandoned_attempt_is_harmless_in_repeated_runs()
     {
         for (var attempt = 0; attempt < 4; attempt++)
             await A_late_grant_of_an_abandoned_attempt_neither_leads_nor_ends_the_reclaimed_term();
     }
 
     [Fact]
-    public async Task A_delayed_copy_of_a_reclaim_request_does_not_replace_the_newer_term()
+    public async Task A_delayed_copy_of_a_request_to_reclaim_an_orphaned_term_does_not_replace_the_newer_term()
     {
         var store = await StoreAsync();
         var candidacy = CreateCandidacy("node-1");
@@ -99,7 +102,7 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Tokens_above_2_to_the_46_are_stored_and_published_with_all_digits()
+    public async Task Fencing_tokens_above_2_to_the_46_are_stored_and_published_with_all_digits()
     {
         var store = await StoreAsync();
         var informed = CreateCandidacy("node-1");

@@ -5,7 +5,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>A Redis user that has only the permissions that the error message recommends.</summary>
+/// <summary>
+/// Tests a Redis user that has only the ACL permissions that the store's permission error recommends.
+/// </summary>
 public sealed class PermissionTests(RedisServer server) : RedisTests(server)
 {
     private const string Secret = "a-secret-of-the-user";

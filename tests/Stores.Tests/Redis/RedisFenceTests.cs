@@ -41,7 +41,7 @@ public sealed class RedisFenceTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Several_values_are_written_together_or_not_at_all()
+    public async Task A_fenced_write_of_several_values_writes_all_of_them_or_none()
     {
         var older = new Term(Election, new CandidateId("node-1", "one"), 1);
         var newer = new Term(Election, new CandidateId("node-2", "two"), 2);

@@ -87,14 +87,15 @@ public abstract class RedisTests(RedisServer server) : StoreTestBase, IClassFixt
     protected Task ResetCommandStatsAsync() => Admin.ExecuteAsync("CONFIG", "RESETSTAT");
 
     /// <summary>
-    /// Whether a test can rely on the reservation of a release that began at <paramref name="releasedAt"/>. A busy
-    /// machine may miss it.
+    /// Whether a test can assume that a lease whose release began at <paramref name="releasedAt"/> is still reserved
+    /// for the next candidate. On a busy machine the reservation may have expired.
     /// </summary>
     protected static bool ReservationHolds(long releasedAt) =>
         TimingBounds.Enforced || Clock.GetElapsedTime(releasedAt) < ReservationDuration * 0.9;
 
     /// <summary>
-    /// Asserts that a grant came at least the given duration after a timestamp, allowing for the server's rounding.
+    /// Asserts that a lease was granted at least the given duration after a timestamp, allowing for the server's
+    /// rounding.
     /// </summary>
     protected static void AssertWaited(Grant grant, long since, TimeSpan duration) => Assert.True(
         grant.AnchoredAt >= since + (duration - TimeSpan.FromMilliseconds(2)).ToTicksOf(Clock),

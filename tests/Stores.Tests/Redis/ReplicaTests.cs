@@ -7,7 +7,9 @@ using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.Redis;
 
-/// <summary>The guarantees when a replica is promoted, with and without confirmation by replicas.</summary>
+/// <summary>
+/// Tests the guarantees when a Redis replica is promoted, with and without replicas confirming each lease write.
+/// </summary>
 public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
 {
     private static readonly TimeSpan LeaseDuration = TestLeases.ForDirectCalls;
@@ -43,7 +45,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         AcquireWhenAvailable(store, () => candidacy);
 
     [Fact]
-    public async Task With_confirmation_a_promoted_replica_grants_no_lease_before_a_confirmed_term_expires()
+    public async Task With_replica_confirmation_a_promoted_replica_grants_no_lease_before_a_confirmed_term_expires()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         var first = await AcquireConfirmed(one, CreateCandidacy("node-1", LeaseDuration));
@@ -58,7 +60,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_a_term_that_no_replica_has_is_not_granted_and_is_released()
+    public async Task With_replica_confirmation_a_term_that_no_replica_has_is_not_granted_and_is_released()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         await DisconnectReplicaAsync();
@@ -74,7 +76,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_a_renewal_that_no_replica_has_throws_store_unavailable()
+    public async Task With_replica_confirmation_a_renewal_that_no_replica_has_throws_store_unavailable()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         var grant = await AcquireConfirmed(one, CreateCandidacy("node-1"));
@@ -87,7 +89,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_every_connected_replica_must_confirm_even_beyond_the_configured_number()
+    public async Task Every_connected_replica_must_confirm_a_renewal_even_beyond_the_configured_number()
     {
         var (second, admin) = await StartDedicatedServerAsync();
         await AttachReplicaAsync(admin);
@@ -107,7 +109,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_a_renewal_that_the_promoted_server_never_saw_is_not_confirmed_by_its_replicas()
+    public async Task A_renewal_that_the_promoted_server_never_saw_is_not_confirmed_by_its_replicas()
     {
         var one = await StoreAsync(confirmByReplicas: 1);
         await AcquireConfirmed(one, CreateCandidacy("node-1"));
@@ -115,7 +117,8 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
         var confirmation = new ReplicaConfirmation(
             new RedisCalls(await ConnectAsync(AddressOf(_proxy.Port)), BootClock.Instance), BootClock.Instance, 0);
         await PromoteAsync();
-        // The old server acknowledged the renewal, but the confirmation is sent to the promoted one.
+        // The old primary acknowledged the renewal, but the request for replica confirmation is sent to the promoted
+        // server.
         var replicationId = ReplicationState.Parse(primary).ReplicationId;
         await Until(async () => await IsReachableAsync(confirmation), "the client found the promoted server");
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
@@ -124,7 +127,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task With_confirmation_renewals_of_many_elections_share_one_wait()
+    public async Task With_replica_confirmation_renewals_of_many_elections_share_one_WAIT_command()
     {
         // As in a host, there is one client and a store for each election.
         var connection = await ConnectAsync(AddressOf(_proxy.Port));
@@ -143,7 +146,7 @@ public sealed class ReplicaTests(RedisServer server) : RedisTests(server)
     }
 
     [Fact]
-    public async Task Without_confirmation_a_term_that_the_promoted_replica_never_saw_is_lost_and_fenced_off()
+    public async Task Without_replica_confirmation_a_term_the_promoted_replica_never_saw_is_lost_and_fenced_off()
     {
         var renewRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var one = await WarmStoreAsync(AddressOf(_proxy.Port));

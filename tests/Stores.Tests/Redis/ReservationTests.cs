@@ -9,8 +9,8 @@ namespace AspireElection.Stores.Tests.Redis;
 public sealed class ReservationTests(RedisServer server) : RedisTests(server)
 {
     /// <summary>
-    /// Half of the fifty waiters. Time slots are milliseconds apart, so a busy machine causes a few extra attempts,
-    /// whereas a stampede causes fifty.
+    /// The request count that indicates a stampede: half of the fifty waiters. The waiters' attempts are scheduled
+    /// milliseconds apart, so a busy machine causes a few extra attempts, whereas a stampede causes fifty.
     /// </summary>
     private const int StampedeThreshold = 25;
 
@@ -32,13 +32,14 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         Assert.True(
             Clock.GetElapsedTime(releasedAt) >= ReservationDuration - TimeSpan.FromMilliseconds(2),
             "The lease was acquired during the reservation.");
-        // A busy server may run a request after the reservation although it was sent, and so anchored, during it.
+        // A busy server may run an acquire request after the reservation expires although the request was sent, and its
+        // trust window started, during the reservation.
         if (TimingBounds.Enforced)
             AssertWaited(better, releasedAt, ReservationDuration);
     }
 
     [Fact]
-    public async Task An_unused_reservation_passes_to_another_waiter_when_it_expires()
+    public async Task A_lease_reserved_for_a_waiter_that_never_acquires_it_passes_to_another_waiter()
     {
         var leading = await WarmStoreAsync();
         var held = await Acquire(leading, CreateCandidacy("leader"));
@@ -57,7 +58,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         AssertWaited(next, releasedAt, ReservationDuration);
         await FlushRequestsAsync(stores);
         // No waiter polls. The requests are the release, the acquisition, and a few attempts by waiters that were not
-        // notified of the acquisition before their time slot.
+        // notified of the acquisition before their scheduled attempt.
         if (TimingBounds.Enforced)
             Assert.InRange(await ScriptRequestsAsync() - stores.Length, 2, StampedeThreshold);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));

@@ -18,7 +18,7 @@ public sealed class SentinelTests : RespServerTests
 
         await redis.FailOverAsync();
 
-        // Only a renewal on the new primary replaces this expiry.
+        // Remove the lease's expiry, which only a renewal on the new primary can set again.
         await redis.Primary.SendAsync($"PERSIST {keyPrefix}{Key("seat")}");
         await Until(async () => await TryRenewAsync(store, term) == RenewAnswer.Renewed, "the leader renews");
         Assert.DoesNotContain("-", await redis.Primary.SendAsync($"PTTL {keyPrefix}{Key("seat")}"));
@@ -56,7 +56,8 @@ public sealed class SentinelTests : RespServerTests
         await redis.StartFailoverAsync();
         await redis.Sentinels[^1].UntilRespondsAsync($"SENTINEL MASTER {SentinelDeployment.Service}", "wait_promotion");
 
-        // A Sentinel that responds late on a busy machine is left out of one round.
+        // A Sentinel that responds late on a busy machine is ignored for that renewal, so one renewal may still
+        // succeed.
         await Until(async () => await TryRenewAsync(store, term) is null, "a renewal is not confirmed");
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
             () => Acquire(store, CreateCandidacy("node-1", election: "another")));

@@ -40,9 +40,9 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
             .Where(method => method.IsDefined(typeof(FactAttribute)) && !method.IsDefined(typeof(FullTierAttribute)))
             .Select(method => method.Name);
         Assert.Empty(expected.Except(results["Pass"]).Except(results["Skip"]));
-        // A few cases do not apply to the file store or to Wine.
+        // A few conformance tests are skipped because they do not apply to the file store or to Wine.
         Assert.True(results["Skip"].Count() * 10 < results["Pass"].Count(), runner.Output);
-        // This test is skipped on every other runtime.
+        // The rename request test runs only on the Windows runtime, so it must pass here.
         Assert.Contains(nameof(SharedFileTests.Windows_accepts_the_layout_of_the_rename_request), results["Pass"]);
     }
 
@@ -63,7 +63,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
             () => JobRuns().Count(run => run.Node != leader && run.Token > token) >= 2,
             "another node runs the job twice");
 
-        // Two leaders would share a token, or run the job alternately under different tokens.
+        // Two leaders would share a fencing token, or run the job alternately under different tokens.
         var runs = JobRuns();
         Assert.All(runs.GroupBy(run => run.Token), term => Assert.Single(term.DistinctBy(run => run.Node)));
         Assert.Equal(runs.Select(run => run.Token).Order(), runs.Select(run => run.Token));
@@ -114,7 +114,8 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     private static partial Regex CodeBlock();
 
     /// <summary>
-    /// The sample starts without a response from its database, so a plain listener can replace PostgreSQL.
+    /// Starts the NightlyJob sample. It needs no response from its database to start, so a plain TCP listener can
+    /// replace PostgreSQL.
     /// </summary>
     private WindowsProcess StartNightlyJob(TcpListener database, (string, string) variable)
     {
@@ -123,7 +124,9 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         return wine.Start(Command.AssemblyPath("NightlyJob"), [], ("ConnectionStrings__shop", connection), variable);
     }
 
-    /// <summary>Builds against the existing assemblies, so the checkout's build output stays untouched.</summary>
+    /// <summary>
+    /// Builds the README example against the existing assemblies, so the checkout's build output stays untouched.
+    /// </summary>
     private async Task<string> BuildReadmeProgramAsync()
     {
         var directory = Directory.CreateDirectory(Path.Combine(wine.Scratch, "readme")).FullName;

@@ -72,8 +72,8 @@ public sealed class Wine : IAsyncDisposable
             .ToList())
             info.Environment.Remove(name);
         info.Environment["DOTNET_ROOT"] = WindowsPath(s_runtime);
-        // Under Wine 8 the runtime crashes when it finalizes a dynamic method. With an allocation budget of 1 GB, no
-        // test process gets that far.
+        // Under Wine 8 the runtime crashes when it finalizes a dynamic method. With a generation 0 budget of 1 GB, no
+        // test process allocates enough to trigger a garbage collection.
         info.Environment["DOTNET_GCgen0size"] = "40000000";
         info.Environment["DOTNET_gcConcurrent"] = "0";
         foreach (var (name, value) in variables)
@@ -102,7 +102,8 @@ public sealed class Wine : IAsyncDisposable
     private async Task StartSessionAsync()
     {
         Directory.CreateDirectory(s_cache);
-        // Concurrent test runs share the prefix and would stop each other's server, so they take turns.
+        // Concurrent test runs share the Wine prefix and would stop each other's Wine server, so a file lock serializes
+        // them.
         _session =
             Process.Start(StartInfo("flock", ["--close", Path.Combine(s_cache, "lock"), "sh", "-c", SessionScript]))!;
         var line = await _session.StandardOutput.ReadLineAsync().WaitAsync(s_timeout);
@@ -157,13 +158,13 @@ public sealed class Wine : IAsyncDisposable
         foreach (var entry in entries)
             File.CreateSymbolicLink(Path.Combine(directory, Path.GetFileName(entry)), entry);
 
-        // Wine 8 crashes when an exception unwinds through the runtime's native reflection frames. Emitted invocations
-        // have none.
+        // Wine 8 crashes when an exception unwinds through the runtime's native reflection frames. Reflection calls
+        // through emitted IL have no such frames.
         var configurationFile = Path.Combine(directory, $"{name}.runtimeconfig.json");
         var configuration = JsonNode.Parse(File.ReadAllText(configurationFile))!;
         (configuration["runtimeOptions"]!["configProperties"] ??= new JsonObject())[
             "Switch.System.Reflection.ForceEmitInvoke"] = true;
-        // Writing through the link would change the build output.
+        // The runtime configuration file is a symbolic link, and writing through it would change the build output.
         File.Delete(configurationFile);
         File.WriteAllText(configurationFile, configuration.ToJsonString());
 

@@ -10,11 +10,11 @@ namespace AspireElection.Workers;
 internal static class EarlierRelease
 {
     /// <summary>
-    /// The commit that defines format version 1 of Redis, PostgreSQL, etcd, files and quorum folders.
+    /// The commit that defines version 1 of the storage format for Redis, PostgreSQL, etcd, files and quorum folders.
     /// </summary>
     public const string First = "15aed2f";
 
-    /// <summary>The commit that defines format version 1 of Kubernetes Leases.</summary>
+    /// <summary>The commit that defines version 1 of the storage format for Kubernetes Leases.</summary>
     public const string Latest = "c346382";
 
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> s_builds = new();

@@ -44,7 +44,8 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
                 Assert.Equal(
                     (TermOf(first), true, true), (r.Term, r.Created <= r.LastHeartbeat, r.LastHeartbeat <= r.Updated)));
 
-        // A killed node cannot update its record, so its successor and the removal of stale members have to.
+        // A killed node cannot update its row in node_records, so its successor and the job that removes stale members
+        // must.
         Process.GetProcessById(first.Id).Kill();
         await UntilAsync("the successor updates both records", r =>
             r.Exists(n => n is { Id: "n1", Status: "leader" } && n.Term == TermOf(second)) &&
@@ -103,7 +104,7 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         return records;
     }
 
-    /// <summary>Polls the table, asserts that it never shows two leaders, and returns the number of reads.</summary>
+    /// <summary>Polls node_records, asserts that it never shows two leaders, and returns the number of reads.</summary>
     private async Task<int> WatchAsync(CancellationToken stopWatching)
     {
         var reads = 0;

@@ -54,7 +54,7 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
         await WaitForAgreedLeaderAsync(first);
         runs = await WaitForMoreRunsAsync(runs);
 
-        // Killing that worker fails leadership back over to the outgoing version.
+        // Killing the incoming version's only worker causes a failover back to the outgoing version.
         await KillAsync(first);
         leader = await WaitForAgreedLeaderAsync();
         runs = await WaitForMoreRunsAsync(runs);

@@ -47,7 +47,8 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
 
         await ResignAsync(workers[first.Node], election);
         var second = (await WaitForTransitionsAsync(store, election, 2))[1];
-        // The reason is written concurrently with the drain, so an instant drain can complete first.
+        // The resignation reason is written concurrently with the drain, so after an instant drain the transition may
+        // be recorded as a plain release.
         Assert.Contains(second.Reason, (string[])["resigned", "released"]);
         Assert.Equal((first.Term, first.Node), (second.PreviousTerm, second.PreviousNode));
         AssertPlausible(second, "grant", "first job");

@@ -64,7 +64,8 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
         await StopAsync(update);
         await UntilWorkingAsync("rollback");
 
-        // Each leader ran one instance of the service, and no instance wrote a row after its successor's first row.
+        // Each leader ran one instance of the leader-only service, and no instance wrote a row after its successor's
+        // first row.
         Assert.Equal("first update rollback", await QueryAsync("""
             SELECT string_agg(node, ' ' ORDER BY id) FROM (SELECT *, lag(instance) OVER (ORDER BY id) AS previous
                 FROM work) AS w WHERE instance IS DISTINCT FROM previous
@@ -87,7 +88,7 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
     {
         var process = Start(build, node);
         await UntilPrintedAsync(process, "ready after");
-        // Only a started host campaigns with its work and handles SIGTERM.
+        // Only a started host campaigns to run its leader-only service and handles SIGTERM.
         await UntilPrintedAsync(process, "Application started");
         return process;
     }

@@ -23,7 +23,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task A_file_with_explicit_transactions_is_applied_atomically_and_only_once()
+    public async Task A_migration_file_with_explicit_transactions_is_applied_atomically_and_only_once()
     {
         const string Raise =
             "START TRANSACTION; UPDATE prices SET cents = cents + 10; COMMIT; START TRANSACTION; " +
@@ -39,7 +39,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task A_dump_is_applied_with_its_data_and_its_settings_do_not_reach_the_next_file()
+    public async Task A_pg_dump_file_is_applied_with_its_data_and_its_settings_do_not_reach_the_next_migration()
     {
         const string Dump = """
             \restrict key
@@ -65,7 +65,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task A_refused_file_is_named_before_any_file_is_applied()
+    public async Task An_invalid_migration_file_is_reported_by_name_before_any_file_is_applied()
     {
         var error = await FailAsync(Prices, "CREATE INDEX CONCURRENTLY by_cents ON prices (cents)");
 
@@ -75,7 +75,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task A_file_outside_a_transaction_continues_after_its_completed_steps_and_replaces_an_invalid_index()
+    public async Task A_retried_no_transaction_migration_skips_completed_statements_and_replaces_an_invalid_index()
     {
         const string Index = $"""
             {SqlScript.Marker}
@@ -94,7 +94,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task The_marker_can_be_added_to_a_file_that_was_already_applied()
+    public async Task The_no_transaction_marker_can_be_added_to_a_migration_file_that_was_already_applied()
     {
         await MigrateAsync(Prices);
 
@@ -104,7 +104,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     [Theory]
     [InlineData("1.sql", "1.sql is the name of two different migrations")]
     [InlineData("2.sql", "2.sql: line 1")]
-    public async Task A_refused_file_of_a_later_step_keeps_the_first_step_from_being_applied(string name, string error)
+    public async Task No_migration_step_is_applied_if_a_later_step_has_an_invalid_file(string name, string error)
     {
         await postgres.QueryAsync($"CREATE DATABASE {_database}");
         await using var replica = new Replica("node", _store, election =>
@@ -131,7 +131,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task With_nothing_pending_a_replica_does_not_need_the_migration_lease()
+    public async Task With_no_pending_migrations_a_replica_does_not_need_the_migration_lease()
     {
         await MigrateAsync(Prices);
         await using var otherBuild =
@@ -158,7 +158,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task A_file_that_a_leader_of_an_earlier_release_is_applying_takes_effect_once()
+    public async Task A_migration_file_that_a_leader_of_an_earlier_release_is_applying_takes_effect_once()
     {
         const string Raise = "UPDATE prices SET cents = cents + 10";
         await MigrateAsync(Prices);
@@ -185,7 +185,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task The_next_holder_of_the_lease_ends_the_statement_of_a_frozen_predecessor()
+    public async Task The_next_holder_of_the_migration_lease_terminates_the_statement_of_a_frozen_predecessor()
     {
         await MigrateAsync(Prices);
         await using var source = NpgsqlDataSource.Create(ConnectionString);
@@ -205,7 +205,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
     }
 
     [Fact]
-    public async Task A_file_outside_a_transaction_is_refused_behind_a_transaction_pooler()
+    public async Task A_no_transaction_migration_file_is_refused_behind_a_transaction_pooler()
     {
         await MigrateAsync(Prices);
         await using var pooler = await PgBouncer.StartAsync(postgres, "transaction");

@@ -164,7 +164,7 @@ public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper 
         }
         catch (PostgresException exception) when (exception.SqlState == PostgresErrorCodes.UndefinedTable)
         {
-            // The table does not exist until the first candidate creates it.
+            // The waiters table does not exist until the first candidate creates it.
             return 0;
         }
     }

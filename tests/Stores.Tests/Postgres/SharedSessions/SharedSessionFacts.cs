@@ -6,7 +6,8 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
 
 /// <summary>
-/// Base class for tests of shared sessions, with helpers for running many elections and inspecting their locks.
+/// Base class for tests of PostgreSQL sessions that several elections share, with helpers for running many elections
+/// and inspecting their locks.
 /// </summary>
 public abstract class SharedSessionFacts(PostgresServer server) : PostgresFacts(server)
 {
@@ -16,7 +17,8 @@ public abstract class SharedSessionFacts(PostgresServer server) : PostgresFacts(
     protected ConcurrentDictionary<string, long> RenewRequests { get; } = new();
 
     /// <summary>
-    /// Creates a proxy. If all connections of a store go through it, it simulates that store's process to the server.
+    /// Creates a TCP proxy. If all connections of a store go through it, a proxy fault looks to the server like a fault
+    /// of that store's process.
     /// </summary>
     internal TcpProxy CreateProxy() => DisposeAfterTest(new TcpProxy(Server.Port));
 

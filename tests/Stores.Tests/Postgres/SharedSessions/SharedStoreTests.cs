@@ -8,7 +8,8 @@ using Npgsql;
 namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
 
 /// <summary>
-/// Tests how shared sessions handle a lost term or an unavailable server, and how the elections of a host share them.
+/// Tests how PostgreSQL sessions that several elections share handle a lost term or an unavailable server, and that the
+/// elections of a host share one store.
 /// </summary>
 [Collection(SharedSessionsPostgres.Name)]
 public sealed class SharedStoreTests(PostgresServer server) : SharedSessionFacts(server)
@@ -16,7 +17,7 @@ public sealed class SharedStoreTests(PostgresServer server) : SharedSessionFacts
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_waiter_waits_one_lease_duration_from_its_interrupted_wait_if_the_store_lost_the_term(
+    public async Task If_the_store_lost_the_term_a_waiter_waits_one_lease_duration_after_its_lock_wait_was_aborted(
         bool leadsAnother)
     {
         var leaseDuration = TestLeases.Short;

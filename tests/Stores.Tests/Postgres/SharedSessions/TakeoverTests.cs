@@ -76,7 +76,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task Leases_of_holders_beyond_the_watch_limit_are_acquired_by_polling()
+    public async Task Leases_of_more_holder_sessions_than_a_store_can_watch_are_acquired_by_polling()
     {
         var elections = Elections(10);
         foreach (var election in elections)
