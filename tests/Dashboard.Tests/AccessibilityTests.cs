@@ -27,7 +27,8 @@ public sealed class AccessibilityTests(RedisRun run, ITestOutputHelper output)
     [Theory, FullTier]
     [InlineData(360, ColorScheme.Light)]
     [InlineData(1600, ColorScheme.Dark)]
-    public Task Layout_contrast_and_accessibility_hold_in_the_other_color_scheme(int width, ColorScheme scheme) =>
+    public Task Page_has_no_overflow_or_accessibility_violations_with_the_color_schemes_swapped(
+        int width, ColorScheme scheme) =>
         Page_has_no_overflow_low_contrast_or_accessibility_violations(width, scheme);
 
     [Theory]
@@ -35,7 +36,8 @@ public sealed class AccessibilityTests(RedisRun run, ITestOutputHelper output)
     [InlineData(1280, 720, false)]
     [InlineData(360, 640, true)]
     [InlineData(360, 640, false)]
-    public async Task Failover_tests_and_the_status_are_visible_without_scrolling(int width, int height, bool admin)
+    public async Task Failover_tests_panel_and_the_status_heading_are_visible_without_scrolling(
+        int width, int height, bool admin)
     {
         await using var page = await run.OpenSettledAsync(width, admin: admin);
         await page.Page.SetViewportSizeAsync(width, height);

@@ -18,11 +18,12 @@ public sealed class AspireRun : IAsyncLifetime
     private Uri worker = null!;
 
     /// <summary>
-    /// xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.
+    /// The skip exception thrown during startup. xUnit fails the tests of a fixture that throws one, so it is rethrown
+    /// when a test uses the fixture.
     /// </summary>
     private SkipException? skip;
 
-    /// <summary>The login link, with its token.</summary>
+    /// <summary>The login link of the Aspire dashboard, including the login token.</summary>
     internal Uri Link { get; private set; } = null!;
 
     internal IBrowserContext Browser => skip is null ? context! : throw skip;
@@ -37,7 +38,7 @@ public sealed class AspireRun : IAsyncLifetime
                 new Dictionary<string, string>
                 {
                     ["LEASE_DURATION"] = "2s",
-                    // A test run that is killed takes its AppHost with it.
+                    // Makes the AppHost exit if the test process is killed.
                     ["ASPIRE_CLI_PID"] =
                         Environment.ProcessId.ToString(System.Globalization.CultureInfo.InvariantCulture),
                 },

@@ -41,7 +41,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
     }
 
     [Fact]
-    public async Task Kill_button_causes_a_failover_and_the_page_shows_the_new_leader_and_the_gap()
+    public async Task Kill_button_causes_a_failover_and_the_page_shows_the_new_leader_and_the_leaderless_time()
     {
         var before = (await run.AgreeAsync()).Single(v => v.IsLeader);
         await using var page = await run.OpenSettledAsync(admin: false);
@@ -102,7 +102,8 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
     }
 
     /// <summary>
-    /// One second, scaled by the load per core. The new leader also needs CPU time before there is anything to show.
+    /// The time allowed for the page to show a new leader: one second, scaled by the load per core, because the new
+    /// leader also needs CPU time before there is anything to show.
     /// </summary>
     private static TimeSpan MaxDelay => s_second * Math.Max(1, LoadAverage() / Environment.ProcessorCount);
 
@@ -114,7 +115,9 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
     private static ILocator KillButton(ElectionPage page) =>
         page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
 
-    /// <summary>Whether the newest transition includes its gap, as in "node-2 took over after 1.9 s".</summary>
+    /// <summary>
+    /// Whether the newest leader change shows the leaderless time, as in "node-2 took over after 1.9 s".
+    /// </summary>
     private static bool ShowsGap(PageState shown) => GapPattern().IsMatch(shown.Transition);
 
     [GeneratedRegex(@" took over after [0-9.a-z ]+ m?s")]

@@ -14,7 +14,8 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     private Chromium? chromium;
 
     /// <summary>
-    /// xUnit fails the tests of a fixture that throws a skip, so it is rethrown when a test uses the fixture.
+    /// The skip exception thrown during startup. xUnit fails the tests of a fixture that throws one, so it is rethrown
+    /// when a test uses the fixture.
     /// </summary>
     private SkipException? skip;
 
@@ -27,7 +28,10 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     /// <summary>The read-only address of the election page.</summary>
     internal Uri Page => Topology.Application.GetEndpoint("dashboard", "http");
 
-    /// <summary>The admin key. The admin link works only once, so the tests share the key that it issued.</summary>
+    /// <summary>
+    /// The key that authorizes admin actions on the election page. The admin link works only once, so the tests share
+    /// the key that the link issued.
+    /// </summary>
     private string Key { get; set; } = "";
 
     /// <summary>Creates an admin link for another browser.</summary>
@@ -78,7 +82,8 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
         ElectionPage.OpenAsync(Chromium, Page, width, scheme, script, initScript);
 
     /// <summary>
-    /// Opens the live page and waits until it shows the leader, all members and, for an admin, the forms.
+    /// Opens the live election page and waits until it shows the leader, all members and, for an admin, the failover
+    /// test forms.
     /// </summary>
     internal async Task<ElectionPage> OpenSettledAsync(
         int width = 1280, ColorScheme scheme = ColorScheme.Light, bool admin = true)
@@ -107,7 +112,8 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     }
 
     /// <summary>
-    /// Sends a signal to a replica. Its parent process is signaled first, because it would otherwise react.
+    /// Sends a signal to a worker replica. Its parent process is signaled first, because the parent would otherwise
+    /// react to the replica being stopped or killed.
     /// </summary>
     internal async Task SignalAsync(int signal, string replica)
     {
@@ -133,10 +139,15 @@ public abstract partial class ElectionRun(string store, string leaseDuration) : 
     }
 }
 
-/// <summary>On a busy machine a stall would outlast a short lease and replace the leader during a test.</summary>
+/// <summary>
+/// Runs the workers on Redis. The lease duration is longer on a busy machine, where a stall would outlast a short lease
+/// and replace the leader during a test.
+/// </summary>
 public sealed class RedisRun() : ElectionRun("redis", TimingBounds.Enforced ? "2s" : "10s");
 
-/// <summary>For tests that wait for the lease to expire.</summary>
+/// <summary>
+/// Runs the workers on Redis with a short lease duration, for tests that wait for the lease to expire.
+/// </summary>
 public sealed class ShortLeaseRedisRun() : ElectionRun("redis", "2s");
 
 public sealed class PostgresRun() : ElectionRun("postgres", "2s");

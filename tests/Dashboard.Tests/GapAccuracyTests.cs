@@ -5,7 +5,9 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Dashboard.Tests;
 
-/// <summary>Injects faults and compares the gap that the page reports with an independent measurement.</summary>
+/// <summary>
+/// Injects faults and compares the leaderless time that the election page reports with an independent measurement.
+/// </summary>
 public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelper output)
 {
     private const string Gap = "(?:at least |(?<upTo>up to ))?(?<value>[0-9.]+) (?<unit>m?s)";
@@ -16,12 +18,12 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     private static readonly TimeSpan s_outageDuration = TimeSpan.FromSeconds(7);
 
     [Fact]
-    public Task Gap_after_a_killed_leader_matches_the_measured_gap() =>
+    public Task Leaderless_time_shown_after_the_leader_is_killed_matches_the_measured_time() =>
         CompareAsync(leader => run.SignalAsync(Signal.Kill, leader.NodeId));
 
-    /// <summary>The page shows a warning and a countdown until the lease expires.</summary>
+    /// <summary>The election page shows a warning and a countdown until the frozen leader's lease expires.</summary>
     [Fact]
-    public async Task Frozen_leader_is_flagged_before_its_lease_expires_and_the_gap_matches_the_measured_gap()
+    public async Task Frozen_leader_is_flagged_before_its_lease_expires_and_the_leaderless_time_is_accurate()
     {
         var replica = "";
         var since = DateTimeOffset.MaxValue;
@@ -56,7 +58,7 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     }
 
     [Fact]
-    public Task Gap_during_a_frozen_store_server_matches_the_measured_gap() => CompareAsync(async _ =>
+    public Task Leaderless_time_shown_for_a_frozen_store_server_matches_the_measured_time() => CompareAsync(async _ =>
     {
         var server = await run.ServerProcessesAsync();
         LinuxProcess.Send(server, Signal.Stop);
@@ -65,7 +67,7 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     });
 
     [Fact]
-    public Task Gap_during_a_store_server_restart_matches_the_measured_gap() => CompareAsync(async _ =>
+    public Task Leaderless_time_shown_for_a_store_server_restart_matches_the_measured_time() => CompareAsync(async _ =>
     {
         await run.CommandServerAsync(KnownResourceCommands.StopCommand);
         await Task.Delay(s_outageDuration);
@@ -92,7 +94,8 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
         await injectFault(leader);
         if (duringFault is not null) await duringFault(page, leader);
         var measured = await recorder.WaitForGapAfterAsync(leader.Term);
-        // The entry of the previous term also names the old leader, and can still be first after the new term is shown.
+        // The history entry of the previous term also names the old leader, and can still be listed first after the new
+        // term is shown.
         var shown = await page.WaitForCurrentStateAsync(
             "the gap in the history",
             s =>
@@ -110,7 +113,8 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     }
 
     /// <summary>
-    /// The page shows only an upper bound if the failover was over before one of its probes of the leader could fail.
+    /// Asserts that the leaderless time on the page matches the measured time. The page shows only an upper bound if
+    /// the failover was over before one of its probes of the leader could fail.
     /// </summary>
     private static void AssertAgrees(Match gap, TimeSpan measured)
     {

@@ -14,7 +14,7 @@ public sealed class InteractionTests(RedisRun run)
         var details = bars.Locator("p:visible");
         await AspireRun.Expect(details).ToContainTextAsync("done on worker-");
         var text = await details.InnerTextAsync();
-        // Counting the bars would not detect a new run, because only the most recent runs have one.
+        // Counting the bars would not detect a new job run, because only the most recent runs are drawn as bars.
         var newest = await bars.Locator("label").Last.GetAttributeAsync("for");
         await Wait.UntilAsync<string>("another run", TimingBounds.Limit(TimeSpan.FromSeconds(30)), async () =>
             (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
@@ -35,8 +35,8 @@ public sealed class InteractionTests(RedisRun run)
             s =>
                 s.Drill.Contains("Run now: stale-members", StringComparison.Ordinal) &&
                 s.Drill.Contains("accepted the job", StringComparison.Ordinal));
-        // A form can be submitted only once. Its new nonce arrives in a separate request, possibly after the drill is
-        // shown.
+        // A form can be submitted only once. Its new nonce arrives in a separate request, possibly after the result of
+        // the submission is shown.
         await Wait.UntilAsync<string>("a renewed form", AspireRun.WaitTimeout, async () =>
             (await FormNonceAsync() != nonce ? "yes" : null, "the form is unchanged"));
         await AspireRun.Expect(button).ToBeFocusedAsync();

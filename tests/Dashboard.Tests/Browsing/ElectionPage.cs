@@ -49,7 +49,7 @@ internal sealed class ElectionPage : IAsyncDisposable
     /// <summary>Whether confirmation dialogs are accepted.</summary>
     public bool AcceptsConfirmations { get; set; } = true;
 
-    /// <param name="chromium">The browser.</param>
+    /// <param name="chromium">The browser that opens the election page.</param>
     /// <param name="address">The URL of the page.</param>
     /// <param name="width">The viewport width, in pixels.</param>
     /// <param name="scheme">The color scheme.</param>
@@ -82,7 +82,9 @@ internal sealed class ElectionPage : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for the first recorded state since <paramref name="since"/> that matches the predicate.</summary>
+    /// <summary>
+    /// Waits for the first page state recorded since <paramref name="since"/> that matches the predicate.
+    /// </summary>
     public Task<PageState> WaitForRecordedStateAsync(
         string what, Func<PageState, bool> predicate, DateTimeOffset since = default) =>
         Wait.UntilAsync<PageState>(what, s_timeout, async () =>
@@ -119,8 +121,9 @@ internal sealed class ElectionPage : IAsyncDisposable
 }
 
 /// <summary>
-/// A state of the page and the browser time at which it appeared. <c>Transition</c> and <c>Drill</c> are the newest
-/// entries of their lists, and <c>Board</c> is the full text. The property names must match recorder.js.
+/// A state of the election page and the browser time at which it appeared. <c>Transition</c> is the newest leader
+/// change, <c>Drill</c> the newest failover test, and <c>Board</c> the full text. The property names must match
+/// recorder.js.
 /// </summary>
 internal sealed record PageState(
     long At, string Leader, long Term, string Condition, string Sentence, string Transition, string Drill, string Board)

@@ -3,9 +3,9 @@ using System.Runtime.CompilerServices;
 namespace AspireElection.Dashboard.Tests.Browsing;
 
 /// <summary>
-/// Takes the screenshots for the docs, only on request:
-/// <c>WRITE_SCREENSHOTS=docs/images ./test all --only Dashboard.Tests</c>. A 64-color palette is enough for each. For a
-/// timeline without the faults of other tests, run only the test that kills the leader.
+/// Takes the screenshots for the docs, only on request: <c>WRITE_SCREENSHOTS=docs/images ./test all --only
+/// Dashboard.Tests</c>. A 64-color palette is enough for each image. For a timeline without the faults of other tests,
+/// run only the test that kills the leader.
 /// </summary>
 internal static class Screenshot
 {

@@ -1,4 +1,4 @@
-// Runs before the page's script. Replaces EventSource so that a test, not the server, sends the renderings.
+// Runs before the page's script. Replaces EventSource so that a test, not the server, sends the HTML updates.
 (() => {
   let onBoard;
   window.EventSource = class {

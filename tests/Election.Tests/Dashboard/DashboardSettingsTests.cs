@@ -41,7 +41,7 @@ public sealed class DashboardSettingsTests
     }
 
     [Fact]
-    public void Short_token_is_rejected_without_being_printed()
+    public void Too_short_admin_token_is_rejected_without_being_printed()
     {
         var (settings, problems) =
             Read("", ("DASHBOARD_ADMIN_TOKEN", "geheim"), ("ELECTION_ADMIN_TOKEN", "auch geheim"));
@@ -55,7 +55,7 @@ public sealed class DashboardSettingsTests
     }
 
     [Fact]
-    public void Worker_token_that_is_invalid_in_an_HTTP_header_is_rejected() => Assert.Equal(
+    public void Worker_admin_token_that_is_invalid_in_an_HTTP_header_is_rejected() => Assert.Equal(
         ["ELECTION_ADMIN_TOKEN has leading or trailing whitespace; remove it"],
         Read(
             "",
@@ -71,7 +71,8 @@ public sealed class DashboardSettingsTests
     [InlineData("--urls http://localhost:81;http://0.0.0.0:82", "", true)]
     [InlineData("--urls http://+:81", "", true)]
     [InlineData("--page-hosts elections.example.org", "", true)]
-    public void Public_page_discards_the_admin_tokens(string flags, string variable, bool isPublic)
+    public void Page_that_is_reachable_from_other_machines_discards_the_admin_tokens(
+        string flags, string variable, bool isPublic)
     {
         var tokens = new[]
         {

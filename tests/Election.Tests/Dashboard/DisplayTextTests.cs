@@ -31,7 +31,7 @@ public sealed class DisplayTextTests
     [InlineData("resigned", 12.0, "b", "b resigned; b became leader again after 12 ms")]
     [InlineData("unknown", null, null, "the previous leader is unknown; b took over after an unknown time")]
     [InlineData("first", null, null, "b became the first leader on record")]
-    public void Transition_is_described_with_its_reason_and_gap(
+    public void Leader_change_is_described_with_its_reason_and_leaderless_time(
         string reason, double? gap, string? before, string expected)
     {
         var timeline = LeadershipTimeline.Build(
@@ -40,7 +40,7 @@ public sealed class DisplayTextTests
     }
 
     [Fact]
-    public void Lower_bound_of_a_gap_is_shown_as_at_least_in_every_text()
+    public void Lower_bound_of_the_leaderless_time_is_shown_as_at_least_in_every_text()
     {
         var snapshot = Led(
             "b",
@@ -64,9 +64,12 @@ public sealed class DisplayTextTests
             TimeSpan.FromSeconds(7.3), Assert.Single(timeline.Segments, s => s.Kind == SegmentKind.Leaderless).Length);
     }
 
-    /// <summary>Older workers recorded a gap of a few milliseconds even if the reason was unknown.</summary>
+    /// <summary>
+    /// Older worker versions recorded a leaderless time of a few milliseconds even if the reason for the leader change
+    /// was unknown.
+    /// </summary>
     [Fact]
-    public void Gap_of_a_transition_with_an_unknown_reason_is_shown_as_unknown()
+    public void Leaderless_time_of_a_leader_change_with_an_unknown_reason_is_shown_as_unknown()
     {
         var snapshot = Led("b", 6, "14:03", Change(6, "b", "14:03", 1, "unknown", 5, "a"));
         Assert.EndsWith(
@@ -98,7 +101,7 @@ public sealed class DisplayTextTests
     }
 
     [Fact]
-    public void Historical_summary_describes_the_state_and_what_followed()
+    public void Summary_of_a_past_time_names_the_leader_at_that_time_and_what_followed()
     {
         Assert.Equal(
             ("At 14:02:00 UTC, node-1 had led e in term 5 since 14:01:00.",
@@ -125,7 +128,7 @@ public sealed class DisplayTextTests
     }
 
     [Fact]
-    public void Incident_report_has_lines_for_the_change_the_gap_and_the_current_state()
+    public void Incident_report_lists_the_leader_change_the_leaderless_time_and_the_current_state()
     {
         var snapshot = s_afterHandover with
         {
@@ -159,7 +162,7 @@ public sealed class DisplayTextTests
     }
 
     [Fact]
-    public void Failover_phases_fill_the_bar_contiguously()
+    public void Failover_phases_fill_the_breakdown_bar_contiguously()
     {
         var breakdown = FailoverBreakdown.OfLast(LeadershipTimeline.Build(s_afterHandover, new FixedClock()))!;
         Assert.Equal(16.3, breakdown.TotalMs, 6);

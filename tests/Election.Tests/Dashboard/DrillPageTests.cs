@@ -90,7 +90,7 @@ public sealed class DrillPageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Duplicate_submission_runs_one_test_and_redirects_to_the_selected_range()
+    public async Task Duplicate_submission_runs_one_failover_test_and_redirects_to_the_selected_time_range()
     {
         await LeaderAsync("--node-id n1 --lease-duration 4s", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
         var dashboard = await AdminDashboardAsync();
@@ -127,7 +127,7 @@ public sealed class DrillPageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Forms_of_all_elections_but_the_first_are_collapsed()
+    public async Task Failover_test_forms_of_all_elections_but_the_first_are_collapsed()
     {
         var dashboard = await DashboardAsync(
             null, "LOCK_NAME=a,b,c", $"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
@@ -165,7 +165,7 @@ public sealed class DrillPageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Admin_link_works_once_and_its_key_is_invalid_for_another_page_instance()
+    public async Task Admin_link_works_once_and_the_admin_key_it_issues_is_invalid_for_another_page_instance()
     {
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
@@ -178,7 +178,7 @@ public sealed class DrillPageTests : PageTestBase
         Assert.Equal(HttpStatusCode.OK, await visitor.OpenAsync(PageToken));
         Assert.Matches("^[0-9a-f]{64}$", visitor.Key);
 
-        // This visitor found the used link in a log or in a browser history.
+        // This visitor found the already used admin link in a log or in a browser history.
         using var late = new Visitor(dashboard);
         Assert.Equal(HttpStatusCode.Unauthorized, await late.OpenAsync(PageToken));
 
@@ -202,7 +202,7 @@ public sealed class DrillPageTests : PageTestBase
     [InlineData(null, null, "<code>DASHBOARD_ADMIN_TOKEN and ELECTION_ADMIN_TOKEN</code>")]
     [InlineData(PageToken, null, "without <code>ELECTION_ADMIN_TOKEN</code>")]
     [InlineData(null, WorkersToken, "without <code>DASHBOARD_ADMIN_TOKEN</code>")]
-    public async Task Page_names_the_missing_token_variables(string? page, string? workers, string expected)
+    public async Task Page_names_the_missing_admin_token_variables(string? page, string? workers, string expected)
     {
         var dashboard = await DashboardAsync(null, $"DASHBOARD_ADMIN_TOKEN={page}", $"ELECTION_ADMIN_TOKEN={workers}");
         using var visitor = new Visitor(dashboard);
@@ -212,7 +212,7 @@ public sealed class DrillPageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Tokens_appear_in_neither_the_page_nor_traces()
+    public async Task Admin_tokens_appear_neither_on_the_election_page_nor_in_traces()
     {
         var captured = new ConcurrentQueue<string>();
         using var listener = Spans.Listen(
@@ -236,7 +236,7 @@ public sealed class DrillPageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Wrong_worker_token_and_unreachable_nodes_are_reported_in_the_result()
+    public async Task Failover_test_result_reports_a_wrong_worker_admin_token_or_an_unreachable_node()
     {
         var worker = await LeaderAsync("--node-id n1 --lease-duration 1m", "ELECTION_ADMIN_TOKEN=one that is another");
         var dashboard = await AdminDashboardAsync();
@@ -282,6 +282,6 @@ public sealed class DrillPageTests : PageTestBase
     [InlineData("ftp://127.0.0.1:5081", false)]
     [InlineData("127.0.0.1:5081", false)]
     [InlineData(null, false)]
-    public void Drills_are_sent_only_to_loopback_base_URLs(string? address, bool allowed) =>
+    public void Failover_test_requests_are_sent_only_to_loopback_base_URLs(string? address, bool allowed) =>
         Assert.Equal(allowed, NodeClient.DrillUrl(address) is not null);
 }

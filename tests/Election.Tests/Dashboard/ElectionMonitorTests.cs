@@ -6,14 +6,16 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Tests how often the monitor reads the store, and which changes trigger an immediate rendering.</summary>
+/// <summary>
+/// Tests how often the page's election monitor reads the store, and which changes trigger an immediate rendering.
+/// </summary>
 public sealed class ElectionMonitorTests : PageTestBase
 {
     private int _listReads;
     private int _historyReads;
 
     [Fact]
-    public async Task Unreadable_history_is_retried_once_per_second_and_signaled_only_once()
+    public async Task Unreadable_history_is_retried_once_per_second_and_triggers_only_one_page_update()
     {
         var store = WithReadCounters(Memory);
         store.OnReadLog += () => throw new StoreUnavailableException("the log is damaged");
@@ -23,7 +25,8 @@ public sealed class ElectionMonitorTests : PageTestBase
             var next = changed.Next;
             var (lists, histories) = (_listReads, _historyReads);
             await WaitForListReadsAsync(4);
-            // The member list is also read once per second, so it is a reference that slows down equally under load.
+            // The member list is also read once per second, so its read count is a baseline for the history reads that
+            // slows down equally under load.
             Assert.InRange(_historyReads - histories, 0, 2 * (_listReads - lists) + 2);
             Assert.False(next.IsCompleted);
             Assert.Equal("the log is damaged", monitor.Snapshot.HistoryError);
@@ -36,7 +39,7 @@ public sealed class ElectionMonitorTests : PageTestBase
     }
 
     [Fact]
-    public async Task Unchanged_history_renewals_of_a_long_lease_and_heartbeats_signal_no_change()
+    public async Task Unchanged_history_renewals_of_a_long_lease_and_heartbeats_trigger_no_page_update()
     {
         var store = WithReadCounters(Memory);
         var term = await LeadAsync(store);

@@ -62,7 +62,7 @@ public sealed class JobsPageTests : PageTestBase
     }
 
     [Fact]
-    public async Task Last_twenty_runs_are_shown_as_bars_with_their_outcomes()
+    public async Task Last_twenty_job_runs_are_shown_as_bars_with_their_outcomes()
     {
         var term = await LeadAsync(Memory);
         var now = BootClock.Instance.GetUtcNow();

@@ -9,7 +9,7 @@ namespace AspireElection.Dashboard;
 public sealed class LaneTests
 {
     [Fact]
-    public void Gap_narrower_than_a_pixel_is_drawn_with_its_duration()
+    public void Leaderless_gap_narrower_than_a_pixel_is_drawn_with_its_duration()
     {
         var lane = CreateLane(
             Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 12, previous: 5, before: "n1")),
@@ -21,7 +21,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void Gaps_too_close_to_distinguish_are_merged()
+    public void Leaderless_gaps_too_close_to_distinguish_on_the_timeline_are_merged()
     {
         var history = Enumerable.Range(1, 200)
             .Select(i => Change(i, $"n{i % 3}", "14:00", 12, previous: i - 1, before: $"n{(i - 1) % 3}") with
@@ -39,7 +39,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void Day_with_many_leader_changes_has_a_bounded_number_of_boxes()
+    public void Timeline_of_a_day_with_many_leader_changes_has_a_bounded_number_of_boxes()
     {
         var history = Enumerable.Range(1, Transition.Kept)
             .Select(i => Change(i, $"n{i % 3}", "14:00", 900, previous: i - 1, before: $"n{(i - 1) % 3}") with
@@ -52,7 +52,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void Segments_are_clipped_at_both_edges_of_the_lane()
+    public void Segments_are_clipped_at_both_edges_of_the_timeline()
     {
         var snapshot =
             Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"));
@@ -69,7 +69,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void Leader_elected_at_the_current_instant_is_drawn_inside_the_lane()
+    public void Leader_elected_at_the_current_instant_is_drawn_inside_the_timeline()
     {
         var lane = CreateLane(Led("n2", 6, "14:30", Change(6, "n2", "14:30", 500)), TimelineRange.Minute);
         Assert.Equal("n2", lane.Boxes[^1].Segment.Node);
@@ -77,7 +77,7 @@ public sealed class LaneTests
     }
 
     [Fact]
-    public void Gap_labels_do_not_overlap()
+    public void Labels_of_leaderless_gaps_on_the_timeline_do_not_overlap()
     {
         var gaps = Enumerable.Range(0, 40).Select(i => new LaneBox(
             i * 2.5,

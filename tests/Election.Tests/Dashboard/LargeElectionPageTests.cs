@@ -9,7 +9,7 @@ namespace AspireElection.Dashboard;
 public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestBase
 {
     [Fact]
-    public async Task Leader_beyond_the_list_limit_is_still_listed_selectable_and_queried()
+    public async Task Leader_beyond_the_member_list_limit_is_still_listed_selectable_and_queried()
     {
         var worker = await LeaderAsync("--node-id z-last");
         using var queried = new StubHttpServer(_ => StubHttpServer.Http("404 Not Found"));
@@ -38,7 +38,7 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
     }
 
     [Fact]
-    public void Status_of_a_thousand_members_does_not_enumerate_the_list_per_member()
+    public void Status_summary_of_a_thousand_members_does_not_enumerate_the_member_list_per_member()
     {
         var now = FixedClock.Now;
         var members = new CountingList([.. Enumerable.Range(0, 1000).Select(i =>
@@ -83,7 +83,8 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
                 await SendHeartbeatsAsync();
         }
 
-        // The first event is the full page, and the next two may contain data that was still being read.
+        // The first server-sent event is the full page, and the next two may contain data that was still being read
+        // from the store.
         Assert.InRange(board.Lengths[0], 30_000, 1_000_000);
         output.WriteLine($"{board.Lengths[0]} characters, then {string.Join(", ", board.Lengths.Skip(1))}");
         Assert.InRange(board.Lengths.Skip(3).Average(), 0, 1000);

@@ -90,7 +90,7 @@ public sealed class LeaderLivenessTests
         Assert.Null(LeaderLiveness.After(null, 6, at, ProbeResult.NoResponse));
         var responding = LeaderLiveness.After(null, 6, at, ProbeResult.NotLeader);
         Assert.Null(responding!.UnresponsiveSince);
-        // The probe covers only the node's first election, which may be a different one.
+        // The liveness probe covers only the node's first election, which may not be the monitored election.
         Assert.Null(LeaderLiveness.After(responding, 6, at.AddSeconds(1), ProbeResult.NotLeader)!.UnresponsiveSince);
         var led = LeaderLiveness.After(responding, 6, at, ProbeResult.Leader);
         var failed = LeaderLiveness.After(
@@ -104,7 +104,7 @@ public sealed class LeaderLivenessTests
     }
 
     [Fact]
-    public void History_lost_by_the_store_is_retained_and_marked()
+    public void History_lost_by_the_store_is_retained_by_the_page_and_marked_as_lost()
     {
         var history = new ObservedHistory();
         Transition[] before = [Change(5, "a", "14:01"), Change(6, "b", "14:02")];
@@ -116,7 +116,7 @@ public sealed class LeaderLivenessTests
         Assert.Equal([.. before, next], history.Merge([next]));
         Assert.Equal(6, history.LostUpToTerm);
 
-        // A full log evicts its oldest entries, which does not count as data loss.
+        // A full history log evicts its oldest entries, which does not count as data loss.
         var full = new ObservedHistory();
         Transition[] many = [.. Enumerable.Range(1, Transition.Kept / 2 + 1).Select(i => Change(i, "a", "14:01"))];
         full.Merge(many[..^1]);
@@ -125,7 +125,7 @@ public sealed class LeaderLivenessTests
     }
 
     [Fact]
-    public void Gap_is_exact_if_the_page_saw_the_previous_leader_stop_responding()
+    public void Leaderless_time_is_exact_if_the_page_saw_the_previous_leader_stop_responding()
     {
         var history = new ObservedHistory();
         var entry = Change(6, "b", "14:03", 1000, "expired", 5, "a") with
@@ -136,7 +136,8 @@ public sealed class LeaderLivenessTests
         history.MarkUnresponsive(5, FixedClock.At("14:02:53"));
         Assert.Equal(
             (7000.0, false), (history.Merge([entry])[0].LeaderlessMs!.Value, history.Merge([entry])[0].IsAtLeast));
-        // A time outside the recorded bounds indicates clock skew and is ignored.
+        // If the time at which the leader stopped responding is outside the bounds in the history entry, it indicates
+        // clock skew and is ignored.
         history.MarkUnresponsive(5, FixedClock.At("13:00"));
         Assert.Equal(entry, history.Merge([entry])[0]);
         history.MarkResponsive(5);

@@ -15,7 +15,7 @@ public sealed class LeadershipTimelineTests
         Assert.Equal(["Unknown - 14:03:00.000", "Led n1 14:03:00.000 14:10:00.000"], Describe(Led("n1", 5, "14:03")));
 
     [Fact]
-    public void Timeline_starts_unknown_and_a_term_ends_where_the_next_gap_starts() => Assert.Equal(
+    public void Timeline_starts_with_an_unknown_segment_and_a_term_ends_where_a_leaderless_gap_starts() => Assert.Equal(
         [
             "Unknown - 14:01:00.000",
             "Led n1 14:01:00.000 14:02:59.500",
@@ -26,12 +26,12 @@ public sealed class LeadershipTimelineTests
             Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"))));
 
     [Fact]
-    public void Unmeasured_gap_produces_no_leaderless_segment() => Assert.Equal(
+    public void Leader_change_without_a_measured_leaderless_time_produces_no_leaderless_segment() => Assert.Equal(
         ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:03:00.000", "Led n2 14:03:00.000 14:10:00.000"],
         Describe(Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", previous: 5, before: "n1"))));
 
     [Fact]
-    public void Unrecorded_term_produces_an_unknown_segment()
+    public void Term_missing_from_the_history_produces_an_unknown_timeline_segment()
     {
         var timeline = Build(
             Led("n3", 8, "14:03", Change(5, "n1", "14:01"), Change(8, "n3", "14:03", 1000, previous: 7, before: "n2")));
@@ -47,7 +47,7 @@ public sealed class LeadershipTimelineTests
     }
 
     [Fact]
-    public void Leader_without_a_history_entry_follows_the_gap_that_the_page_observed()
+    public void Leader_without_a_history_entry_is_drawn_after_the_leaderless_gap_that_the_page_observed()
     {
         var before = new Leader("n1", "1", null, 5, FixedClock.At("14:01"));
         var snapshot = Led("n2", 6, "14:05", Change(5, "n1", "14:01")) with
@@ -65,7 +65,7 @@ public sealed class LeadershipTimelineTests
     }
 
     [Fact]
-    public void Current_gap_extends_to_the_current_time()
+    public void Ongoing_leaderless_gap_extends_to_the_current_time()
     {
         var last = new Leader("n1", "1", null, 5, FixedClock.At("14:01"));
         var snapshot = Led("n1", 5, "14:01", Change(5, "n1", "14:01")) with
@@ -86,7 +86,7 @@ public sealed class LeadershipTimelineTests
     }
 
     [Fact]
-    public void Expired_lease_is_a_gap_even_if_the_store_still_reports_the_leader() => Assert.Equal(
+    public void Expired_lease_is_drawn_as_leaderless_even_if_the_store_still_reports_the_leader() => Assert.Equal(
         ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:09:57.000", "Leaderless 14:09:57.000 14:10:00.000"],
         Describe(
             Led("n1", 5, "14:01", Change(5, "n1", "14:01")) with
@@ -121,7 +121,7 @@ public sealed class LeadershipTimelineTests
     }
 
     [Fact]
-    public void Wrong_clock_moves_only_its_own_transition()
+    public void Node_with_a_wrong_clock_shifts_only_its_own_leader_change_on_the_timeline()
     {
         string[] right = ["14:01", "14:02", "14:03", "14:04", "14:05"];
         foreach (var (wrong, expected) in new[] { ("15:30", "14:04"), ("09:00", "14:02") })
@@ -138,7 +138,7 @@ public sealed class LeadershipTimelineTests
     }
 
     [Fact]
-    public void Transitions_with_future_timestamps_are_moved_into_the_past()
+    public void Leader_changes_with_future_timestamps_are_moved_into_the_past()
     {
         var timeline = Build(
             Led("n2", 6, "14:09:30", Change(5, "n1", "14:30"), Change(6, "n2", "14:40", 5, previous: 5, before: "n1")));
@@ -148,7 +148,7 @@ public sealed class LeadershipTimelineTests
     }
 
     [Fact]
-    public void Gap_longer_than_the_previous_term_is_clipped_to_the_start_of_that_term()
+    public void Leaderless_gap_longer_than_the_previous_term_is_clipped_to_the_start_of_that_term()
     {
         var timeline = Build(Led(
             "n2",
@@ -163,7 +163,7 @@ public sealed class LeadershipTimelineTests
     [Theory]
     [InlineData(double.MaxValue)]
     [InlineData(-5.0)]
-    public void Implausible_gap_duration_is_treated_as_unknown(double length)
+    public void Implausible_leaderless_time_is_treated_as_unknown(double length)
     {
         var timeline = Build(Led("n2", 6, "14:03", Change(5, "n1", "14:02"), Change(6, "n2", "14:03", length)));
         AssertConsistent(timeline);
@@ -175,11 +175,11 @@ public sealed class LeadershipTimelineTests
     }
 
     [Fact]
-    public async Task Full_log_with_unordered_and_corrupt_entries_produces_a_consistent_timeline()
+    public async Task Full_history_log_with_unordered_and_corrupt_entries_produces_a_consistent_timeline()
     {
         await using var store = new InProcessStore(new FixedClock());
         var random = new Random(7);
-        // Each term has two entries, later terms come first in the log, and some clocks are far off.
+        // Each term has two history entries, later terms come first in the log, and some node clocks are far off.
         var entries = Enumerable.Range(1, Transition.Kept / 2).Reverse()
             .Select(i =>
                 Change(
@@ -233,8 +233,8 @@ public sealed class LeadershipTimelineTests
         $"{(s.From == DateTimeOffset.MinValue ? "-" : $"{s.From:HH:mm:ss.fff}")} {s.To:HH:mm:ss.fff}")];
 
     /// <summary>
-    /// Asserts that the segments are contiguous from the minimum time to now, and that the transitions are ordered and
-    /// not in the future.
+    /// Asserts that the timeline segments are contiguous from the minimum time to now, and that the leader changes are
+    /// ordered and not in the future.
     /// </summary>
     private static void AssertConsistent(LeadershipTimeline timeline)
     {

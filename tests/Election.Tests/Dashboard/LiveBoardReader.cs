@@ -11,7 +11,7 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken cancellatio
         SseParser.Create(live).EnumerateAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
     private List<string> _parts = [];
 
-    /// <summary>The length of each event, in characters. The first event is the full page.</summary>
+    /// <summary>The length of each server-sent event, in characters. The first event is the full page.</summary>
     public List<int> Lengths { get; } = [];
 
     public async Task<string> NextAsync(string awaited)
@@ -30,7 +30,7 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken cancellatio
     {
         while (!(await NextAsync(expected)).Contains(expected, StringComparison.Ordinal))
         {
-            // Keep reading until a rendering contains the text.
+            // Keep reading live updates until the page contains the expected text.
         }
     }
 

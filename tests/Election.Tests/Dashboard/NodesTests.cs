@@ -7,7 +7,7 @@ namespace AspireElection.Dashboard;
 public sealed class NodesTests : PageTestBase
 {
     [Fact]
-    public async Task Members_show_version_and_store_latency_or_the_reason_why_they_are_unavailable()
+    public async Task Member_rows_show_the_version_and_store_latency_or_why_these_values_are_unavailable()
     {
         // The page is complete only after a heartbeat, which the worker sends once per lease duration.
         var worker = await LeaderAsync("--node-id n1 --lease-duration 3s --node-timeout 10m");
@@ -23,7 +23,7 @@ public sealed class NodesTests : PageTestBase
 
         var dashboard = await DashboardAsync();
         var version = Regex.Escape((await worker.ElectionAsync()).GetProperty("version").GetString()!);
-        // On a busy machine a query can time out, so wait for a later one to succeed.
+        // On a busy machine the page's query to a node can time out, so wait for a later query to succeed.
         string[] expected =
         [
             "data-fact=\"round-trip\"[^>]*>store latency (under )?[\\d.]+ m?s</span>",

@@ -19,7 +19,9 @@ public abstract class PageTestBase : IAsyncLifetime
 
     protected string Folder => _folder.Path;
 
-    /// <summary>The store of the workers, and of a page unless the test supplies another.</summary>
+    /// <summary>
+    /// The file store that the workers use. The election page uses it too, unless the test supplies another store.
+    /// </summary>
     protected IElectionStore Files => field ??= Own(new FileStore(Folder, BootClock.Instance));
 
     protected IElectionStore Memory => field ??= Own(new InProcessStore(BootClock.Instance));
@@ -45,7 +47,9 @@ public abstract class PageTestBase : IAsyncLifetime
         string flags = "--node-id n1", params string[] variables) =>
         Own(await WorkerInProcess.StartLeaderAsync($"--lock-dir \"{Folder}\" {flags}", variables));
 
-    /// <summary>Starts a worker process that accepts the drills of <see cref="AdminDashboardAsync"/>.</summary>
+    /// <summary>
+    /// Starts a worker process that accepts failover tests from the page that <see cref="AdminDashboardAsync"/> starts.
+    /// </summary>
     private protected WorkerProcess StartWorker(string node, string leaseDuration = "10s") =>
         Own(new WorkerProcess(
             $"--lock-dir \"{Folder}\" --node-id {node} --lease-duration {leaseDuration}",

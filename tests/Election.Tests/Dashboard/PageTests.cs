@@ -92,7 +92,7 @@ public sealed class PageTests : PageTestBase
         await using var boards = new LiveBoardReader(live, timeout.Token);
         await boards.UntilAsync("No workers have joined");
 
-        // Other tests share the machine. One fast update out of three proves that updates do not wait for a timer.
+        // Other tests share the machine. One fast page update out of three proves that updates do not wait for a timer.
         var delays = new List<TimeSpan>();
         foreach (var node in new[] { "n1", "n2", "n3" })
         {

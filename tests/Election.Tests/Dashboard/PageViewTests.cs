@@ -16,7 +16,7 @@ public sealed class PageViewTests
     [InlineData("at=2026-11-21T15:03:22+01:00", "2026-11-21T14:03:22.000")]
     [InlineData("", null)]
     [InlineData("at=&election=", null)]
-    public void At_parameter_accepts_the_common_time_formats(string query, string? at)
+    public void Time_in_the_at_query_parameter_is_accepted_in_the_common_formats(string query, string? at)
     {
         var view = Read(query);
         Assert.Null(view.Error);
@@ -32,7 +32,7 @@ public sealed class PageViewTests
     [InlineData("at=2026-11-21T14:03:22Z&at=2026-11-21T14:03:23Z", "at is '2026-11-21T14:03:22Z,2026-11-21T14:03:23Z'")]
     [InlineData("range=1h", "range is '1h'; allowed: auto, 1m, 15m, 24h")]
     [InlineData("election=c", "election is 'c'; this page shows: a, b")]
-    public void Invalid_parameter_produces_a_one_line_error_and_the_live_view(string query, string line)
+    public void Invalid_query_parameter_produces_a_one_line_error_and_the_live_view(string query, string line)
     {
         var view = Read(query);
         Assert.Null(view.At);
@@ -41,7 +41,7 @@ public sealed class PageViewTests
     }
 
     [Fact]
-    public void Link_to_a_transition_rounds_its_time_up()
+    public void Link_to_a_leader_change_rounds_its_time_up_to_the_next_millisecond()
     {
         var at = FixedClock.At("14:03:22") + TimeSpan.FromTicks(1);
         var link = PageLinks.AtTime(at, "a", Timeline.TimelineRange.Day);

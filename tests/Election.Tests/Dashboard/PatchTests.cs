@@ -2,11 +2,11 @@ using AspireElection.Dashboard.Live;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Verifies that a patch transforms one rendering into the next.</summary>
+/// <summary>Verifies that a live update patch transforms one HTML rendering of the page into the next.</summary>
 public sealed class PatchTests
 {
     [Fact]
-    public void Patch_transforms_any_rendering_into_any_other()
+    public void Patch_transforms_any_HTML_rendering_into_any_other()
     {
         var random = new Random(11);
         string[] words = ["<td>", "</td>", "a", "b 🎉", "b 🎊", "", "c 12:00:01", "c 12:00:02", "🎉"];
@@ -28,7 +28,7 @@ public sealed class PatchTests
     }
 
     [Fact]
-    public void Patch_omits_unchanged_parts()
+    public void Patch_omits_unchanged_HTML_fragments()
     {
         string[] old = [.. Enumerable.Range(0, 1000).Select(i => $"<td data-label=\"Row\">{i}</td>")];
         Assert.Equal("[]", Patch.Between(old, old));

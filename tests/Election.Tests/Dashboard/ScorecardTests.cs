@@ -3,12 +3,12 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Runs all faults in sequence against real worker processes.</summary>
+/// <summary>Runs all failover tests of the election page in sequence against real worker processes.</summary>
 [FullTier]
 public sealed class ScorecardTests : PageTestBase
 {
     [Fact]
-    public async Task Running_all_tests_produces_a_scorecard_row_for_each_fault()
+    public async Task Running_all_failover_tests_produces_a_scorecard_row_for_each_fault()
     {
         // The faults last 5 seconds and must outlast the lease.
         await Task.WhenAll(
@@ -21,7 +21,8 @@ public sealed class ScorecardTests : PageTestBase
         using var visitor = new Visitor(dashboard);
         await visitor.OpenAsync(PageToken);
         Assert.Equal(HttpStatusCode.SeeOther, (await visitor.SendAsync("all")).Status);
-        // A second run is rejected, because its faults would interfere with the first.
+        // A second request to run all failover tests is rejected, because its faults would interfere with the running
+        // tests.
         Assert.Equal(HttpStatusCode.TooManyRequests, (await visitor.SendAsync("all")).Status);
 
         var card = "";

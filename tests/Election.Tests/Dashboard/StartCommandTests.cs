@@ -28,7 +28,8 @@ public sealed class StartCommandTests
         "ELECTION_CLUSTER_KEY=geheim geheim geheim",
         "--node-id a --store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102   # use the same " +
         "ELECTION_CLUSTER_KEY as the election page; a majority of the peers must be running")]
-    public void Start_command_uses_the_same_store_as_the_page(string flags, string variable, string command)
+    public void Suggested_worker_start_command_uses_the_same_store_as_the_election_page(
+        string flags, string variable, string command)
     {
         var environment = variable.Split('=', 2);
         var problems = new List<string>();

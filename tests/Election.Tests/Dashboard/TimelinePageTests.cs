@@ -8,7 +8,7 @@ namespace AspireElection.Dashboard;
 public sealed class TimelinePageTests : PageTestBase
 {
     [Fact]
-    public async Task Timeline_shows_transitions_gaps_and_the_last_failover_and_survives_a_page_restart()
+    public async Task Timeline_shows_leader_changes_gaps_and_the_last_failover_and_survives_a_page_restart()
     {
         var (_, second) = await RecordHandoverAsync(Files);
         for (var run = 0; run < 2; run++)
@@ -46,7 +46,7 @@ public sealed class TimelinePageTests : PageTestBase
     }
 
     [Fact]
-    public async Task New_leader_and_its_transition_appear_in_the_live_timeline_of_every_range()
+    public async Task New_leader_and_its_history_entry_appear_in_the_live_timeline_of_every_time_range()
     {
         var dashboard = await DashboardAsync(Memory);
         await dashboard.PageAsync("No workers have joined");
@@ -57,7 +57,7 @@ public sealed class TimelinePageTests : PageTestBase
             await using var boards = new LiveBoardReader(live, timeout.Token);
             var term = await LeadAsync(Memory, node);
             await boards.UntilAsync($"<title>{node} led in term {term.Token}");
-            // A leader records its transition after it acquires the lease.
+            // A leader records the leader change in the history after it acquires the lease.
             await WriteAsync(
                 Memory,
                 term,
@@ -81,7 +81,7 @@ public sealed class TimelinePageTests : PageTestBase
     }
 
     [Fact]
-    public async Task At_parameter_shows_the_state_at_a_past_time()
+    public async Task Page_shows_the_state_at_the_past_time_given_in_the_at_query_parameter()
     {
         var (first, second) = await RecordHandoverAsync(Memory);
         var dashboard = await DashboardAsync(Memory);
@@ -97,7 +97,7 @@ public sealed class TimelinePageTests : PageTestBase
         Assert.Contains("<a href=\"./?range=1m\">Back to live view</a>", historical, StringComparison.Ordinal);
         Assert.Contains("data-historical=\"true\"", historical, StringComparison.Ordinal);
         Assert.Contains("class=\"at\"", historical, StringComparison.Ordinal);
-        // The link of a list entry opens the term that the entry describes.
+        // Each link in the list of leader changes opens the term that its entry describes.
         var link =
             historical.Split("class=\"when\" href=\"")[1].Split('"')[0].Replace("&amp;", "&", StringComparison.Ordinal);
         Assert.Contains(

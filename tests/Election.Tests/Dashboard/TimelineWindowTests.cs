@@ -13,7 +13,8 @@ public sealed class TimelineWindowTests
     [InlineData("14:09:10", 15)]
     [InlineData("14:07", 60)]
     [InlineData("13:58", 300)]
-    public void Default_window_starts_at_the_first_leader_and_scales_its_ticks(string since, int tickSeconds)
+    public void Default_timeline_range_starts_at_the_first_leader_and_scales_its_axis_ticks(
+        string since, int tickSeconds)
     {
         var window = Create(Led("n1", 5, since, Change(5, "n1", since, reason: "first")));
 
@@ -23,7 +24,7 @@ public sealed class TimelineWindowTests
     }
 
     [Fact]
-    public void Default_window_shows_at_most_fifteen_minutes()
+    public void Default_timeline_range_shows_at_most_fifteen_minutes()
     {
         var window = Create(Led("n1", 5, "09:00", Change(5, "n1", "09:00")));
 
@@ -31,7 +32,7 @@ public sealed class TimelineWindowTests
     }
 
     [Fact]
-    public void Default_window_omits_a_leading_period_without_data()
+    public void Default_timeline_range_omits_an_initial_period_without_data()
     {
         // Term 7 was not recorded, so the leader between 09:00 and the gap before term 8 is unknown.
         var snapshot = Led("n2", 8, "14:09", Change(5, "n1", "09:00"), Change(8, "n2", "14:09", 1000, previous: 7));
@@ -40,7 +41,7 @@ public sealed class TimelineWindowTests
     }
 
     [Fact]
-    public void Default_window_includes_job_runs_from_before_the_first_known_leader()
+    public void Default_timeline_range_includes_job_runs_from_before_the_first_known_leader()
     {
         var run = new PastRun { Started = FixedClock.At("14:08"), Node = "n0", Term = 4, Outcome = "done" };
         var job = new JobState { Job = "reindex", Schedule = "once", LastRuns = [run] };
@@ -49,7 +50,7 @@ public sealed class TimelineWindowTests
     }
 
     [Fact]
-    public void Default_window_is_not_empty_for_a_leader_elected_at_the_current_instant()
+    public void Default_timeline_range_is_not_empty_for_a_leader_elected_at_the_current_instant()
     {
         var window = Create(Led("n1", 5, "14:10"));
 
@@ -60,7 +61,7 @@ public sealed class TimelineWindowTests
     [InlineData("14:09:30", "14:09", "14:10")]
     [InlineData("14:05", "14:05", "14:10")]
     [InlineData("09:00", "08:52:30", "09:07:30")]
-    public void Default_window_of_a_past_time_contains_that_time(string at, string from, string to)
+    public void Default_timeline_range_for_a_past_time_contains_that_time(string at, string from, string to)
     {
         var window = Create(Led("n1", 5, "14:09"), new PageView(TimelineRange.Default, FixedClock.At(at)));
 
@@ -71,7 +72,7 @@ public sealed class TimelineWindowTests
     [InlineData("1m")]
     [InlineData("15m")]
     [InlineData("24h")]
-    public void Explicit_range_keeps_its_full_length_with_a_short_history(string name)
+    public void Explicit_timeline_range_keeps_its_full_length_with_a_short_history(string name)
     {
         var range = TimelineRange.Find(name)!;
 

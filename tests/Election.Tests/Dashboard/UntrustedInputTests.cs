@@ -10,7 +10,7 @@ namespace AspireElection.Dashboard;
 public sealed class UntrustedInputTests : PageTestBase
 {
     [Fact]
-    public async Task Malformed_records_are_rendered_as_text_and_do_not_hide_valid_records()
+    public async Task Malformed_store_records_are_rendered_as_text_and_do_not_hide_valid_records()
     {
         var term = await LeadAsync(Files);
         await JoinAsync("n1");
@@ -58,7 +58,7 @@ public sealed class UntrustedInputTests : PageTestBase
     }
 
     [Fact]
-    public async Task Job_list_is_truncated_and_a_client_that_never_reads_is_disconnected()
+    public async Task Long_job_list_is_truncated_and_a_client_that_never_reads_live_updates_is_disconnected()
     {
         var term = await LeadAsync(Memory);
         for (var i = 0; i < 2000; i++)
@@ -76,7 +76,7 @@ public sealed class UntrustedInputTests : PageTestBase
         await idle.ConnectAsync("127.0.0.1", dashboard.Http.BaseAddress!.Port);
         await idle.GetStream().WriteAsync(Encoding.ASCII.GetBytes("GET /live HTTP/1.1\r\nHost: localhost\r\n\r\n"));
         await Wait.UntilAsync(() => dashboard.SubscriberCount == 1, "the client is subscribed");
-        // Keep changing the jobs until the patches fill the socket buffers.
+        // Keep changing the jobs until the live updates fill the socket buffers of the client that never reads.
         var change = 0;
         await Wait.UntilAsync(
             async () =>

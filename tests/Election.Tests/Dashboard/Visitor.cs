@@ -3,7 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard;
 
-/// <summary>Simulates a browser user. It stores the key from the admin link and does not follow redirects.</summary>
+/// <summary>
+/// Simulates a browser user of the election page. It stores the admin key that the admin link issues and does not
+/// follow redirects.
+/// </summary>
 internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposable
 {
     private HttpClient? _http;
@@ -27,7 +30,8 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
     }
 
     /// <summary>
-    /// Gets the forms as the page's script does. Returns an empty string if the visitor has no access.
+    /// Gets the failover test forms as the page's script does. Returns an empty string if the visitor has no admin
+    /// access.
     /// </summary>
     public async Task<string> FormsAsync(string range = "15m")
     {
@@ -46,7 +50,7 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    /// <summary>Returns the fields that a browser would submit for the form.</summary>
+    /// <summary>Returns the fields that a browser would submit for a failover test form.</summary>
     public static Dictionary<string, string> Fields(
         string forms, string drill, string node = "leader", string? key = null) => new()
     {

@@ -52,7 +52,7 @@ internal static class ConnectionFaults
     private static async Task ResetAsync(FaultInjection injection)
     {
         var at = await injection.WaitRandomPhaseAsync();
-        // PostgreSQL notices the reset slightly before its client does, whereas Redis keeps the lease.
+        // PostgreSQL notices the connection reset slightly before its client does, whereas Redis keeps the lease.
         if (injection.Cluster.Testbed is PostgresTestbed { FailsOverOnDisconnect: true })
             injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
         injection.Leader.Proxy.Cut();
@@ -138,9 +138,9 @@ internal static class ConnectionFaults
             other.Process.Kill();
         if (injection.Cluster.Testbed is RedisTestbed redis)
         {
-            // Drop only the reply to the acquire, which the follower sends when the announced expiry is reached. The
-            // resulting lease is orphaned, and only that candidate can reclaim it. The leader is frozen first because
-            // the follower would release the lease of an exited leader immediately.
+            // Drop only the reply to the acquire, which the follower sends when the leader's lease is due to expire.
+            // The resulting lease is orphaned, and only that follower can reclaim it. The leader is frozen first
+            // because the follower would release the lease of an exited leader immediately.
             injection.Leader.Process.Freeze();
             await redis.WaitUntilLeaseNearlyExpiresAsync(injection.LeaseDuration * 2);
             deaf.Proxy.ToNode.Drop();

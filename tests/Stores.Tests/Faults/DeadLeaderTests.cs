@@ -11,20 +11,22 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     private static readonly TimeSpan s_leaseDuration = TimeSpan.FromMinutes(2);
 
     /// <summary>
-    /// The failover time on an idle machine. On a busy one the limit is still far below the lease duration.
+    /// The maximum failover time on an idle machine. On a busy machine the limit is higher, but still far below the
+    /// lease duration.
     /// </summary>
     private static readonly TimeSpan s_immediateFailover = TimeSpan.FromSeconds(2);
 
     [Theory]
     [InlineData("redis")]
     [InlineData("quorum", Traits = ["Run", "all"])]
-    public Task A_killed_leader_is_replaced_immediately_but_a_second_kill_waits_for_lease_expiry(string store) =>
+    public Task A_killed_leader_is_replaced_immediately_but_a_killed_successor_only_after_lease_expiry(string store) =>
         KillTwoAsync(store);
 
     [Theory, FullTier]
     [InlineData("file")]
     [InlineData("etcd")]
-    public Task On_files_and_etcd_only_the_first_killed_leader_is_replaced_immediately(string store) =>
+    public Task On_the_file_and_etcd_stores_only_the_first_of_two_killed_leaders_is_replaced_immediately(
+        string store) =>
         KillTwoAsync(store);
 
     [Theory]

@@ -31,7 +31,8 @@ internal static class EtcdFaults
         await injection.WaitRandomPhaseAsync();
         var term = await testbed.TermAsync();
         var at = RunClock.Now;
-        // The next candidate is notified at the same time as the leader.
+        // The next candidate is notified of the revoked lease at the same time as the leader, so the two may briefly
+        // overlap.
         injection.Cluster.Recording.AllowOverlap(at, at + injection.LeaseDuration, injection.SessionEndOverlap);
         await EtcdHelpers.RevokeAsync(testbed.Admin, term!.Lease);
         await injection.ExpectNewTermAsync(at);

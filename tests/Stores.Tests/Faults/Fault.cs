@@ -1,9 +1,10 @@
 namespace AspireElection.Faults;
 
 /// <summary>A fault to inject into real processes, and the recovery that must follow.</summary>
-/// <param name="Name">The name in test output.</param>
+/// <param name="Name">The name of the fault in test output.</param>
 /// <param name="Stores">
-/// The stores to which the fault applies. The first is the most affected one, on which every test run injects it.
+/// The stores to which the fault applies. The first is the most affected store, on which every test run injects the
+/// fault.
 /// </param>
 /// <param name="Bound">
 /// Returns the maximum recovery time for a store and lease duration, measured from the start time passed to
@@ -22,7 +23,8 @@ internal sealed record Fault(
     public string MostAffectedStore => Stores[0];
 
     /// <summary>
-    /// Returns the bound for a store. It is longer on etcd, which checks for expired leases only twice a second.
+    /// Returns the maximum recovery time for a store. It is longer on etcd, which checks for expired leases only twice
+    /// a second.
     /// </summary>
     public TimeSpan BoundOn(string store, TimeSpan lease) =>
         Bound(store, lease) is var bound && store == "etcd" && bound >= lease
@@ -36,8 +38,8 @@ internal sealed record Fault(
     public bool KillsLeader { get; init; }
 
     /// <summary>
-    /// The relative frequency in the soak test. Faults that change the leader quickly have a higher weight than slow
-    /// ones.
+    /// How often the soak test picks this fault, relative to the others. Faults that change the leader quickly have a
+    /// higher weight than slow ones.
     /// </summary>
     public int Weight { get; init; } = 1;
 }

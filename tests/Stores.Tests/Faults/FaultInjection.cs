@@ -26,7 +26,8 @@ internal sealed class FaultInjection
     public Random Random { get; }
 
     /// <summary>
-    /// Whether time bounds are asserted, which requires an idle machine. Safety and eventual progress always are.
+    /// Whether recovery time limits are asserted, which requires an idle machine. Safety and eventual progress are
+    /// always asserted.
     /// </summary>
     public bool Timed { get; }
 
@@ -53,10 +54,10 @@ internal sealed class FaultInjection
     /// <summary>The measured recovery time, or null if the fault required no recovery.</summary>
     public TimeSpan? Recovery { get; private set; }
 
-    /// <summary>The time without a leader, as far as the recording shows, or null if the term continued.</summary>
+    /// <summary>The observed time without a leader after the fault, or null if the term continued.</summary>
     public TimeSpan? Gap { get; private set; }
 
-    /// <summary>When the injection started.</summary>
+    /// <summary>When the fault injection started.</summary>
     public TimeSpan StartedAt { get; } = RunClock.Now;
 
     /// <summary>
@@ -74,8 +75,8 @@ internal sealed class FaultInjection
         new(cluster, fault, await cluster.WaitForLeaderAsync(), random, isRetry, timed);
 
     /// <summary>
-    /// Injects the fault and restores the cluster. A timed measurement that the machine disturbed is repeated once, and
-    /// then counts.
+    /// Injects the fault and restores the cluster. If a stall of the machine disturbed a timed measurement, the fault
+    /// is injected once more and the second result counts.
     /// </summary>
     public async Task<FaultInjection> RunAndRestoreAsync()
     {
@@ -89,12 +90,12 @@ internal sealed class FaultInjection
         return retry;
     }
 
-    /// <summary>Expects a leader in a different term within the fault's bound.</summary>
+    /// <summary>Expects a leader in a different term within the fault's maximum recovery time.</summary>
     public Task<LeadershipPeriod> ExpectNewTermAsync(TimeSpan since) => MeasureRecoveryAsync(since, exceptTerm: Term);
 
     /// <summary>
-    /// Expects a leader in any term within the fault's bound. The rest of the old leader's trust window is not a
-    /// recovery, so its term counts only if it continues for a full lease duration.
+    /// Expects a leader in any term within the fault's maximum recovery time. The rest of the old leader's trust window
+    /// is not a recovery, so its term counts only if it continues for a full lease duration.
     /// </summary>
     public Task<LeadershipPeriod> ExpectAnyLeaderAsync(TimeSpan since) => MeasureRecoveryAsync(since, oldTerm: Term);
 
@@ -110,8 +111,8 @@ internal sealed class FaultInjection
     }
 
     /// <summary>
-    /// Records a failure, unless a measured stall of the machine explains it. The result is then
-    /// <see cref="Inconclusive"/>.
+    /// Records a late recovery as a failure. If a measured stall of the machine explains the delay, the result is
+    /// <see cref="Inconclusive"/> instead.
     /// </summary>
     public void ReportUnlessStalled(TimeSpan from, TimeSpan to, string? late, TimeSpan? stallThreshold = null)
     {

@@ -1,6 +1,6 @@
 namespace AspireElection.Faults;
 
-/// <summary>All faults that <see cref="FaultTests"/>, <see cref="TimedFaultTests"/> and the soak inject.</summary>
+/// <summary>All faults that <see cref="FaultTests"/>, <see cref="TimedFaultTests"/> and the soak test inject.</summary>
 internal static class FaultTable
 {
     public static IReadOnlyList<Fault> All { get; } =

@@ -3,9 +3,9 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Faults;
 
 /// <summary>
-/// Each kind of fault on real processes and servers, on the store that it affects most. Asserts safety and eventual
-/// progress; <see cref="TimedFaultTests"/> asserts the recovery times. Faults mostly wait for leases, so the subclasses
-/// run concurrently.
+/// Injects each kind of fault into real processes and servers, on the store that it affects most. Asserts safety and
+/// eventual progress; <see cref="TimedFaultTests"/> asserts the recovery times. These tests mostly wait for leases to
+/// expire, so the subclasses run concurrently.
 /// </summary>
 public abstract class FaultTests(string store, StoreCluster cluster) : IClassFixture<StoreCluster>
 {
@@ -44,7 +44,9 @@ public sealed class FaultsOnConnectedRedis(StoreCluster cluster)
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
-/// <remarks>Sentinel needs over ten seconds to reconfigure the old primary, too long for the second tier.</remarks>
+/// <remarks>
+/// Sentinel needs over ten seconds to reconfigure the old primary, too long for the integration test tier.
+/// </remarks>
 [FullTier]
 public sealed class FaultsOnSentinel(StoreCluster cluster) : FaultTests(Testbed.Sentinel, cluster)
 {

@@ -29,7 +29,8 @@ public sealed class MigrationTests
     [InlineData("middle", "leader killed")]
     [InlineData("after", "database killed")]
     [InlineData("after", "leader killed")]
-    public Task Each_migration_takes_effect_once_despite_a_fault(string moment, string fault) =>
+    public Task Each_migration_takes_effect_once_if_the_database_restarts_or_the_leader_is_killed(
+        string moment, string fault) =>
         RunAsync(moment, fault);
 
     private static async Task RunAsync(string moment, string fault)

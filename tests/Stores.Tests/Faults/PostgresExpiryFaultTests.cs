@@ -11,7 +11,8 @@ public sealed class FaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluster clu
     [Theory]
     [InlineData("leader's connection half-open, the server forgot it")]
     [InlineData(PostgresFaults.CutOffAndTerminated)]
-    public Task There_are_never_two_leaders(string fault) => RunAsync(fault);
+    public Task A_connection_fault_never_causes_two_leaders_without_failover_on_disconnect(
+        string fault) => RunAsync(fault);
 }
 
 [Collection(ExclusiveMachine.Name), FullTier]
@@ -26,6 +27,7 @@ public sealed class TimedFaultsOnPostgresWithoutFailoverOnDisconnect(StoreCluste
     ];
 
     [Theory, MemberData(nameof(Faults))]
-    public Task There_are_never_two_leaders_and_recovery_takes_one_lease_duration_longer(string fault) =>
+    public Task Without_failover_on_disconnect_leaders_never_overlap_and_recovery_takes_one_lease_longer(
+        string fault) =>
         cluster.InjectAsync(PostgresTestbed.WithoutFailoverOnDisconnect, fault, timed: true);
 }

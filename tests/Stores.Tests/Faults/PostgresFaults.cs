@@ -50,7 +50,8 @@ internal static class PostgresFaults
         await TestbedOf(injection).QueryAsync<long>(
             $"SELECT count(pg_terminate_backend(pid)) FROM pg_locks WHERE granted AND {LeaseLockFilter}");
         var notifiedBy = (await injection.ExpectNewTermAsync(at)).Start + RecoveryBounds.SessionEndOverlap;
-        // As with every other bound, measured scheduling delay does not count against the old leader.
+        // As with every other time limit, measured scheduling delay does not count toward the old leader's overlap with
+        // its successor.
         await FaultInjection.WaitUntilAsync(notifiedBy);
         injection.Cluster.Recording.AllowOverlap(
             at, at + injection.LeaseDuration, injection.SessionEndOverlap + SchedulingDelay.Allowance(at, notifiedBy));

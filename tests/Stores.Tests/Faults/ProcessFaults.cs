@@ -98,7 +98,8 @@ internal static class ProcessFaults
         await injection.Leader.Process.PostAsync($"/starve?ms={(injection.LeaseDuration * 3).TotalMilliseconds}");
         var next = await injection.ExpectNewTermAsync(at);
         var old = injection.Cluster.Recording.Periods.Single(r => r.Term == injection.Term);
-        // Event lines are read from pipes, so the old leader's line may arrive after its successor's.
+        // Node output is read from pipes, so the old leader's loss event may arrive after its successor's "became
+        // leader" event.
         await RunClock.UntilAsync(() => old.EndedAt is not null, TimingBounds.Limit(injection.LeaseDuration * 3), () =>
             "the starved leader's work to be canceled");
         var late = old.EndedAt!.Value - next.Start - SchedulingDelay.Allowance(at, next.Start);
@@ -126,7 +127,8 @@ internal static class ProcessFaults
     }
 
     /// <summary>
-    /// Measures the handover from the end of the old leadership, because the drain time depends on the work.
+    /// Waits for a successor and measures the handover from the end of the old leadership, because the drain time
+    /// depends on the leader's job.
     /// </summary>
     private static async Task WaitForSuccessorAsync(FaultInjection injection)
     {

@@ -3,15 +3,15 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Faults;
 
 /// <summary>
-/// Verifies the recording's checkers with synthetic histories: incorrect elections, and correct ones that closely
-/// resemble them.
+/// Verifies the safety checks of the fault test harness with synthetic histories: incorrect elections, and correct ones
+/// that closely resemble them.
 /// </summary>
 public sealed class RecordingTests
 {
     private readonly Recording _recording = new((_, _) => TimeSpan.Zero);
 
     [Fact]
-    public void A_clean_handover_is_not_a_violation()
+    public void A_clean_handover_is_not_a_safety_violation()
     {
         RecordStatus("n1#1", 10, 12, 1, isLeader: true);
         RecordStatus("n1#1", 90, 95, 1, isLeader: true);
@@ -25,16 +25,16 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void Concurrent_leader_responses_that_can_be_ordered_are_not_a_violation()
+    public void Overlapping_status_polls_of_two_leaders_that_can_be_ordered_are_not_a_safety_violation()
     {
-        // The requests overlap, but each response may describe an instant before or after the other.
+        // The two status requests overlap, so the nodes may have reported leading one after the other.
         RecordStatus("n1#1", 10, 100, 1, isLeader: true);
         RecordStatus("n2#1", 20, 90, 2, isLeader: true);
         Assert.Empty(_recording.Violations());
     }
 
     [Fact]
-    public void A_became_leader_event_starts_the_leadership_at_its_timestamp()
+    public void A_became_leader_event_starts_the_recorded_leadership_at_the_timestamp_of_the_event()
     {
         RecordStatus("n1#1", 10, 12, 1, isLeader: true);
         RecordStatus("n1#1", 50, 52, 1, isLeader: true);
@@ -45,7 +45,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void Two_leaders_are_a_violation_once_the_allowed_overlap_is_exceeded()
+    public void Two_leaders_are_a_safety_violation_once_the_allowed_overlap_is_exceeded()
     {
         _recording.AllowOverlap(At(0), At(30), TimeSpan.FromMilliseconds(20));
         RecordStatus("n1#1", 10, 12, 1, isLeader: true);
@@ -58,7 +58,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_decreasing_term_is_a_violation()
+    public void A_node_that_reports_a_decreasing_term_is_a_safety_violation()
     {
         RecordStatus("n1#1", 10, 12, 7, isLeader: false);
         RecordStatus("n1#1", 20, 22, 6, isLeader: false);
@@ -66,7 +66,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void Leading_with_a_lower_token_after_a_higher_one_is_a_violation()
+    public void Leading_with_a_lower_fencing_token_after_a_higher_one_is_a_safety_violation()
     {
         RecordStatus("n1#1", 10, 12, 7, isLeader: true);
         RecordStatus("n1#1", 20, 22, 7, isLeader: true);
@@ -76,7 +76,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void Two_leaders_with_the_same_token_are_a_violation()
+    public void Two_leaders_with_the_same_fencing_token_are_a_safety_violation()
     {
         RecordStatus("n1#1", 10, 12, 7, isLeader: true);
         RecordStatus("n2#1", 30, 32, 7, isLeader: true);
@@ -84,7 +84,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void Resuming_a_term_after_stepping_down_is_a_violation()
+    public void Resuming_a_term_after_stepping_down_is_a_safety_violation()
     {
         RecordStatus("n1#1", 10, 12, 7, isLeader: true);
         RecordStatus("n1#1", 20, 22, 7, isLeader: false);
@@ -93,7 +93,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void An_accepted_stale_write_is_a_violation()
+    public void An_accepted_write_with_a_stale_fencing_token_is_a_safety_violation()
     {
         _recording.OnRegisterWrite(At(10), 7);
         _recording.OnRegisterWrite(At(20), 8);
@@ -102,7 +102,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_job_that_moves_between_nodes_without_overlap_is_not_a_violation()
+    public void A_job_that_moves_between_nodes_without_overlap_is_not_a_safety_violation()
     {
         _recording.OnJobStarted("n1#1", At(10), 1);
         _recording.OnJobEnded("n1#1", At(50), 1);
@@ -114,11 +114,11 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_job_that_runs_on_two_nodes_concurrently_is_a_violation()
+    public void A_job_that_runs_on_two_nodes_concurrently_is_a_safety_violation()
     {
         _recording.OnJobStarted("n1#1", At(10), 1);
         _recording.OnJobStarted("n2#1", At(40), 2);
-        // The event line that ends the first run may not have been read yet.
+        // The event that ends the job run on n1 may not have been read yet, so no overlap is reported.
         Assert.Empty(_recording.Violations());
         _recording.OnLeadershipEnded("n1#1", At(55), 1);
         Assert.Contains(
@@ -128,7 +128,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_kill_ends_a_job_run_even_if_its_start_event_is_read_later()
+    public void A_process_kill_ends_a_job_run_even_if_the_job_start_event_is_read_later()
     {
         _recording.OnProcessStopped("n1#1", At(30));
         _recording.OnJobStarted("n2#1", At(40), 2);
@@ -138,7 +138,7 @@ public sealed class RecordingTests
     }
 
     [Fact]
-    public void A_job_on_two_nodes_is_a_violation_once_the_allowed_overlap_is_exceeded()
+    public void A_job_on_two_nodes_is_a_safety_violation_once_the_allowed_overlap_is_exceeded()
     {
         _recording.AllowOverlap(At(30), At(60), TimeSpan.FromMilliseconds(12));
         _recording.OnJobStarted("n1#1", At(10), 1);

@@ -2,12 +2,12 @@ namespace AspireElection.Faults;
 
 /// <summary>
 /// The upper bounds on the time until there is a leader again, as listed in the fault table of the documentation. They
-/// are measured from the nodes' event lines and the recorder's polls, on a busy two-core machine.
+/// are measured from the events that the nodes print and from status polls, on a busy two-core machine.
 /// </summary>
 internal static class RecoveryBounds
 {
     /// <summary>
-    /// The allowance on a busy machine for steps that involve no waiting, such as a handover or a lock grant.
+    /// The time allowed on a busy machine for a recovery that involves no waiting, such as a handover or a lock grant.
     /// </summary>
     public static readonly TimeSpan Immediate = TimeSpan.FromMilliseconds(500);
 
@@ -20,16 +20,19 @@ internal static class RecoveryBounds
     public static readonly TimeSpan SessionEndOverlap = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// The bound if two candidates ahead in the queue are unresponsive. Each adds a grace period of at most 250 ms.
+    /// The maximum recovery time if two candidates ahead in the queue are unresponsive. Each adds a grace period of at
+    /// most 250 ms.
     /// </summary>
     public static readonly TimeSpan DeadWaiters = TimeSpan.FromMilliseconds(2 * 250) + Immediate;
 
     /// <summary>The maximum delay before etcd notices that a lease has expired.</summary>
     public static readonly TimeSpan EtcdExpiryDelay = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The bound if the leader's lease must expire first.</summary>
+    /// <summary>The maximum recovery time if the leader's lease must expire first.</summary>
     public static TimeSpan LeaseExpiry(TimeSpan leaseDuration) => leaseDuration + Immediate;
 
-    /// <summary>The bound if clients must reconnect and a lease that a node may still trust must expire.</summary>
+    /// <summary>
+    /// The maximum recovery time if clients must reconnect and a lease that a node may still trust must expire.
+    /// </summary>
     public static TimeSpan ServerRecovery(TimeSpan leaseDuration) => leaseDuration + Reconnect;
 }

@@ -26,7 +26,10 @@ internal static class RedisFaults
             FailoverAsync),
     ];
 
-    /// <summary>One node starts while both servers accept writes, so its client uses the new primary.</summary>
+    /// <summary>
+    /// Runs a planned Sentinel failover. One node starts while the old and the new primary both accept writes, so its
+    /// client uses the new primary.
+    /// </summary>
     private static async Task FailoverAsync(FaultInjection injection)
     {
         var redis = ((SentinelTestbed)injection.Cluster.Testbed).Deployment;
@@ -38,7 +41,7 @@ internal static class RedisFaults
         var promoted = RunClock.Now;
         await restarted.StartAsync();
         await injection.ExpectAnyLeaderAsync(promoted);
-        // The recorder checks for two leaders until Sentinel has made the old primary a replica.
+        // The test keeps checking for two leaders until Sentinel has made the old primary a replica.
         await redis.UntilReplicatingAsync();
     }
 

@@ -10,7 +10,8 @@ public sealed class RepeatedKillTests(ITestOutputHelper output)
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// The hard limit for a single recovery. In addition, 95% of the recoveries must meet the normal bound.
+    /// The hard limit for a single recovery. In addition, 95% of the recoveries must meet the normal limit for a lease
+    /// expiry.
     /// </summary>
     private static readonly TimeSpan MaxRecovery = TimeSpan.FromSeconds(5);
 
@@ -18,14 +19,14 @@ public sealed class RepeatedKillTests(ITestOutputHelper output)
     [InlineData("redis")]
     [InlineData("postgres")]
     [InlineData("file")]
-    public Task Recovery_meets_its_bound_in_95_of_100_leader_kills(string store) => RunAsync(store, 100);
+    public Task Recovery_meets_its_time_limit_in_95_of_100_leader_kills(string store) => RunAsync(store, 100);
 
     /// <summary>
     /// The server stalls for half a lease duration just as the lease expires, as happens on a busy machine. Each
     /// acquire request times out, and is later granted to a candidate that is no longer waiting for the response.
     /// </summary>
     [Fact]
-    public async Task Recovery_meets_its_bound_if_the_server_stalls_as_the_lease_expires()
+    public async Task Recovery_meets_its_time_limit_if_the_server_stalls_as_the_lease_expires()
     {
         var stall = LeaseDuration / 2;
         var bound = RecoveryBounds.LeaseExpiry(LeaseDuration) + stall;

@@ -46,7 +46,7 @@ internal static class ServerFaults
     private static async Task UnavailableAsync(FaultInjection injection)
     {
         await injection.Server.StopAsync();
-        // Measure from here, because the server may have responded to a request while it was stopping.
+        // Measure from when the server has stopped, because it may have responded to a request while it was stopping.
         var stopped = RunClock.Now;
         await FaultInjection.WaitAsync(injection.LeaseDuration * 2);
         injection.CheckStepDownWithinTrustWindow(stopped);
@@ -55,7 +55,8 @@ internal static class ServerFaults
     }
 
     /// <summary>
-    /// Freezes the server for less than lease duration − margin − renew period, with some slack for signal delivery.
+    /// Freezes the server so briefly that the leader must keep its term: for less than the trust window minus the
+    /// renewal interval, with some slack for signal delivery.
     /// </summary>
     private static async Task FrozenBrieflyAsync(FaultInjection injection)
     {

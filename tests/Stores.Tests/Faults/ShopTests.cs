@@ -11,7 +11,8 @@ public sealed class ShopTests : IAsyncLifetime
     private const string ReportFinished = "ends the report";
 
     /// <summary>
-    /// Writing this many consumer lines takes longer than a job run, so any earlier run would have finished among them.
+    /// The leader's consumer takes longer to write this many journal lines than the nightly job takes to run, so any
+    /// earlier job run would have finished in that time.
     /// </summary>
     private const int SteadyLineCount = 40;
 
@@ -55,8 +56,8 @@ public sealed class ShopTests : IAsyncLifetime
         var last = await WaitForRunAsync(run: 4);
         Signal.Send(_nodes[frozen].Id, Signal.Continue);
         await _store.Server.RestartAsync(keepData: true);
-        // The store restart may cost the leader its term, either before its run has finished or before it has recorded
-        // the result.
+        // The store restart may cost the leader its term, either before its job run has finished or before it has
+        // recorded the result.
         await UntilAsync(
             () =>
                 Count(ReportFinished) > 0 && Lines() is var lines &&
@@ -64,7 +65,7 @@ public sealed class ShopTests : IAsyncLifetime
                     .All(l => l == lines[^1] && l.EndsWith(" consumes", StringComparison.Ordinal)),
             "the leader is stable and no run is in progress");
 
-        // Later leaders have no interrupted run to repeat.
+        // Later leaders have no interrupted job run to repeat.
         var runs = Count(ReportStarted);
         var leader = Lines()[^1].Split(' ')[0];
         Signal.Send(_nodes[leader].Id, Signal.Terminate);
@@ -104,7 +105,9 @@ public sealed class ShopTests : IAsyncLifetime
         })!;
     }
 
-    /// <summary>Waits until the given run is in progress and returns the node that runs it.</summary>
+    /// <summary>
+    /// Waits until the given run of the nightly job is in progress and returns the node that runs it.
+    /// </summary>
     private async Task<string> WaitForRunAsync(int run)
     {
         await UntilAsync(() => Count(ReportStarted) == run, $"run {run} has started");

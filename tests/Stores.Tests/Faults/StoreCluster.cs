@@ -10,7 +10,8 @@ public sealed class StoreCluster : IAsyncDisposable
     public static readonly TimeSpan TimedLease = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Long enough for a leader to keep its term most of the time while other tests occupy the cores.
+    /// The lease duration of tests without time limits: long enough for a leader to keep its term most of the time
+    /// while other tests occupy the cores.
     /// </summary>
     private static readonly TimeSpan s_untimedLease = TimeSpan.FromSeconds(2);
 
@@ -25,7 +26,9 @@ public sealed class StoreCluster : IAsyncDisposable
             await cluster.DisposeAsync();
     }
 
-    /// <summary>Injects a fault, restores the cluster and checks everything that was recorded.</summary>
+    /// <summary>
+    /// Injects a fault, restores the cluster and asserts that no safety violation or missed time limit was recorded.
+    /// </summary>
     internal async Task InjectAsync(string store, string faultName, bool timed)
     {
         var fault = FaultTable.Find(faultName);

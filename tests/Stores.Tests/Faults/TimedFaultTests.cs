@@ -3,7 +3,7 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Faults;
 
 /// <summary>
-/// Every fault on every store that it can affect, within the recovery times that the documentation states.
+/// Injects every fault on every store that it can affect, and asserts the recovery times that the documentation states.
 /// </summary>
 [Collection(ExclusiveMachine.Name), FullTier]
 public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreCluster>
@@ -17,9 +17,9 @@ public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreC
     ];
 
     /// <remarks>
-    /// Rows that are not enumerated during discovery run in order, so each store's cluster starts once.
+    /// Theory rows that xUnit does not enumerate during discovery run in order, so each store's cluster starts once.
     /// </remarks>
     [Theory, MemberData(nameof(Faults), DisableDiscoveryEnumeration = true)]
-    public Task The_election_stays_safe_and_recovers_within_its_bound(string store, string fault) =>
+    public Task The_election_stays_safe_and_recovers_within_the_documented_time(string store, string fault) =>
         cluster.InjectAsync(store, fault, timed: true);
 }

@@ -40,7 +40,9 @@ internal abstract class ControlledProcess : IAsyncDisposable
         Process.StandardInput.Flush();
     }
 
-    /// <summary>Returns the next line that starts with the keyword. Other lines are kept for later calls.</summary>
+    /// <summary>
+    /// Returns the next output line of the process that starts with the keyword. Other lines are kept for later calls.
+    /// </summary>
     protected async Task<string> WaitForLineAsync(string keyword, TimeSpan timeout)
     {
         if (_skipped.FindIndex(l => StartsWithKeyword(l, keyword)) is >= 0 and var found)
@@ -67,7 +69,7 @@ internal abstract class ControlledProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns and clears the lines that no call has consumed.</summary>
+    /// <summary>Returns and clears the output lines that were skipped while waiting for a keyword.</summary>
     protected IReadOnlyList<string> TakeSkippedLines()
     {
         var all = _skipped.ToList();

@@ -10,7 +10,10 @@ namespace AspireElection.Stores.Tests.Servers;
 /// </summary>
 internal sealed class CountingProxy : TcpProxy
 {
-    /// <summary>The texts that tests search for are sent early in a connection.</summary>
+    /// <summary>
+    /// How much of each connection's request data is recorded. The texts that tests search for are sent early in a
+    /// connection.
+    /// </summary>
     private const int MaxRecordedLength = 1024 * 1024;
 
     /// <summary>The error code with which PostgreSQL reports a lock timeout.</summary>

@@ -32,7 +32,8 @@ public sealed class EtcdServer : RealServer
     public static EtcdServer With(string flags) => new(s_shortElectionTimeout, [], flags);
 
     /// <summary>
-    /// Creates the members of a cluster without starting them. The first responds only once a second one is running.
+    /// Creates the members of an etcd cluster without starting them. The first member responds only once a second one
+    /// is running.
     /// </summary>
     public static IReadOnlyList<EtcdServer> Cluster(int size)
     {

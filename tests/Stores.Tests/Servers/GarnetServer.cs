@@ -5,7 +5,7 @@ public sealed class GarnetServer : RespServer
 {
     public const string Atomic = "--lua --lua-transaction-mode";
 
-    /// <summary>The Lua flags of the next start.</summary>
+    /// <summary>The Lua scripting flags that Garnet uses when it next starts.</summary>
     public string Flags { get; set; } = Atomic;
 
     protected override string[] Command(string folder) =>

@@ -39,7 +39,7 @@ internal sealed class GrpcProxy : IAsyncDisposable
 
     public string Address { get; }
 
-    /// <summary>The method, such as <c>Txn</c>, and the first message of each request.</summary>
+    /// <summary>The gRPC method, such as <c>Txn</c>, and the first message of each request.</summary>
     public ConcurrentQueue<(string Method, ByteString Message)> Requests { get; } = new();
 
     /// <param name="target">The address of the real server.</param>
@@ -108,7 +108,8 @@ internal sealed class GrpcProxy : IAsyncDisposable
     }
 
     /// <summary>
-    /// Forwards a request. No read may outlive it, because Kestrel reuses the stream for a later request.
+    /// Forwards a gRPC request to the real etcd server. No read of the request body may outlive the request, because
+    /// Kestrel reuses the stream for a later one.
     /// </summary>
     private async Task ForwardAsync(HttpContext context, byte[] prefix)
     {
@@ -168,7 +169,10 @@ internal sealed class GrpcProxy : IAsyncDisposable
             to(name, string.Join(',', values));
     }
 
-    /// <summary>The bytes that were already read, followed by whatever else the client sends.</summary>
+    /// <summary>
+    /// The body of a forwarded request: the bytes that the proxy already read, followed by whatever else the client
+    /// sends.
+    /// </summary>
     private sealed class ForwardedContent : HttpContent
     {
         private readonly byte[] _prefix;

@@ -44,7 +44,8 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
         Programs.Require("kube-apiserver", () => ServerExecutable.Find("kube-apiserver"));
 
     /// <summary>
-    /// Returns a client configuration for a token. <c>worker</c> has only the permissions that a test grants.
+    /// Returns a Kubernetes client configuration for a bearer token. The <c>worker</c> token has only the permissions
+    /// that a test grants.
     /// </summary>
     public KubernetesClientConfiguration Configuration(
         string token = "admin", string namespaceName = "default", int? port = null) => new()
@@ -76,7 +77,8 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
         }
         catch (SkipException skip)
         {
-            // A skip in a fixture fails its tests, so each test gets the exception when it uses the server.
+            // xUnit fails the tests of a fixture that throws a skip exception, so it is rethrown when a test uses the
+            // server.
             _unavailable = skip;
         }
     }
@@ -178,7 +180,8 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
 
     private async Task<bool> IsReadyAsync(HttpClient http)
     {
-        // Each probe runs all of the server's health checks, which would slow down its start.
+        // Each readiness probe runs all of the API server's health checks, so frequent probes would slow down its
+        // start.
         await Task.Delay(TimeSpan.FromMilliseconds(100));
         try
         {

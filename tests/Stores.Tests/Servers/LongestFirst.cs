@@ -10,7 +10,9 @@ using Xunit.v3;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>Starts the longest collections first. Started last, each would run alone for minutes at the end.</summary>
+/// <summary>
+/// Starts the longest test collections first. Started last, each would run alone for minutes at the end.
+/// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =

@@ -20,7 +20,7 @@ public sealed class LoopbackListener : IAsyncDisposable
     // Keeps connections reachable. One whose handler never completes would otherwise be garbage-collected and reset.
     private readonly ConcurrentDictionary<Task, TcpClient> _served = new();
 
-    /// <param name="serve">Called when the client has sent something.</param>
+    /// <param name="serve">Handles a connection once the client has sent data.</param>
     public LoopbackListener(Func<NetworkStream, Task> serve)
     {
         _serve = serve;

@@ -12,7 +12,8 @@ public sealed class PgBouncer : IAsyncDisposable
 {
     private const int Hangup = 1;
 
-    // Standard input is a pipe from the test process, so it closes even if that process is killed.
+    // The script stops PgBouncer when standard input closes. That is a pipe from the test process, so it closes even if
+    // that process is killed.
     private const string ServeScript = """
         account=$1 executable=$2 ini=$3
         chmod 600 users.txt "$ini"

@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Tests.Servers;
 
 /// <summary>A local server that tests start on a free port, and can kill, freeze and restart.</summary>
 /// <remarks>
-/// As a collection fixture, it starts once per assembly. A test that injects faults starts a dedicated one.
+/// As a collection fixture, the server starts once per assembly. A test that injects faults starts a dedicated server.
 /// </remarks>
 public abstract class RealServer : IFaultableServer, IAsyncLifetime
 {
@@ -18,7 +18,9 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     private Process? _process;
     private bool _frozen;
 
-    /// <param name="find">Called on first use, so that a missing server skips the test that uses it.</param>
+    /// <param name="find">
+    /// Locates the server. It is called on first use, so that a missing server skips the test that uses it.
+    /// </param>
     private protected RealServer(Func<LocalServer> find) =>
         _settings = new(() => find() with { KeepData = true, ShutdownGracePeriod = TimeSpan.Zero });
 
@@ -42,7 +44,8 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
         }
         catch (SkipException)
         {
-            // A skip in a fixture fails its tests. Each test gets the same exception when it uses the server.
+            // xUnit fails the tests of a fixture that throws a skip exception. Each test gets the exception again when
+            // it uses the server, and is skipped.
         }
     }
 
@@ -51,8 +54,8 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     {
         if (_process is { HasExited: false }) throw new InvalidOperationException("The server is already running.");
         Directory.CreateDirectory(Settings.Folder);
-        // This shared lock keeps the folder from being cleaned up as a killed run's leftover while the server is
-        // stopped.
+        // While the server is stopped, this shared lock keeps its folder from being cleaned up as the leftover of a
+        // killed test run.
         _inUse ??= new FileStream(
             Path.Combine(Settings.Folder, "in-use"), FileMode.OpenOrCreate, FileAccess.Read, FileShare.Read);
         using var timeout = new CancellationTokenSource(s_timeout);

@@ -19,7 +19,7 @@ public abstract class RespServer : IAsyncLifetime
     private Process? _process;
     private SkipException? _missing;
 
-    /// <summary>Reading it skips the test if the server is not installed.</summary>
+    /// <summary>The server's port. Reading it skips the test if the server is not installed.</summary>
     public int Port => _missing is null ? _port : throw _missing;
 
     public string Address => $"127.0.0.1:{Port}";
@@ -32,12 +32,13 @@ public abstract class RespServer : IAsyncLifetime
         }
         catch (SkipException missing)
         {
-            // A skip in a fixture would fail its tests.
+            // xUnit fails the tests of a fixture that throws a skip exception, so it is rethrown when a test uses the
+            // server.
             _missing = missing;
         }
     }
 
-    /// <summary>Returns when the server responds.</summary>
+    /// <summary>Starts the server and waits until it responds.</summary>
     public async Task StartAsync()
     {
         _folder = Directory.CreateTempSubdirectory("aspire-election-resp-");
@@ -89,7 +90,7 @@ public abstract class RespServer : IAsyncLifetime
         (_process, _folder) = (null, null);
     }
 
-    /// <summary>The executable and its arguments.</summary>
+    /// <summary>Returns the server's executable and its arguments.</summary>
     protected abstract string[] Command(string folder);
 
     protected static string Find(string package, string executable) =>

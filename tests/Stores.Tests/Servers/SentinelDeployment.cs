@@ -17,7 +17,9 @@ internal sealed class SentinelDeployment : IAsyncDisposable
 
     public RespServer Primary { get; private set; }
 
-    /// <summary>After a failover, the old primary. It accepts writes until Sentinel reconfigures it.</summary>
+    /// <summary>
+    /// The Redis replica. After a failover it is the old primary, which accepts writes until Sentinel reconfigures it.
+    /// </summary>
     public RespServer Replica { get; private set; }
 
     public IReadOnlyList<RespServer> Sentinels { get; }
@@ -35,7 +37,10 @@ internal sealed class SentinelDeployment : IAsyncDisposable
             await sentinel.UntilRespondsAsync($"SENTINEL REPLICAS {Service}", "\r\nok\r\n");
     }
 
-    /// <summary>Starts a planned failover. The last Sentinel runs it, so querying only the first is too late.</summary>
+    /// <summary>
+    /// Starts a planned failover on the last Sentinel, so that a client that queries only the first Sentinel learns of
+    /// it too late.
+    /// </summary>
     public Task StartFailoverAsync() => Sentinels[^1].UntilRespondsAsync($"SENTINEL FAILOVER {Service}", "+OK");
 
     /// <summary>Runs a planned failover until Sentinel names the new primary.</summary>

@@ -6,7 +6,7 @@ using AspireElection.Tests.Machine;
 
 namespace AspireElection.Stores.Tests.Servers;
 
-/// <summary>The servers that the AppHost starts.</summary>
+/// <summary>Tests the local store servers that the AppHost starts.</summary>
 public sealed class ServerTests
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(90);
@@ -27,7 +27,7 @@ public sealed class ServerTests
     }
 
     [Theory, MemberData(nameof(Kinds))]
-    public async Task A_server_exits_and_deletes_its_folder_when_its_owner_is_killed(string kind)
+    public async Task A_local_server_exits_and_deletes_its_folder_when_its_owner_process_is_killed(string kind)
     {
         using Process owner = Process.Start("sleep", "120");
         LocalServer server = Programs.Require(kind, () =>
@@ -59,7 +59,7 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public async Task Starting_a_server_deletes_the_folders_of_killed_runs_but_not_those_in_use()
+    public async Task Starting_a_server_deletes_the_folders_of_killed_test_runs_but_not_those_in_use()
     {
         await using var server = new RedisServer();
         string parent = Path.GetDirectoryName(server.Folder)!;

@@ -8,7 +8,7 @@ public sealed class SharedPostgres : ICollectionFixture<PostgresServer>
 }
 
 /// <summary>
-/// Tests of sessions that many elections share. They use a separate PostgreSQL server, so they run in parallel with
+/// Tests of PostgreSQL sessions that many elections share. They use a separate server, so they run in parallel with
 /// <see cref="SharedPostgres"/>.
 /// </summary>
 [CollectionDefinition(Name)]

@@ -10,8 +10,8 @@ namespace AspireElection.Faults.Harness;
 internal sealed class Cluster : IAsyncDisposable
 {
     /// <summary>
-    /// How much a process may grow after its first measurement. On PostgreSQL, 29 additional handles were seen within a
-    /// minute of faults; it is not known whether the pool or a leak holds them.
+    /// How much the resource usage of a node process may grow after its first measurement. On PostgreSQL, 29 additional
+    /// handles were seen within a minute of faults; it is not known whether the connection pool or a leak holds them.
     /// </summary>
     private static readonly ProcessSize MaxGrowth = new(Megabytes: 60, Threads: 20, Handles: 60);
 
@@ -62,8 +62,8 @@ internal sealed class Cluster : IAsyncDisposable
                 cluster.Add(sameId ? "twin" : $"n{i}", $"n{i}");
             await Task.WhenAll(cluster._nodes.Select(n => n.StartAsync()));
             await cluster.WaitForLeaderAsync();
-            // Let the run-once job finish before any fault: if a leader is killed between the job's effect and its
-            // record, repeating the job is correct.
+            // Let the run-once job finish before any fault: if a leader is killed after the job takes effect but before
+            // it is recorded as done, repeating the job is correct.
             if (!variables.Any(v => v.StartsWith(Variables.Migrations, StringComparison.Ordinal)))
                 await cluster.WaitForRunOnceJobAsync();
             return cluster;
@@ -86,16 +86,20 @@ internal sealed class Cluster : IAsyncDisposable
 
     /// <summary>Waits until a node is known to lead at or after the given time, and measures the recovery.</summary>
     /// <param name="fault">The name of the fault, for the failure message.</param>
-    /// <param name="since">The start of the measurement.</param>
-    /// <param name="within">The recovery bound.</param>
+    /// <param name="since">The time from which the recovery is measured.</param>
+    /// <param name="within">The maximum recovery time.</param>
     /// <param name="exceptTerm">A term that does not count as a recovery.</param>
-    /// <param name="oldTerm">A term that counts only if it outlasts the rest of its trust window.</param>
-    /// <returns>The leadership, the recovery time, and a message if the bound was exceeded (otherwise null).</returns>
+    /// <param name="oldTerm">
+    /// The term before the fault, which counts as a recovery only if it outlasts the rest of its trust window.
+    /// </param>
+    /// <returns>
+    /// The leadership, the recovery time, and a message if the maximum was exceeded (otherwise null).
+    /// </returns>
     public async Task<(LeadershipPeriod LeadershipPeriod, TimeSpan After, string? Late)> MeasureRecoveryAsync(
         string fault, TimeSpan since, TimeSpan within, long exceptTerm = 0, long oldTerm = 0)
     {
         LeadershipPeriod? next = null;
-        // Wait longer than the bound, so that a slow recovery is measured instead of timing out.
+        // Wait longer than the maximum recovery time, so that a slow recovery is measured instead of timing out.
         await RunClock.UntilAsync(
             () => (next = FirstAfter(since, exceptTerm, oldTerm)) is not null,
             within + ConvergenceTimeout,
@@ -250,7 +254,7 @@ internal sealed class Cluster : IAsyncDisposable
             ? $"the job still runs on {other} in term {run.Term}, but {leader.Process.Name} leads"
             : null;
 
-    /// <summary>Returns the event lines that each node has printed since the given time.</summary>
+    /// <summary>Returns the leadership and job events that each node has printed since the given time.</summary>
     public string EventsSince(TimeSpan from) =>
         string.Join('\n', _nodes.Where(n => n.IsRunning).Select(n => n.Process.EventsSince(from)));
 

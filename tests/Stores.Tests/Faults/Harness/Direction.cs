@@ -6,17 +6,19 @@ internal sealed class Direction
     private volatile TaskCompletionSource? _held;
     private long _delay;
 
-    /// <summary>Called with the connection and the data of each chunk that is sent.</summary>
+    /// <summary>
+    /// Called with the proxied connection and the bytes of each chunk that is sent in this direction.
+    /// </summary>
     public Action<ProxiedConnection, ReadOnlyMemory<byte>>? OnChunk { get; set; }
 
-    /// <summary>The latency added to each chunk.</summary>
+    /// <summary>The latency that the proxy adds to each chunk of data.</summary>
     public TimeSpan Delay
     {
         get => TimeSpan.FromTicks(Interlocked.Read(ref _delay));
         set => Interlocked.Exchange(ref _delay, value.Ticks);
     }
 
-    /// <summary>Whether data is currently discarded.</summary>
+    /// <summary>Whether the proxy currently discards the data sent in this direction.</summary>
     public bool IsDropping { get; private set; }
 
     /// <summary>
@@ -24,7 +26,7 @@ internal sealed class Direction
     /// </summary>
     public void Hold() => _held ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Accepts data and discards it.</summary>
+    /// <summary>Makes the proxy accept and discard the data sent in this direction.</summary>
     public void Drop() => IsDropping = true;
 
     public void Restore()
@@ -36,7 +38,7 @@ internal sealed class Direction
         held?.TrySetResult();
     }
 
-    /// <summary>Completes when data is no longer being held.</summary>
+    /// <summary>Completes when the proxy no longer holds back the data sent in this direction.</summary>
     public async Task WaitUntilOpenAsync(CancellationToken stopping)
     {
         while (_held is { } held)

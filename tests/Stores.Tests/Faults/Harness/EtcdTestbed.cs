@@ -6,7 +6,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A dedicated etcd server. The register is a value in the election's ledger.</summary>
+/// <summary>
+/// A testbed with a dedicated etcd server. Leaders write their fencing tokens to a value in the election's ledger.
+/// </summary>
 internal sealed class EtcdTestbed : LedgerTestbed
 {
     private readonly EtcdServer _server = new();

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>An event line that a node printed about one of its terms.</summary>
+/// <summary>A console line in which a node reported a leadership or job event of one of its terms.</summary>
 internal sealed partial record EventLine(TimeSpan At, string Kind, long Term)
 {
     public const string BecameLeader = "BECAME LEADER";

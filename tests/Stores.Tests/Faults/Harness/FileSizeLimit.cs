@@ -12,7 +12,7 @@ internal static class FileSizeLimit
     /// <param name="process">
     /// The process ID. The soft limit of a running process can be lowered and raised without privileges.
     /// </param>
-    /// <param name="bytes">The limit, or null for none.</param>
+    /// <param name="bytes">The maximum file size, or null for no limit.</param>
     public static void Set(int process, ulong? bytes)
     {
         var limit = new Limit { Soft = bytes ?? Unlimited, Hard = Unlimited };

@@ -3,7 +3,10 @@ using AspireElection.Timing;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A temporary folder. The register is a log in the election's ledger.</summary>
+/// <summary>
+/// A testbed for the file store in a temporary folder. Leaders write their fencing tokens to a log in the election's
+/// ledger.
+/// </summary>
 internal sealed class FileTestbed : LedgerTestbed
 {
     public string Folder { get; } = Directory.CreateTempSubdirectory("election-faults-").FullName;

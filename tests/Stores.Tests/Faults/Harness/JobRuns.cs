@@ -1,9 +1,9 @@
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// Tracks when the leader job ran on each process, based on the job's event lines. A run can write until it reports its
-/// end, its leadership loss is signaled, or its process is killed or frozen. If such intervals overlap on two
-/// processes, the job ran twice concurrently. Access is protected by the recording's lock.
+/// Tracks when the leader job ran on each process, based on the events that the job prints. A job run can write until
+/// it reports its end, its leadership loss is signaled, or its process is killed or frozen. If such intervals overlap
+/// on two processes, the job ran twice concurrently. Access is protected by the recording's lock.
 /// </summary>
 internal sealed class JobRuns
 {
@@ -13,13 +13,13 @@ internal sealed class JobRuns
     public void OnStarted(string process, TimeSpan at, long term)
     {
         var run = new Run(process, term, at);
-        // A line from a killed process may be read after the kill.
+        // The "job started" line of a killed process may be read after the kill was recorded.
         foreach (var stop in _stops.Where(s => s.Process == process && s.At >= at))
             run.To = Earlier(run.To, stop.At);
         _runs.Add(run);
     }
 
-    /// <summary>Ends the runs of the given term on the given process.</summary>
+    /// <summary>Ends the job runs of the given term on the given process.</summary>
     public void OnEnded(string process, TimeSpan at, long term)
     {
         foreach (var run in _runs.Where(r => r.Process == process && r.Term == term && r.From <= at))
@@ -27,8 +27,8 @@ internal sealed class JobRuns
     }
 
     /// <summary>
-    /// Ends all runs on a process that has exited or is frozen. A frozen process learns that its term has ended when it
-    /// resumes.
+    /// Ends all job runs on a process that has exited or is frozen. A frozen process learns that its term has ended
+    /// when it resumes.
     /// </summary>
     public void OnProcessStopped(string process, TimeSpan at)
     {
@@ -37,13 +37,14 @@ internal sealed class JobRuns
             run.To = Earlier(run.To, at);
     }
 
-    /// <summary>Returns the runs that have started and not ended.</summary>
+    /// <summary>Returns the job runs that have started and not ended.</summary>
     public IEnumerable<(string Process, long Term)> Open() =>
         _runs.Where(r => r.To is null).Select(r => (r.Process, r.Term));
 
     /// <summary>
-    /// Returns the overlaps between runs on different processes. The older run must have ended, because its last line
-    /// may not have been read yet. Runs that never end are found through <see cref="Open"/>.
+    /// Returns the overlaps between job runs on different processes. An older run counts only once it has ended,
+    /// because the output line that reports its end may not have been read yet. Runs that never end are found through
+    /// <see cref="Open"/>.
     /// </summary>
     public IEnumerable<(TimeSpan From, TimeSpan To, string Description)> Overlaps()
     {
@@ -76,7 +77,7 @@ internal sealed class JobRuns
 
         public TimeSpan From => from;
 
-        /// <summary>The end of the run, or null while it is in progress.</summary>
+        /// <summary>When the job run ended, or null while it is in progress.</summary>
         public TimeSpan? To { get; set; }
     }
 }

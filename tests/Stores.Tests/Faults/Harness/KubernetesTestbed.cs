@@ -4,7 +4,10 @@ using k8s;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A dedicated Kubernetes API server and its etcd. The register is a value in the election's ledger.</summary>
+/// <summary>
+/// A testbed with a dedicated Kubernetes API server and its etcd. Leaders write their fencing tokens to a value in the
+/// election's ledger.
+/// </summary>
 internal sealed class KubernetesTestbed : LedgerTestbed
 {
     private readonly KubernetesServer _server = new();

@@ -1,6 +1,6 @@
 namespace AspireElection.Faults.Harness;
 
-/// <summary>One leadership as it was observed from outside.</summary>
+/// <summary>One term of leadership, as the test observed it from outside the node's process.</summary>
 /// <param name="Process">The process that led.</param>
 /// <param name="Term">The fencing token of the term.</param>
 internal sealed record LeadershipPeriod(string Process, long Term)
@@ -20,13 +20,15 @@ internal sealed record LeadershipPeriod(string Process, long Term)
     /// </summary>
     public TimeSpan LastConfirmedAt { get; set; } = TimeSpan.MinValue;
 
-    /// <summary>When the node reported the loss or signaled it to its work, or null until then.</summary>
+    /// <summary>
+    /// When the node reported the loss of leadership or signaled it to its leader work, or null until then.
+    /// </summary>
     public TimeSpan? EndedAt { get; set; }
 
-    /// <summary>Whether the node has since reported that it is not the leader.</summary>
+    /// <summary>Whether the node has reported that it is not the leader after it led this term.</summary>
     public bool HasSteppedDown { get; set; }
 
-    /// <summary>Returns how long both nodes certainly led at the same time.</summary>
+    /// <summary>Returns how long this leader and the given leader certainly led at the same time.</summary>
     public TimeSpan OverlapWith(LeadershipPeriod other)
     {
         var from = Start > other.Start ? Start : other.Start;

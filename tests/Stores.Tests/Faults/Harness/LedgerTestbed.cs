@@ -3,7 +3,8 @@ using AspireElection.FaultNodes.Registers;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// A testbed whose register is in the election's ledger: a log, or a single value if the server keeps every version.
+/// A testbed whose leaders write their fencing tokens to the election's ledger: to a log, or to a single value if the
+/// server keeps every version.
 /// </summary>
 internal abstract class LedgerTestbed : Testbed
 {

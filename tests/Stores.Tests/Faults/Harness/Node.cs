@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>A node across restarts, with its start command and the proxy in front of its server.</summary>
+/// <summary>
+/// A test node that persists across process restarts, with its start command and its TCP proxy to the store's server.
+/// </summary>
 internal sealed class Node(
     string nodeId,
     string label,

@@ -4,12 +4,14 @@ using AspireElection.Workers;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>One process of a node. Its event lines and status responses are added to the recording.</summary>
+/// <summary>
+/// One process of a node. The events that it prints and its status responses are recorded for the safety checks.
+/// </summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
     /// <summary>
-    /// The second tier samples less often to save CPU. The event lines give the exact interval of every term in both
-    /// tiers.
+    /// How often the node's status is polled. The integration test tier polls less often than the full tier to save
+    /// CPU. The events that the node prints give the exact interval of every term in both tiers.
     /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 30);
     private static readonly TimeSpan PollIntervalAfterError = TimeSpan.FromMilliseconds(50);
@@ -44,14 +46,19 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public ProcessSize? Size => ProcessSize.Of(_process.Id);
 
-    /// <summary>The latest status, or null before the first response and after the process has exited.</summary>
+    /// <summary>
+    /// The latest election status that the node reported, or null before its first response and after the process has
+    /// exited.
+    /// </summary>
     public ReportedStatus? LastStatus => HasExited ? null : _lastStatus;
 
     public IReadOnlyList<string> Output => _process.Output;
 
     public IReadOnlyList<string> Errors => _process.Errors;
 
-    /// <summary>Returns the event lines printed since the given time, for failure messages.</summary>
+    /// <summary>
+    /// Returns the leadership and job events that the process has printed since the given time, for failure messages.
+    /// </summary>
     public string EventsSince(TimeSpan from) => string.Join(
         '\n',
         Output.Where(l => EventLine.Parse(l) is { } parsed && parsed.At >= from).TakeLast(40).Prepend($"{Name}:"));
@@ -132,8 +139,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Records that the job can no longer write. If the process resumes later, it learns immediately that its term has
-    /// ended.
+    /// Records that the leader job of a killed, frozen or exited process can no longer write. If the process resumes
+    /// later, it learns immediately that its term has ended.
     /// </summary>
     private TimeSpan RecordStop(TimeSpan at)
     {

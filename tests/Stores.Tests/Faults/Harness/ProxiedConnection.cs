@@ -19,7 +19,7 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
     private volatile bool _nodeIsHalfOpen;
     private volatile bool _serverIsHalfOpen;
 
-    /// <summary>Whether any data on this connection was discarded.</summary>
+    /// <summary>Whether the proxy discarded any data on this connection.</summary>
     public bool LostBytes { get; private set; }
 
     public async Task ServeAsync(int target, CancellationToken stopping)
@@ -28,12 +28,12 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         try
         {
             node.NoDelay = true;
-            // While traffic is held, the server must not see the connection attempt either.
+            // While the proxy holds back traffic, the server must not see the connection attempt either.
             await toServer.WaitUntilOpenAsync(stop.Token);
             await _server.ConnectAsync(new IPEndPoint(IPAddress.Loopback, target), stop.Token);
             var up = PumpAsync(node, _server, toServer, () => _nodeIsHalfOpen, () => _serverIsHalfOpen, stop.Token);
             var down = PumpAsync(_server, node, toNode, () => _serverIsHalfOpen, () => _nodeIsHalfOpen, stop.Token);
-            // Propagate a reset from one side without waiting for the other side to send.
+            // Propagate a TCP reset from one side without waiting for the other side to send.
             await await Task.WhenAny(up, down);
             await Task.WhenAll(up, down);
         }
@@ -133,12 +133,12 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
         }
         catch (Exception exception) when (toIsHalfOpen() && exception is SocketException or ObjectDisposedException)
         {
-            // The test closed this side.
+            // The test closed the sending socket to simulate a half-open connection.
         }
 
         chunks.Writer.Complete();
         await delivering;
-        // A FIN is held like any other packet.
+        // The proxy holds back a TCP FIN like any other packet.
         await direction.WaitUntilOpenAsync(stop);
         if (toIsHalfOpen())
             await Task.Delay(Timeout.Infinite, stop);

@@ -4,7 +4,10 @@ using AspireElection.Timing;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>The nodes themselves form the store. The register is a log in their ledger.</summary>
+/// <summary>
+/// A testbed in which the nodes themselves form the quorum store. Leaders write their fencing tokens to a log in the
+/// ledger.
+/// </summary>
 internal sealed class QuorumTestbed(int peers) : LedgerTestbed
 {
     private const string Key = "the key of the faults";

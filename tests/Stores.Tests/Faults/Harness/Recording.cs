@@ -3,9 +3,9 @@ using System.Globalization;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// Records an election as observed from outside and checks its invariants. A response describes some instant between
-/// the request and the response, so only what is certain for that interval counts. A process that twice reports leading
-/// the same term led throughout, because stepping down is final (which is also checked).
+/// Records an election as observed from outside and checks its invariants. A node's status response describes some
+/// instant between the request and the response, so only what is certain for that interval counts. A process that twice
+/// reports leading the same term led throughout, because stepping down is final (which is also checked).
 /// </summary>
 /// <param name="allowance">
 /// Returns how much of an interval is explained by a stall of the machine. Defaults to the measured
@@ -42,9 +42,9 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
 
     /// <summary>Records the response to a status poll.</summary>
     /// <param name="process">The name of the process. A restarted node is a different process.</param>
-    /// <param name="sent">When the request was sent.</param>
-    /// <param name="received">When the response arrived.</param>
-    /// <param name="term">The reported term.</param>
+    /// <param name="sent">When the status request was sent.</param>
+    /// <param name="received">When the status response arrived.</param>
+    /// <param name="term">The term that the node reported.</param>
     /// <param name="isLeader">Whether the node reported being the leader.</param>
     public void OnStatus(string process, TimeSpan sent, TimeSpan received, long term, bool isLeader)
     {
@@ -118,7 +118,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
             _jobs.OnProcessStopped(process, at);
     }
 
-    /// <summary>The jobs that are running, according to the event lines read so far.</summary>
+    /// <summary>The jobs that are running, according to the node output read so far.</summary>
     public IReadOnlyList<(string Process, long Term)> RunningJobs
     {
         get
@@ -128,7 +128,10 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
         }
     }
 
-    /// <summary>Records a token read from the register. Must be called in the order of the writes.</summary>
+    /// <summary>
+    /// Records a fencing token that a leader wrote to the fenced test resource. Must be called in the order of the
+    /// writes.
+    /// </summary>
     public void OnRegisterWrite(TimeSpan at, long token)
     {
         lock (_gate)
@@ -144,7 +147,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
     }
 
     /// <summary>
-    /// Permits an overlap of limited length that starts in the given interval, because the store lost acknowledged
+    /// Permits two leaders for a limited time that starts in the given interval, because the store lost acknowledged
     /// state.
     /// </summary>
     public void AllowOverlap(TimeSpan from, TimeSpan to, TimeSpan maxOverlap)
@@ -153,21 +156,21 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
             _allowed.Add((from, to, maxOverlap));
     }
 
-    /// <summary>Records a violation that another part of the harness found.</summary>
+    /// <summary>Records a safety violation that another part of the test harness found.</summary>
     public void AddViolation(TimeSpan at, string description)
     {
         lock (_gate)
             AddViolationLocked(at, description);
     }
 
-    /// <summary>Records a missed time bound. It fails the test, but is not a safety violation.</summary>
+    /// <summary>Records a missed recovery time limit. It fails the test, but is not a safety violation.</summary>
     public void AddOverdue(TimeSpan at, string description)
     {
         lock (_gate)
             _overdue.Add(Format(at, description));
     }
 
-    /// <summary>The time bounds that were missed.</summary>
+    /// <summary>The recovery time limits that were missed.</summary>
     public IReadOnlyList<string> Overdue
     {
         get
@@ -177,7 +180,7 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
         }
     }
 
-    /// <summary>Returns all safety violations and missed time bounds.</summary>
+    /// <summary>Returns all safety violations and missed recovery time limits.</summary>
     public IReadOnlyList<string> Problems() => [.. Violations(), .. Overdue];
 
     /// <summary>Returns all safety violations in the recording so far.</summary>
@@ -224,8 +227,8 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
     }
 
     /// <summary>
-    /// Checks a job overlap, allowing for scheduling delay: a busy machine delays the thread that cancels the work, and
-    /// writes during that delay are fenced.
+    /// Reports a job that ran on two processes concurrently, allowing for scheduling delay: a busy machine delays the
+    /// thread that cancels the old leader's job, and writes during that delay are fenced.
     /// </summary>
     private void CompareJobs(TimeSpan from, TimeSpan to, string description, List<string> violations)
     {

@@ -1,6 +1,9 @@
 namespace AspireElection.Faults.Harness;
 
-/// <summary>Polls the fenced register until it is disposed.</summary>
+/// <summary>
+/// Polls the register, the fenced test resource to which leaders write their fencing tokens, until this reader is
+/// disposed.
+/// </summary>
 internal sealed class RegisterReader : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 20);
@@ -27,7 +30,8 @@ internal sealed class RegisterReader : IAsyncDisposable
 
     private async Task ReadAsync()
     {
-        // A log is read in full each time, so its entries are compared with each other and only the last is recorded.
+        // If the fencing tokens are written to a log, it is read in full each time, so its entries are compared with
+        // each other and only the last is recorded.
         var isLog = _testbed.Store is "file" or "quorum";
         while (!_stopping.IsCancellationRequested)
         {

@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>The monotonic clock of a test run. The timestamps of the nodes' event lines are converted to it.</summary>
+/// <summary>
+/// The monotonic clock of a test run. The timestamps of the events that the nodes print are converted to it.
+/// </summary>
 internal static class RunClock
 {
     private static readonly long s_startedAt = Stopwatch.GetTimestamp();
@@ -10,8 +12,8 @@ internal static class RunClock
     public static TimeSpan Now => Stopwatch.GetElapsedTime(s_startedAt);
 
     /// <summary>
-    /// Converts a wall-clock timestamp from a process on this machine. It must be recent, because the two clocks may
-    /// drift.
+    /// Converts a wall-clock timestamp from a process on this machine to the test run's monotonic clock. The timestamp
+    /// must be recent, because the two clocks may drift.
     /// </summary>
     public static TimeSpan FromUtc(DateTime utc) => Now - (DateTime.UtcNow - utc);
 

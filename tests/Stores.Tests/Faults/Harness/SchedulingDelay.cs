@@ -7,8 +7,9 @@ namespace AspireElection.Faults.Harness;
 internal static class SchedulingDelay
 {
     /// <summary>
-    /// The most that is subtracted from a measurement. If the delay was longer, the measurement is inconclusive and is
-    /// repeated once. Without this limit, the load on the machine would weaken every bound.
+    /// The most scheduling delay that is subtracted from a measured recovery time. If the delay was longer, the
+    /// measurement is inconclusive and is repeated once. Without this cap, the load on the machine would weaken every
+    /// time limit.
     /// </summary>
     public static readonly TimeSpan MaxAllowance = TimeSpan.FromMilliseconds(250);
 
@@ -42,7 +43,9 @@ internal static class SchedulingDelay
 
     public static void Start() => _ = s_thread.Value;
 
-    /// <summary>Returns how much may be subtracted from a failover in the given interval.</summary>
+    /// <summary>
+    /// Returns how much scheduling delay may be subtracted from the duration of a failover in the given interval.
+    /// </summary>
     public static TimeSpan Allowance(TimeSpan from, TimeSpan to) =>
         Between(from, to) is var lost && lost < MaxAllowance ? lost : MaxAllowance;
 

@@ -5,7 +5,10 @@ using StackExchange.Redis;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>Redis with three Sentinels. The register is on a separate server, so a failover cannot fork it.</summary>
+/// <summary>
+/// A testbed with Redis and three Sentinels. Leaders write their fencing tokens to a separate server, so a Redis
+/// failover cannot lose or fork those writes.
+/// </summary>
 internal sealed class SentinelTestbed : Testbed
 {
     private readonly RedisServer _register = new();

@@ -26,10 +26,10 @@ internal class TcpProxy : IAsyncDisposable
 
     public int Port { get; }
 
-    /// <summary>From the node to the server.</summary>
+    /// <summary>The faults applied to traffic from the node to the server.</summary>
     public Direction ToServer { get; } = new();
 
-    /// <summary>From the server to the node.</summary>
+    /// <summary>The faults applied to traffic from the server to the node.</summary>
     public Direction ToNode { get; } = new();
 
     /// <summary>

@@ -2,15 +2,18 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Faults.Harness;
 
-/// <summary>The store that hosts the election under test, together with the fenced register.</summary>
+/// <summary>
+/// The store that hosts the election under test, together with the register: a fenced test resource to which leaders
+/// write their fencing tokens.
+/// </summary>
 internal abstract class Testbed : IAsyncDisposable
 {
     public const string Election = "faults";
 
-    /// <summary>Redis with failover on disconnect.</summary>
+    /// <summary>The name of the Redis testbed that fails over as soon as the leader's connection closes.</summary>
     public const string RedisWithFailoverOnDisconnect = "redis, FailoverOnDisconnect=true";
 
-    /// <summary>A Redis primary and a replica that Sentinel monitors.</summary>
+    /// <summary>The name of the testbed with a Redis primary and a replica that Sentinel monitors.</summary>
     public const string Sentinel = "redis with Sentinel";
 
     /// <summary>The name of the store, as passed to <c>--store</c>.</summary>
@@ -57,10 +60,12 @@ internal abstract class Testbed : IAsyncDisposable
     /// </summary>
     public abstract IEnumerable<string> Variables(int port);
 
-    /// <summary>Reads the latest tokens written to the register, oldest first.</summary>
+    /// <summary>Reads the latest fencing tokens that leaders wrote to the fenced test resource, oldest first.</summary>
     public abstract Task<IReadOnlyList<long>> ReadRegisterAsync();
 
-    /// <summary>Whether an exception from reading the register means that its server is unavailable.</summary>
+    /// <summary>
+    /// Whether an exception from reading the fenced test resource means that its server is unavailable.
+    /// </summary>
     public abstract bool IsUnavailable(Exception exception);
 
     /// <summary>Opens a store client for the test's own reads.</summary>

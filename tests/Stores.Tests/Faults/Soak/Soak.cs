@@ -3,7 +3,9 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Faults.Soaks;
 
-/// <summary>Injects a seeded random sequence of faults into a cluster while all checkers run continuously.</summary>
+/// <summary>
+/// Injects a seeded random sequence of faults into a cluster while all safety checks run continuously.
+/// </summary>
 internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int seed, Action<string> log)
 {
     private static readonly TimeSpan LeaseDuration = StoreCluster.TimedLease;
@@ -33,7 +35,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
 
     public IReadOnlyList<string> Violations => _violations;
 
-    /// <summary>The time bounds that were missed.</summary>
+    /// <summary>The recovery time limits that were missed.</summary>
     public IReadOnlyList<string> Overdue => _overdue;
 
     /// <summary>The growth in resource usage, one line per process.</summary>
@@ -47,7 +49,8 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
         foreach (var store in stores)
         {
             var end = RunClock.Now + duration / stores.Count;
-            // A cluster that does not converge is recorded as a violation, and the soak continues with a new one.
+            // A cluster that does not agree on a leader is recorded as a violation, and the soak test continues with a
+            // new cluster.
             while (RunClock.Now < end)
                 await SoakAsync(store, end);
         }

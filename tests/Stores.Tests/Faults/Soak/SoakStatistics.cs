@@ -12,6 +12,8 @@ internal sealed class SoakStatistics(string store, Fault fault)
     /// <summary>The time without a leader for each leader change, in milliseconds.</summary>
     public List<double> Gaps { get; } = [];
 
-    /// <summary>The recovery times in milliseconds, measured from the same point as the fault's bound.</summary>
+    /// <summary>
+    /// The recovery times in milliseconds, measured from the same point as the fault's maximum recovery time.
+    /// </summary>
     public List<double> Recoveries { get; } = [];
 }

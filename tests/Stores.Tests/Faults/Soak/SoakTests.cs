@@ -9,7 +9,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(60);
 
     [Fact, FullTier]
-    public async Task A_minute_of_random_faults_causes_no_violation_and_misses_no_bound()
+    public async Task A_minute_of_random_faults_causes_no_safety_violation_and_misses_no_recovery_time_limit()
     {
         var soak = new Soak(Soak.AvailableStores, Duration, Environment.TickCount, output.WriteLine);
         await soak.RunAsync();
