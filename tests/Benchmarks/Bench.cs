@@ -31,8 +31,8 @@ internal sealed class Bench(Options options, CancellationToken stop)
     }
 
     /// <summary>
-    /// Compares the ratios with the committed ones. A worse ratio can be caused by a busy machine, so its part is
-    /// measured up to two more times.
+    /// Compares the measured ratios (figure to baseline) with the committed ones. A worse ratio can be caused by a busy
+    /// machine, so the benchmark part that produced it is repeated up to two more times.
     /// </summary>
     private async Task<IReadOnlyList<string>> CompareAsync(Findings findings, Servers servers)
     {
@@ -58,7 +58,7 @@ internal sealed class Bench(Options options, CancellationToken stop)
         return [.. compared.Where(c => c.IsWorse).Select(c => c.RegressionMessage)];
     }
 
-    /// <summary>Returns the parts that measured a regressed figure or its baseline.</summary>
+    /// <summary>Returns the benchmark parts that measured a regressed figure or its baseline.</summary>
     private List<IPart> FindRegressedParts(IReadOnlyList<Comparison> compared, IReadOnlyList<Row> rows)
     {
         var regressions = rows.Where(r => compared.Any(c => c.IsWorse && c.Figure == r.Figure)).ToList();
@@ -78,7 +78,7 @@ internal sealed class Bench(Options options, CancellationToken stop)
                 parts[i].Estimate(run),
                 parts.Skip(i + 1).Aggregate(TimeSpan.Zero, (sum, p) => sum + p.Estimate(run)));
             await MeasureAsync(parts[i], run);
-            // Save the results after each part, in case a later part fails.
+            // Save the results after each benchmark part, in case a later part fails.
             if (!options.Quick && !isRetry)
                 Write(await CollectFindingsAsync(run, servers));
         }

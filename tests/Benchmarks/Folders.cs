@@ -5,13 +5,14 @@ internal static class Folders
 {
     public static string Root { get; } = FindRoot();
 
-    /// <summary>The results under version control, which a quick run is compared with.</summary>
+    /// <summary>The benchmark results under version control, which a <c>--quick</c> run is compared with.</summary>
     public static string CommittedFile => Path.Combine(Root, "tests", "Benchmarks", "committed.json");
 
     public static string CommittedPage => Path.Combine(Root, "docs", "benchmarks.md");
 
     /// <summary>
-    /// The results of the last full run, without a file extension. A partial run does not replace them.
+    /// The path, without a file extension, of the last full benchmark run's results. A partial run does not replace
+    /// them.
     /// </summary>
     public static string Full => Artifact("bench");
 

@@ -4,12 +4,15 @@ namespace AspireElection.Benchmarks;
 
 /// <summary>The command-line options.</summary>
 /// <param name="Quick">
-/// Whether to run few rounds, in under two minutes, and compare the ratios with the committed ones.
+/// Whether to run few rounds, in under two minutes, and compare each figure's ratio to its baseline with the committed
+/// ratio.
 /// </param>
 /// <param name="Rounds">The number of rounds per measurement.</param>
-/// <param name="Only">The parts to run, or empty for all parts.</param>
-/// <param name="List">Whether to list the parts instead of measuring.</param>
-/// <param name="CommitTable">Whether to copy the last full and quick results to the docs instead of measuring.</param>
+/// <param name="Only">The benchmark parts to run, or empty for all parts.</param>
+/// <param name="List">Whether to list the benchmark parts instead of measuring.</param>
+/// <param name="CommitTable">
+/// Whether to copy the results of the last full and quick runs to the docs instead of measuring.
+/// </param>
 internal sealed record Options(bool Quick, int Rounds, IReadOnlyList<string> Only, bool List, bool CommitTable)
 {
     private const int MaxRounds = 10_000;

@@ -4,7 +4,7 @@ using AspireElection.Benchmarks.Contenders;
 using AspireElection.Benchmarks.Parts;
 using AspireElection.Benchmarks.Report;
 
-// The benchmark starts itself as a child process with these commands.
+// The benchmark starts itself as a child process, either as a contender or as an empty web application.
 switch (args)
 {
     case [ContenderCommand.CommandName, .. var rest]:

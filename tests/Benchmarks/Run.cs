@@ -13,30 +13,33 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
     private string _part = string.Empty;
 
     /// <summary>
-    /// Whether the run takes under two minutes, with fewer rounds and only the figures that have a baseline.
+    /// Whether this is a quick benchmark run: under two minutes, with fewer rounds and only the figures that have a
+    /// baseline.
     /// </summary>
     public bool Quick { get; } = quick;
 
     /// <summary>The maximum number of rounds per measurement.</summary>
     public int Rounds { get; } = rounds;
 
-    /// <summary>The servers that all parts share. Each starts on first use.</summary>
+    /// <summary>The servers that all benchmark parts share. Each server starts on first use.</summary>
     public Servers Servers { get; } = servers;
 
-    /// <summary>Canceled by Ctrl+C. A part must then stop what it started and throw.</summary>
+    /// <summary>Canceled by Ctrl+C. The running benchmark part must then stop what it started and throw.</summary>
     public CancellationToken Stop { get; } = stop;
 
     public IReadOnlyList<Figure> Figures => _figures;
 
     public IReadOnlyList<NotMeasured> NotMeasured => _notMeasured;
 
-    /// <summary>The invariant violations and failed parts. Any entry makes the run exit with code 1.</summary>
+    /// <summary>
+    /// The invariant violations and failed benchmark parts. Any of them makes the benchmark exit with code 1.
+    /// </summary>
     public IReadOnlyList<string> Failures => _failures;
 
-    /// <summary>The warnings, such as failed rounds.</summary>
+    /// <summary>The warnings, such as failed benchmark rounds.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
-    /// <summary>Attributes all subsequent results to the given part.</summary>
+    /// <summary>Attributes all subsequent results to the given benchmark part.</summary>
     public void StartPart(string part) => _part = part;
 
     public void Add(Figure figure)
@@ -49,7 +52,7 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
 
         lock (_gate)
         {
-            // A part that is retried after a failure replaces its earlier figures.
+            // A benchmark part that is retried after a failure replaces its earlier figures.
             _figures.RemoveAll(f => f.Name == figure.Name);
             _figures.Add(figure with { Part = _part });
         }
@@ -71,7 +74,7 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
         }
     }
 
-    /// <summary>Records that something cannot be measured here, such as an unavailable alternative, and why.</summary>
+    /// <summary>Records that a figure or library cannot be measured on this machine, and why.</summary>
     public void ReportNotMeasured(string name, string reason)
     {
         lock (_gate)
@@ -79,7 +82,7 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
     }
 
     /// <summary>
-    /// Records a problem that fails the run, such as two leaders or a part that could not be measured.
+    /// Records a problem that fails the benchmark run, such as two leaders or a measurement that did not complete.
     /// </summary>
     public void ReportFailure(string message)
     {
@@ -88,7 +91,7 @@ internal sealed class Run(bool quick, int rounds, Servers servers, CancellationT
         Progress.WriteLine($"FAILED: {_part}: {message}");
     }
 
-    /// <summary>Records a problem that does not fail the run, such as a failed round.</summary>
+    /// <summary>Records a problem that does not fail the benchmark run, such as a failed round.</summary>
     public void ReportWarning(string message)
     {
         lock (_gate)

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace AspireElection.Benchmarks;
 
-/// <summary>The servers that all parts of a run share. Each starts on first use.</summary>
+/// <summary>The servers that all parts of a benchmark run share. Each server starts on first use.</summary>
 internal sealed class Servers : IAsyncDisposable
 {
     private readonly Lock _gate = new();

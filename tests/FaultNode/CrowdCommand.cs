@@ -40,7 +40,8 @@ internal sealed class CrowdCommand : IAsyncDisposable
             (ParseInt(arguments[2]), ParseInt(arguments[3]), TimeSpan.FromMilliseconds(ParseInt(arguments[4])));
         await using var crowd =
             new CrowdCommand(await OpenAsync(store, Environment.GetEnvironmentVariable(ConnectionVariable)!));
-        // The client resumes this method on the thread that reads its responses, and the code below blocks its thread.
+        // The Redis client resumes this method on the thread that reads its responses, which the code below would
+        // block.
         await Task.Yield();
         for (var election = 0; election < elections; election++)
         {
@@ -136,7 +137,8 @@ internal sealed class CrowdCommand : IAsyncDisposable
         {
             foreach (var candidate in _candidates)
             {
-                // Read the clock before checking leadership, so that the recorded end is never later than the real one.
+                // Read the clock before checking leadership, so that the recorded end of a term is never later than the
+                // real one.
                 var now = DateTime.UtcNow;
                 if (candidate.Leadership is not { } leadership)
                     continue;

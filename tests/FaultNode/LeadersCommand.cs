@@ -15,7 +15,8 @@ internal static class LeadersCommand
     public const string CommandName = "leaders";
 
     /// <summary>
-    /// The number of samples, each one lease duration long. Other load on the machine can inflate a single sample.
+    /// The number of CPU and memory samples, each one lease duration long. Other load on the machine can inflate a
+    /// single sample.
     /// </summary>
     private const int SampleCount = 3;
 
@@ -27,7 +28,8 @@ internal static class LeadersCommand
         var connection = await ConnectionMultiplexer.ConnectAsync(
             Environment.GetEnvironmentVariable(CrowdCommand.ConnectionVariable)!);
         await using var store = new RedisStore(connection, BootClock.Instance);
-        // The client resumes this method on the thread that reads its responses, and the code below blocks its thread.
+        // The Redis client resumes this method on the thread that reads its responses, which the code below would
+        // block.
         await Task.Yield();
         var options = new ElectionOptions
         {
@@ -61,15 +63,15 @@ internal static class LeadersCommand
                 await sampleTimer.WaitForNextTickAsync();
                 cpuTime = Environment.CpuUsage.TotalTime - cpuTime;
                 minCpuTime = cpuTime < minCpuTime ? cpuTime : minCpuTime;
-                // An overloaded machine has many renewals in flight, which inflates the sample.
+                // An overloaded machine has many renewals in flight, which inflates a memory sample.
                 retainedBytes = Math.Min(retainedBytes, MeasureRetainedBytes());
             }
 
             return (retainedBytes, minCpuTime);
         }
 
-        // The first half is the baseline. It includes the fixed costs: code, threads, and the client's connection and
-        // buffers.
+        // The memory used with half of the elections is the baseline. It includes the fixed costs: code, threads, and
+        // the Redis client's connection and buffers.
         await LeadAsync(count / 2);
         var (before, _) = await MeasureAsync();
         await LeadAsync(count);

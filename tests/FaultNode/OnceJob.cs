@@ -15,7 +15,8 @@ internal sealed class OnceJob : ILeaderJob
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
-        // The job deliberately does not check for an existing entry: the library must ensure that it runs only once.
+        // The job deliberately does not check for an existing log entry: the library must ensure that it runs only
+        // once.
         await context.Ledger.AppendAsync(context.Term, Log, $"{context.Term.Token}", 100, stopping);
         return JobOutcome.Done;
     }

@@ -16,7 +16,10 @@ internal static class ShopCommand
 {
     public const string CommandName = "shop";
 
-    /// <summary>The name of a connection string. The one that is configured selects the election store.</summary>
+    /// <summary>
+    /// The name of a connection string. Whether the Redis or the PostgreSQL one is configured selects the election
+    /// store.
+    /// </summary>
     public const string Redis = "redis";
 
     /// <inheritdoc cref="Redis"/>

@@ -11,7 +11,7 @@ internal static class Starvation
     public static void Map(WebApplication app) => app.MapPost("/starve", (int ms) =>
     {
         var duration = TimeSpan.FromMilliseconds(ms);
-        // Use a dedicated thread, because the pool still has to send the response.
+        // Starve the thread pool from a dedicated thread, because the pool still has to send the HTTP response.
         new Thread(() => Starve(duration)) { IsBackground = true }.Start();
         return Results.Accepted();
     });

@@ -9,8 +9,8 @@ using Microsoft.AspNetCore.Http;
 namespace AspireElection.FaultNodes;
 
 /// <summary>
-/// Writes its fencing token every few milliseconds while it is the leader. It then keeps writing for one more lease
-/// duration, like a former leader that fails to stop. Only the fence can reject those writes.
+/// A job that writes its fencing token every few milliseconds while its node is the leader. It then keeps writing for
+/// one more lease duration, like a former leader that fails to stop. Only the fence can reject those writes.
 /// </summary>
 internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock)
     : ILeaderJob
@@ -29,7 +29,8 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         var leadership = context.Leadership;
-        // The callback runs on the cancellation thread, so this line is printed even if the thread pool is starved.
+        // The callback runs on the canceling thread, so the loss of leadership is printed even if the thread pool is
+        // starved.
         await using var registration = leadership.Lost.Register(() => PrintEvent("TOLD LOST", leadership));
         PrintEvent("JOB STARTED", leadership);
         try
@@ -73,7 +74,8 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
             }
             catch (Exception)
             {
-                // The register is unavailable or the write was canceled. The test checks only the accepted writes.
+                // The fenced resource is unavailable or the write was canceled. The test checks only the accepted
+                // writes.
                 delay = RetryDelay;
             }
 

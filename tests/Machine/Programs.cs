@@ -19,7 +19,7 @@ internal static class Programs
 
     /// <summary>Finds or downloads a tool, and skips the current test if neither is possible.</summary>
     /// <param name="name">The name of the tool in <c>eng/servers.sh</c>.</param>
-    /// <param name="find">Returns null if the tool is not installed.</param>
+    /// <param name="find">Locates the tool, or returns null if it is not installed.</param>
     public static T Require<T>(string name, Func<T?> find)
         where T : class
     {

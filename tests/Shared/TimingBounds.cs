@@ -15,7 +15,8 @@ internal static class TimingBounds
     public static bool Enforced { get; } = Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1";
 
     /// <summary>
-    /// Returns <paramref name="bound"/> if bounds are enforced, otherwise a timeout that only proves eventual progress.
+    /// Returns <paramref name="bound"/> if timing bounds are enforced, otherwise a longer timeout that only proves
+    /// eventual progress.
     /// </summary>
     public static TimeSpan Limit(TimeSpan bound) => Enforced ? bound : bound + Generous;
 

@@ -21,10 +21,11 @@ internal sealed class AppHostProcess : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        // This matches the launch profile. Without it, Aspire's projects send metrics only once a minute.
+        // The Development environment matches the launch profile. Without it, Aspire's projects send metrics only once
+        // a minute.
         start.Environment["DOTNET_ENVIRONMENT"] = "Development";
-        // Aspire's version check queries the package feed from a child process, which would inherit the marker
-        // variable.
+        // Aspire's version check queries the package feed from a child process, which would inherit the environment
+        // variable that identifies this test's processes.
         start.Environment["ASPIRE_VERSION_CHECK_DISABLED"] = "true";
         start.Environment[MarkerVariable] = marker[(MarkerVariable.Length + 1)..];
         foreach (var (name, value) in environment) start.Environment[name] = value;
@@ -71,7 +72,7 @@ internal sealed class AppHostProcess : IDisposable
     {
         if (OperatingSystem.IsLinux())
         {
-            // The control plane may start another process between the scan and the signal.
+            // Aspire's control plane may start another process between the process scan and the kill signal.
             for (var round = 0;
                 round < 10 && Processes is { Count: > 0 } remaining;
                 round++) LinuxProcess.Send(remaining, Signal.Kill);

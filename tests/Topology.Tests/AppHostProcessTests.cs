@@ -10,7 +10,7 @@ public sealed class AppHostProcessTests
     [InlineData("--store", "--store")]
     [InlineData("-x=1", "-x=1: a flag with a value needs two dashes; use --x=1")]
     [InlineData("--AppHost:Theirs -x=1 --store floppy", "--store floppy")]
-    public async Task An_invalid_flag_exits_with_code_2_and_one_line_that_names_the_flag(
+    public async Task An_invalid_flag_makes_the_AppHost_exit_with_code_2_and_print_one_line_that_names_the_flag(
         string flags, string expectedPrefix)
     {
         using var host = new AppHostProcess(s_emptyEnvironment, flags.Split(' '));
@@ -22,7 +22,7 @@ public sealed class AppHostProcessTests
     }
 
     [Fact]
-    public async Task All_invalid_flags_are_reported_together()
+    public async Task All_invalid_AppHost_flags_are_reported_together()
     {
         using var host =
             new AppHostProcess(s_emptyEnvironment, "--store", "floppy", "--replicas", "0", "--servers=cloud");
@@ -35,7 +35,7 @@ public sealed class AppHostProcessTests
     }
 
     [Fact]
-    public async Task Invalid_inherited_worker_settings_exit_with_code_2_and_one_line_each()
+    public async Task Invalid_worker_variables_make_the_AppHost_exit_with_code_2_and_print_one_error_line_each()
     {
         var environment = new Dictionary<string, string>
         {
@@ -59,11 +59,11 @@ public sealed class AppHostProcessTests
     }
 
     /// <summary>
-    /// Loopback requests must bypass the proxy: the workers start only after etcd passes its HTTP health check, and a
-    /// page is opened only once it is healthy.
+    /// Loopback requests must bypass the HTTP proxy: the workers start only after etcd passes its HTTP health check,
+    /// and a dashboard is opened in the browser only once it is healthy.
     /// </summary>
     [Fact, IntegrationTier]
-    public async Task Printed_links_work_despite_a_proxy_and_only_the_admin_link_enables_failover_tests()
+    public async Task AppHost_links_work_despite_an_HTTP_proxy_and_only_the_admin_link_enables_failover_tests()
     {
         using var opener = new FakeExecutables();
         opener.Add("xdg-open", "");
@@ -105,7 +105,7 @@ public sealed class AppHostProcessTests
 
     /// <summary>Aspire's startup does not complete until the workers are created, and they wait for Redis.</summary>
     [Fact, FullTier]
-    public async Task The_Aspire_link_is_printed_and_SIGTERM_is_handled_while_a_server_is_unhealthy()
+    public async Task The_AppHost_prints_the_Aspire_dashboard_link_and_handles_SIGTERM_while_Redis_is_unhealthy()
     {
         MachineServers.SkipUnlessSupported();
         var folder = Directory.CreateTempSubdirectory("election-deaf-").FullName;
@@ -148,7 +148,7 @@ public sealed class AppHostProcessTests
         var remaining = host.Processes;
         Assert.DoesNotContain("Workers.dll", LinuxProcess.Describe(remaining), StringComparison.Ordinal);
         Assert.DoesNotContain("redis-server", LinuxProcess.Describe(remaining), StringComparison.Ordinal);
-        // The control plane exits last, and the AppHost does not wait for it.
+        // Aspire's control plane exits last, and the AppHost does not wait for it.
         await Wait.UntilTrueAsync("all processes exit", TimingBounds.Limit(TimeSpan.FromSeconds(10)), () =>
             host.Processes is { Count: > 0 } remaining ? LinuxProcess.Describe(remaining) : null);
     }

@@ -1,6 +1,8 @@
 namespace AspireElection.Topology.Tests;
 
-/// <summary>Tests where the AppHost runs the servers, based on its first lines of output.</summary>
+/// <summary>
+/// Tests whether the AppHost runs the store servers in containers or locally, based on its first lines of output.
+/// </summary>
 [IntegrationTier]
 public sealed class AppHostServersTests
 {
@@ -23,7 +25,7 @@ public sealed class AppHostServersTests
     }
 
     [Fact]
-    public async Task Requesting_containers_that_cannot_run_exits_with_code_2_and_one_line()
+    public async Task The_AppHost_exits_with_code_2_and_one_error_line_if_requested_containers_cannot_run()
     {
         using var engines = new FakeExecutables();
         engines.Add("docker", FailingRun);
@@ -38,7 +40,7 @@ public sealed class AppHostServersTests
             Assert.Single(host.Errors, l => l.Length > 0));
     }
 
-    /// <summary>By default, Aspire would choose Docker, because it responds.</summary>
+    /// <summary>By default, Aspire would choose Docker, which responds here but cannot run containers.</summary>
     [Fact]
     public async Task Aspire_is_configured_with_the_engine_that_can_run_containers()
     {
@@ -60,7 +62,7 @@ public sealed class AppHostServersTests
     }
 
     [Fact]
-    public async Task Without_an_engine_or_local_servers_the_file_store_is_used_and_the_reason_is_printed()
+    public async Task Without_a_container_engine_or_local_servers_the_AppHost_uses_the_file_store_and_says_why()
     {
         using var engines = new FakeExecutables();
         engines.Add("docker", FailingRun);
@@ -83,7 +85,7 @@ public sealed class AppHostServersTests
     }
 
     [Fact]
-    public async Task A_server_that_exits_while_the_workers_wait_for_it_is_reported()
+    public async Task The_AppHost_reports_a_Redis_server_that_exits_while_the_workers_wait_for_it()
     {
         MachineServers.SkipUnlessSupported();
         using var programs = new FakeExecutables();

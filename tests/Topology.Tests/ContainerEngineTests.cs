@@ -24,7 +24,7 @@ public sealed class ContainerEngineTests : IDisposable
     [InlineData(
         "run) case $* in *postgres*) echo 'no space left on device' >&2; exit 1 ;; esac ;;",
         "run failed: no space left on device")]
-    public async Task A_failing_engine_command_is_reported_with_the_error_of_the_engine(
+    public async Task A_failing_container_engine_command_is_reported_with_the_error_of_the_engine(
         string caseBranches, string expected)
     {
         var engine = engines.Add("docker", caseBranches);
@@ -35,7 +35,7 @@ public sealed class ContainerEngineTests : IDisposable
     [InlineData("info")]
     [InlineData("pull")]
     [InlineData("run")]
-    public async Task An_engine_command_that_hangs_times_out(string command)
+    public async Task A_container_engine_command_that_hangs_times_out(string command)
     {
         var engine = engines.Add("docker", $"{command}) sleep 60 ;; image) exit 1 ;;");
         // Only the command that hangs gets the short timeout: the others must succeed on a busy machine.
@@ -58,7 +58,7 @@ public sealed class ContainerEngineTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_missing_images_are_pulled_and_each_pull_is_announced()
+    public async Task Only_missing_container_images_are_pulled_and_each_pull_is_announced()
     {
         var engine = engines.Add("docker", "image) [ \"$3\" = example/redis:1 ] || exit 1 ;;");
 
@@ -72,7 +72,7 @@ public sealed class ContainerEngineTests : IDisposable
     }
 
     [Fact]
-    public async Task A_missing_engine_is_reported_as_not_installed()
+    public async Task A_missing_container_engine_is_reported_as_not_installed()
     {
         var engine = new ContainerEngine("no-such-engine");
 

@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace AspireElection.Topology.Tests;
 
 /// <summary>
-/// Queries the real Aspire dashboard for the workers' telemetry. Dashboard.Tests checks the same data in a browser in
-/// every run.
+/// Queries the real Aspire dashboard for the workers' telemetry. Dashboard.Tests checks that telemetry in a browser in
+/// every test run.
 /// </summary>
 public sealed class DashboardTelemetryTests
 {

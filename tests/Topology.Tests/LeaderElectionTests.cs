@@ -7,9 +7,9 @@ public sealed class LeaderElectionTests
 {
     private static readonly string[] s_names = ["worker-1", "worker-2", "worker-3"];
 
-    /// <summary>Needs only the SDK, so it runs on every operating system.</summary>
+    /// <summary>This test needs only the .NET SDK, so it runs on every operating system.</summary>
     [Fact]
-    public async Task A_killed_leader_is_replaced_with_a_higher_fencing_token_and_the_page_shows_its_successor()
+    public async Task A_killed_leaders_successor_has_a_higher_fencing_token_and_appears_on_the_election_page()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");
         var before = await topology.WaitForAgreementAsync(replicas: 3);
@@ -29,13 +29,13 @@ public sealed class LeaderElectionTests
     }
 
     [Fact, FullTier]
-    public Task On_etcd_three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop() =>
+    public Task On_etcd_three_replicas_run_migrations_once_and_replace_a_leader_that_resigns_or_stops() =>
         ElectMigrateAndStopAsync("etcd");
 
     [Theory, IntegrationTier]
     [InlineData("redis", Traits = ["Run", "all"])]
     [InlineData("postgres")]
-    public Task Three_replicas_migrate_once_and_change_leader_after_a_resign_and_a_stop(string store) =>
+    public Task Three_replicas_run_migrations_once_and_replace_a_leader_that_resigns_or_stops(string store) =>
         ElectMigrateAndStopAsync(store);
 
     private static async Task ElectMigrateAndStopAsync(string store)
@@ -68,7 +68,7 @@ public sealed class LeaderElectionTests
         var leader = before.Single(v => v.IsLeader);
         Assert.All(before, v => Assert.Equal("quorum", v.Store));
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
-        // Each peer runs in the replica with the same name.
+        // Each quorum peer runs in the Aspire replica with the same name.
         Assert.All(before, v => Assert.Equal(
             $"service.instance.id={v.NodeId["worker-".Length..]}",
             LinuxProcess.GetVariable(ProcessesOf(v), "OTEL_RESOURCE_ATTRIBUTES")));
@@ -78,8 +78,8 @@ public sealed class LeaderElectionTests
             j => Assert.Null(j.LastError));
 
         LinuxProcess.Send(ProcessesOf(leader), Signal.Kill);
-        // The replica may restart before the next poll. It then neither votes nor campaigns for one lease duration, so
-        // another replica becomes leader.
+        // The killed replica may restart before the test's next poll. It then neither votes nor campaigns for one lease
+        // duration, so another replica becomes leader.
         var restarted = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
         Assert.NotEqual(leader.NodeId, restarted.Single(v => v.IsLeader).NodeId);
         Assert.Contains(restarted, v => v.NodeId == leader.NodeId);
@@ -114,14 +114,14 @@ public sealed class LeaderElectionTests
     private static Task<ResourceEvent> WaitForStateAsync(
         RunningTopology topology, string id, Func<string, bool> predicate) =>
         topology.Application.ResourceNotifications
-            // Wait on the resource name, because this method does not accept a replica's ID.
+            // Wait on the resource name, because WaitForResourceAsync does not accept a replica's ID.
             .WaitForResourceAsync("worker", e =>
                 e.ResourceId == id && e.Snapshot.State?.Text is { } state && predicate(state))
             .WaitAsync(TimeSpan.FromSeconds(60));
 
     /// <summary>
     /// Returns the applied migrations and their terms from the database, and asserts that each replica reports one run
-    /// in the whole cluster.
+    /// of the migrations job in the whole cluster.
     /// </summary>
     private static async Task<string[]> MigrationsAsync(RunningTopology topology, IReadOnlyList<ElectionView> replicas)
     {

@@ -4,7 +4,8 @@ using AspireElection.Resources;
 namespace AspireElection.Topology.Tests;
 
 /// <summary>
-/// Tests what a replica's commands send to the address recorded in the store, and how long a pause lasts.
+/// Tests what a replica's Aspire dashboard commands send to the address recorded in the store, and how long a renewal
+/// pause lasts.
 /// </summary>
 public sealed class ReplicaDrillTests
 {
@@ -29,7 +30,7 @@ public sealed class ReplicaDrillTests
     }
 
     [Fact]
-    public async Task A_command_carries_a_proof_of_the_token_but_not_the_token_itself()
+    public async Task A_replica_command_carries_a_proof_of_the_admin_token_but_not_the_token_itself()
     {
         const string nonce = "0123456789abcdef0123456789abcdef";
         using var port = StartFakeReplica(ExpectedReplicaJson, nonce);
@@ -44,7 +45,7 @@ public sealed class ReplicaDrillTests
     }
 
     [Fact]
-    public async Task No_command_is_sent_to_a_replica_that_does_not_support_token_proofs()
+    public async Task No_command_is_sent_to_a_replica_that_does_not_support_admin_token_proofs()
     {
         using var port = StartFakeReplica(ExpectedReplicaJson);
         Assert.Equal("n1 runs an older version or has no admin token; update it", await ResignAsync(port));
@@ -61,7 +62,7 @@ public sealed class ReplicaDrillTests
     [InlineData("2500ms", 5)]
     [InlineData("20s", 30)]
     [InlineData("00:02:00", 180)]
-    public void A_pause_lasts_longer_than_the_lease_duration_of_the_workers(string? leaseDuration, int seconds)
+    public void A_renewal_pause_lasts_longer_than_the_lease_duration_of_the_workers(string? leaseDuration, int seconds)
     {
         var pause = PausedRenewals.FromLeaseDuration(leaseDuration);
         Assert.Equal($"pause?for={seconds}s", pause.Command);
@@ -72,7 +73,7 @@ public sealed class ReplicaDrillTests
     }
 
     [Fact]
-    public void The_pause_description_says_so_when_the_lease_outlasts_the_maximum_pause()
+    public void The_pause_renewals_command_says_the_leader_stays_if_the_lease_outlasts_the_maximum_pause()
     {
         var pause = PausedRenewals.FromLeaseDuration("10m");
         Assert.Equal("pause?for=300s", pause.Command);

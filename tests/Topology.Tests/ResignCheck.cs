@@ -4,7 +4,8 @@ namespace AspireElection.Topology.Tests;
 internal static class ResignCheck
 {
     /// <summary>
-    /// Checks that the resign command moves the leadership to another replica, and that both show their new roles.
+    /// Checks that the resign command moves the leadership to another replica, and that the old and new leaders show
+    /// their new roles.
     /// </summary>
     public static async Task CheckAsync(RunningTopology topology)
     {
@@ -37,7 +38,7 @@ internal static class ResignCheck
     private static Task<ResourceEvent> WaitUntilShownAsync(
         RunningTopology topology, ElectionView replica, string role, long term) =>
         topology.Application.ResourceNotifications.WaitForResourceAsync(
-            // Wait on the resource name, because this method does not accept a replica's ID.
+            // Wait on the resource name, because WaitForResourceAsync does not accept a replica's ID.
             "worker",
             e =>
                 e.ResourceId == replica.NodeId && ValueOf(e, "election.role") == role

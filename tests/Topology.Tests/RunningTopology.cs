@@ -11,8 +11,8 @@ namespace AspireElection.Topology.Tests;
 internal sealed partial class RunningTopology : IAsyncDisposable
 {
     /// <summary>
-    /// The timeout is short, because Aspire's proxy accepts a request for a replica that is not listening yet and never
-    /// responds.
+    /// The HTTP timeout is short, because Aspire's proxy accepts a request for a replica that is not listening yet and
+    /// never responds.
     /// </summary>
     private readonly HttpClient http =
         new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
@@ -35,8 +35,8 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     public static async Task<RunningTopology> StartAsync(params string[] args)
     {
-        // The version check would query the package feed. Finding the servers can download them, which has a separate
-        // timeout.
+        // Aspire's version check would query the package feed. Finding the store servers can download them, which has a
+        // separate timeout.
         args = [.. MachineServers.Prefer(args), "--ASPIRE_VERSION_CHECK_DISABLED=true"];
         using var timeout = new CancellationTokenSource(Wait.Startup);
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(args, timeout.Token);
@@ -55,7 +55,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     /// <summary>
     /// Waits until the given number of replicas are running, each lists itself as a member, and all agree on one leader
-    /// with a term above <paramref name="afterTerm"/>. Returns each replica's view.
+    /// with a term above <paramref name="afterTerm"/>. Returns each replica's view of the election.
     /// </summary>
     public Task<IReadOnlyList<ElectionView>> WaitForAgreementAsync(int replicas, long afterTerm = 0) =>
         Wait.UntilAsync<IReadOnlyList<ElectionView>>(
@@ -65,8 +65,8 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             {
                 var views = await ViewsAsync();
                 var leaders = views.Where(v => v.IsLeader).ToList();
-                // The views are read one after another, so two leaders prove a split brain only if they have the same
-                // term.
+                // The replicas are queried one after another, so two leaders prove a split brain only if they have the
+                // same term.
                 Assert.Distinct(leaders.Select(v => v.Term));
                 var agreed = views.Count == replicas
                     && leaders is [var leader]
@@ -89,7 +89,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
         Wait.UntilAsync<string>($"the page shows {leader.NodeId} in term {leader.Term}", Wait.Startup, async () =>
         {
             var html = await http.GetStringAsync(Application.GetEndpoint("dashboard", "http"));
-            // The timeline on the same page also lists earlier leaders and terms.
+            // Search only the summary of the election page, because its timeline also lists earlier leaders and terms.
             var facts = FactsInPage().Match(html).Value;
             var shown = facts.Contains($"<span class=\"name\">{leader.NodeId}</span>", StringComparison.Ordinal)
                 && facts.Contains($"data-term=\"{leader.Term}\"", StringComparison.Ordinal);

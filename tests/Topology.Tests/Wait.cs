@@ -5,12 +5,14 @@ namespace AspireElection.Topology.Tests;
 internal static class Wait
 {
     /// <summary>
-    /// The timeout for a step that starts processes. A topology needs 15 s on two idle cores and many times that on
-    /// busy ones.
+    /// The timeout for a test step that starts processes. The AppHost and its resources need 15 s on two idle cores and
+    /// many times that on busy ones.
     /// </summary>
     public static readonly TimeSpan Startup = TimeSpan.FromMinutes(3);
 
-    /// <summary>Polls until there is a result. The timeout exception includes the reason from the last poll.</summary>
+    /// <summary>
+    /// Polls until there is a result. The timeout exception includes the last poll's reason for having no result.
+    /// </summary>
     public static async Task<T> UntilAsync<T>(
         string description, TimeSpan timeout, Func<Task<(T? Result, string Reason)>> poll)
         where T : class

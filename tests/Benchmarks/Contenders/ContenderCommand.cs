@@ -31,7 +31,7 @@ internal static class ContenderCommand
     /// </summary>
     public const string ConnectionVariable = "STAND_CONNECTION";
 
-    /// <summary>The node whose requests are counted.</summary>
+    /// <summary>The ID of the node whose requests to the server are counted.</summary>
     public const string CountedNode = "counted";
 
     public const string Campaigning = "stands";
@@ -39,7 +39,8 @@ internal static class ContenderCommand
     public const string Collected = "collected";
 
     /// <summary>
-    /// Runs on the main thread, so that waiting for commands does not occupy one of the few pool threads.
+    /// Runs the contender's command loop on the main thread, so that waiting for commands does not occupy one of the
+    /// few thread pool threads.
     /// </summary>
     public static void Run(string[] arguments) =>
         RunCommandLoop(CreateContendersAsync(arguments).GetAwaiter().GetResult());
@@ -131,8 +132,8 @@ internal static class ContenderCommand
                             new PostgresAdvisoryLockKey(electionName, allowHashing: true), connection),
                         monitorsLoss: false);
             case ("told-lock", Names.Postgres):
-                // The monitored session is always busy. Without this setting, the server would need up to a minute to
-                // notice that the process has exited.
+                // The session that monitors the lock is always busy. Without this setting, PostgreSQL would need up to
+                // a minute to notice that the lock holder's process has exited.
                 var watched = $"{connection};Options=-c client_connection_check_interval=100";
                 return electionName =>
                     new DistributedLockContender(

@@ -24,7 +24,8 @@ internal static class ContenderEvents
     public static long Now => BootClock.Instance.GetTimestamp();
 
     /// <summary>
-    /// Records that a contender became leader. The last contender to do so writes the event for all of them.
+    /// Records that a contender became leader. The last contender in this process to do so prints one event for all of
+    /// them.
     /// </summary>
     public static void ReportLeading()
     {

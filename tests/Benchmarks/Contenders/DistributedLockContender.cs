@@ -3,7 +3,7 @@ using Medallion.Threading;
 namespace AspireElection.Benchmarks.Contenders;
 
 /// <summary>A contender that leads while it holds a DistributedLock lock.</summary>
-/// <param name="distributedLock">The lock.</param>
+/// <param name="distributedLock">The lock that represents the leadership.</param>
 /// <param name="monitorsLoss">
 /// Whether the leader is notified when it loses the lock, which makes the library monitor the lock.
 /// </param>
@@ -22,8 +22,8 @@ internal sealed class DistributedLockContender(IDistributedLock distributedLock,
     }
 
     /// <summary>
-    /// Starts monitoring once all locks are acquired. A monitored session is busy, and each further acquisition would
-    /// have to interrupt it.
+    /// Starts monitoring for lock loss once this process has acquired all its locks. A monitored database session is
+    /// busy, and each further acquisition would have to interrupt it.
     /// </summary>
     private static async Task WatchAsync(IDistributedSynchronizationHandle handle)
     {

@@ -34,7 +34,8 @@ internal sealed class ElectionContender(IElectionStore store, string electionNam
     }
 
     /// <summary>
-    /// Waits until the candidate is registered. A resigning leader that finds no other candidate reacquires the lease.
+    /// Waits until the candidate is registered in the store. A resigning leader that finds no other candidate
+    /// reacquires the lease.
     /// </summary>
     public static async Task WaitUntilQueuedAsync(Candidate candidate)
     {

@@ -35,7 +35,9 @@ internal sealed class HangfireContender(string connection, TimeSpan leaseDuratio
         return _server.WaitForShutdownAsync(CancellationToken.None);
     }
 
-    /// <summary>The job. It is public because Hangfire invokes only public methods.</summary>
+    /// <summary>
+    /// The job that represents the leadership. It is public because Hangfire invokes only public methods.
+    /// </summary>
     public static async Task LeadAsync(CancellationToken stopping)
     {
         ContenderEvents.ReportLeading();

@@ -30,14 +30,16 @@ internal sealed class KubernetesClientContender(
             await Task.Delay(TimeSpan.FromMilliseconds(10));
     }
 
-    /// <summary>Stops the elector, which cannot release the Lease.</summary>
+    /// <summary>Stops KubernetesClient's leader elector, which has no way to release the Lease.</summary>
     public async Task ResignAsync()
     {
         await _campaignCancellation.CancelAsync();
         await _running;
     }
 
-    /// <summary>Restarts the elector, which stops when a request fails or it loses the leadership.</summary>
+    /// <summary>
+    /// Restarts KubernetesClient's leader elector, which stops when a request fails or it loses the leadership.
+    /// </summary>
     private static async Task RunAsync(LeaderElector elector, CancellationToken cancellation)
     {
         for (var attempts = 0; attempts < MaxAttempts && !cancellation.IsCancellationRequested; attempts++)

@@ -10,7 +10,8 @@ internal sealed class QuartzContender(string connection, TimeSpan leaseDuration)
     private static readonly JobKey s_job = new("lead");
 
     /// <summary>
-    /// A dead node is detected only when another node checks in, so a long interval would delay the failover.
+    /// Quartz detects a dead node only when another node checks in, so a long check-in interval would delay the
+    /// failover.
     /// </summary>
     private static readonly TimeSpan s_checkInInterval = TimeSpan.FromSeconds(1);
 

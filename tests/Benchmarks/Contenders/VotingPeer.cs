@@ -14,7 +14,7 @@ internal static class VotingPeer
     private const string Key = "a key for benchmarks alone";
 
     /// <param name="node">The ID of this peer.</param>
-    /// <param name="connection"><c>folder;a=http://host:port;b=…</c></param>
+    /// <param name="connection">The data directory and the peer addresses: <c>folder;a=http://host:port;b=…</c></param>
     public static async Task<QuorumStore> OpenAsync(string node, string connection)
     {
         var parts = connection.Split(';');

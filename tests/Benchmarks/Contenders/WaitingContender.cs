@@ -1,16 +1,19 @@
 namespace AspireElection.Benchmarks.Contenders;
 
-/// <summary>The base class for locks, which do not report when they have started waiting.</summary>
+/// <summary>
+/// The base class for contenders that use a lock library, which does not report when it starts waiting.
+/// </summary>
 internal abstract class WaitingContender : IContender
 {
     /// <summary>
-    /// The time after which the lock is assumed to be waiting. It is longer than a first attempt takes.
+    /// The time after which a contender is assumed to be waiting for the lock. It is longer than the first acquisition
+    /// attempt takes.
     /// </summary>
     private static readonly TimeSpan s_enqueueDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// A process with many locks acquires only free ones, so it waits for each to finish. Attempts that piled up would
-    /// each use a connection.
+    /// Starts acquiring the lock. A process with many locks acquires only free ones, so it waits for each acquisition
+    /// to finish. Acquisitions that piled up would each use a connection.
     /// </summary>
     public Task CampaignAsync() =>
         ContenderEvents.ContenderCount > 1

@@ -6,8 +6,8 @@ namespace AspireElection.Benchmarks.Parts;
 internal static class Catalog
 {
     /// <summary>
-    /// The parts in run order. Those that measure milliseconds run before the Kubernetes API server starts, because it
-    /// is never idle.
+    /// The benchmark parts in run order. Those that measure milliseconds run before the Kubernetes API server starts,
+    /// because that server is never idle.
     /// </summary>
     public static IReadOnlyList<IPart> All { get; } =
     [
@@ -21,7 +21,7 @@ internal static class Catalog
         new ManyElections(),
     ];
 
-    /// <summary>Prints the name and estimated duration of each part.</summary>
+    /// <summary>Prints the name and estimated duration of each benchmark part.</summary>
     public static int Print(Options options)
     {
         var run = new Run(options.Quick, options.Rounds, new Servers());

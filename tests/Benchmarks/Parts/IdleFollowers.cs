@@ -35,7 +35,8 @@ internal sealed class IdleFollowers : IPart
             _ => (await run.Servers.KubernetesAsync()).Port,
         };
         await using var proxy = new CountingProxy(port);
-        // Replace the port only with its prefix, because the password can contain the same digits.
+        // Match the port together with the text before it, because the password in the connection string can contain
+        // the same digits.
         var counted = elector.Store == Names.Kubernetes ? run.Servers.Kubeconfig(proxy.Port) : elector.Connection
             .Replace($"127.0.0.1:{port}", $"127.0.0.1:{proxy.Port}", StringComparison.Ordinal)
             .Replace($"Port={port}", $"Port={proxy.Port}", StringComparison.Ordinal);
@@ -44,7 +45,8 @@ internal sealed class IdleFollowers : IPart
         await using var follower =
             new ContenderProcess(elector with { Connection = counted }, ContenderCommand.CountedNode);
         await follower.CampaignAsync();
-        // Wait longer than one lease duration, so that the follower has announced itself before the count starts.
+        // Wait longer than one lease duration, so that the follower has announced itself before its requests are
+        // counted.
         await Task.Delay(Elector.LeaseDuration * 1.2, run.Stop);
         var before = proxy.RoundTrips;
         await Task.Delay(TimeSpan.FromMinutes(1), run.Stop);

@@ -5,12 +5,16 @@ using Costs = System.Collections.Generic.List<(double Percent, double WakeUps)>;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>Measures idle workers concurrently with web applications that run no election.</summary>
+/// <summary>
+/// Measures the CPU use and wake-ups of idle workers, side by side with web applications that run no election.
+/// </summary>
 internal sealed class IdleWorkers : IPart
 {
     private const int SampleCount = 5;
 
-    /// <summary>A dozen processes start concurrently, and JIT compilation continues for a while.</summary>
+    /// <summary>
+    /// The warm-up is long because a dozen processes start concurrently and JIT compilation continues for a while.
+    /// </summary>
     private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(60);
 
     public string Name => "idle-workers";
@@ -53,7 +57,7 @@ internal sealed class IdleWorkers : IPart
         try
         {
             var costs = await Task.WhenAll(workers.Select(worker => CostsAsync(worker, run.Stop)));
-            // Query the roles afterward, so that the requests are not included in the cost.
+            // Query the workers' roles after measuring, so that these requests are not included in the idle cost.
             using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
             var responses =
                 await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));

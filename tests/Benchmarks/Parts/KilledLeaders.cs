@@ -4,7 +4,9 @@ using AspireElection.Benchmarks.Rounds;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>Kills the leader's process, and measures the failover if a follower can detect the crash.</summary>
+/// <summary>
+/// Kills the leader's process and measures the failover, in the setups where a follower can detect the crash.
+/// </summary>
 internal sealed class KilledLeaders : IPart
 {
     public string Name => "killed-leaders";

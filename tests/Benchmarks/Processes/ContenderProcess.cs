@@ -18,7 +18,9 @@ internal sealed class ContenderProcess(Elector elector, string node) : MeasuredP
     ContenderCommand.ConnectionVariable,
     elector.Connection)
 {
-    /// <summary>The timeout for an event. It is longer than any step of the slowest contender.</summary>
+    /// <summary>
+    /// The timeout for an event from the contender's process. It is longer than any operation of the slowest contender.
+    /// </summary>
     private static readonly TimeSpan s_eventTimeout = Elector.LeaseDuration * 4;
 
     /// <summary>The startup timeout. A dozen processes may start concurrently on a busy machine.</summary>

@@ -4,7 +4,7 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Benchmarks.Processes;
 
-/// <summary>A library on a store: the subject of one column of the results table.</summary>
+/// <summary>A library on a store: the subject of one column of the benchmark results table.</summary>
 /// <param name="Store">The display name of the store.</param>
 /// <param name="Name">The display name of the library.</param>
 /// <param name="Kind">The kind of contender, as passed to <see cref="Contenders.ContenderCommand"/>.</param>
@@ -61,7 +61,7 @@ internal sealed record Elector(string Store, string Name, string Kind, string Co
         servers.NewFolder() +
         string.Concat(((string[])["a", "b", "voter"]).Select(p => $";{p}=http://127.0.0.1:{LoopbackPort.Free()}")));
 
-    /// <summary>Returns the Kubernetes electors, or none if no API server can be started.</summary>
+    /// <summary>Returns the libraries to benchmark on Kubernetes, or none if no API server can be started.</summary>
     public static async Task<Elector[]> OnKubernetesAsync(Run run)
     {
         Elector[] all = [];

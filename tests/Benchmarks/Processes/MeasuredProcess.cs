@@ -6,12 +6,12 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Benchmarks.Processes;
 
 /// <summary>A .NET process whose resource usage is measured.</summary>
-/// <param name="name">The display name.</param>
+/// <param name="name">The display name of the process.</param>
 /// <param name="arguments">The arguments for <c>dotnet</c>, which runs in the benchmark's folder.</param>
 /// <param name="variable">
 /// The environment variable for the connection string, whose password must not appear in the arguments.
 /// </param>
-/// <param name="connection">The connection string.</param>
+/// <param name="connection">The connection string to pass to the process.</param>
 internal partial class MeasuredProcess(string name, string[] arguments, string variable, string connection)
     : ControlledProcess(
         name,

@@ -5,7 +5,7 @@ namespace AspireElection.Benchmarks.Report;
 /// <summary>Copies the latest results into <c>committed.json</c> and regenerates the benchmark page.</summary>
 internal static class CommitTable
 {
-    /// <param name="remeasuredParts">The parts to take from the last run that used <c>--only</c>.</param>
+    /// <param name="remeasuredParts">The benchmark parts to take from the last run that used <c>--only</c>.</param>
     public static int Copy(IReadOnlyList<string> remeasuredParts)
     {
         var (previous, quick) =
@@ -22,7 +22,7 @@ internal static class CommitTable
         if (full is null && quick is null)
             throw new FormatException("No results were found: first run ./run bench and ./run bench --quick");
 
-        // Drop the results of parts that no longer exist.
+        // Drop the results of benchmark parts that no longer exist.
         full = full is null
             ? null
             : full with { Rows = [.. full.Rows.Where(r => Catalog.All.Any(p => p.Name == r.Part))] };

@@ -4,8 +4,8 @@ using System.Text.Json.Serialization;
 namespace AspireElection.Benchmarks.Report;
 
 /// <summary>The contents of <c>committed.json</c>.</summary>
-/// <param name="Full">The last full run that was committed.</param>
-/// <param name="Quick">The baseline ratios that quick runs are compared with.</param>
+/// <param name="Full">The last full benchmark run that was committed.</param>
+/// <param name="Quick">The committed ratios (figure to baseline) that <c>--quick</c> runs are compared with.</param>
 internal sealed record Committed(Findings? Full, QuickRatios? Quick)
 {
     private static readonly JsonSerializerOptions s_jsonOptions = new(JsonSerializerDefaults.Web)
@@ -26,7 +26,8 @@ internal sealed record Committed(Findings? Full, QuickRatios? Quick)
         File.WriteAllText(file, JsonSerializer.Serialize(content, s_jsonOptions) + '\n');
 
     /// <summary>
-    /// Merges new results into the committed ones. Each ratio is the median of all quick runs, which filters out noise.
+    /// Merges new benchmark results into the committed ones. Each figure's ratio to its baseline is the median of all
+    /// <c>--quick</c> runs, which filters out noise.
     /// </summary>
     public static Committed From(Findings? full, QuickHistory? quick, Committed previous) => new(
         full ?? previous.Full,

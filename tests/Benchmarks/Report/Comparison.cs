@@ -1,16 +1,19 @@
 namespace AspireElection.Benchmarks.Report;
 
 /// <summary>
-/// Compares a figure's ratio to its peer with the committed ratio. Unlike absolute times, ratios within a run are
-/// comparable across machines.
+/// Compares a benchmark figure's ratio to its baseline with the committed ratio. Unlike absolute times, ratios within a
+/// run are comparable across machines.
 /// </summary>
-/// <param name="Figure">The figure's name.</param>
-/// <param name="Committed">The committed ratio, or null if there is none.</param>
-/// <param name="Measured">The ratio in this run, or null if the figure or its peer was not measured.</param>
+/// <param name="Figure">The benchmark figure's name.</param>
+/// <param name="Committed">The figure's committed ratio to its baseline, or null if there is none.</param>
+/// <param name="Measured">
+/// The figure's ratio to its baseline in this benchmark run, or null if either was not measured.
+/// </param>
 internal sealed record Comparison(string Figure, double? Committed, double? Measured)
 {
     /// <summary>
-    /// A ratio that exceeds the committed one by more than this factor is a regression rather than noise.
+    /// A figure-to-baseline ratio that exceeds the committed ratio by more than this factor is a regression rather than
+    /// noise.
     /// </summary>
     public const double MaxRegressionFactor = 1.5;
 
@@ -25,7 +28,10 @@ internal sealed record Comparison(string Figure, double? Committed, double? Meas
         _ => IsWorse ? $"✗ more than {Numbers.Text(MaxRegressionFactor)} ×" : "✓",
     };
 
-    /// <summary>Compares every ratio that is committed or was measured, using the best of its measurements.</summary>
+    /// <summary>
+    /// Compares the best measurement of each figure-to-baseline ratio with the committed ratio. Ratios that were only
+    /// measured or only committed are included.
+    /// </summary>
     public static IReadOnlyList<Comparison> Of(
         IReadOnlyDictionary<string, double> committed, IReadOnlyList<IReadOnlyDictionary<string, double>> measured) =>
     [

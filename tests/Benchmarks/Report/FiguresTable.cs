@@ -1,6 +1,6 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Formats the medians of a run as tables that compare this library with the others.</summary>
+/// <summary>Formats the medians of a benchmark run as tables that compare this library with the alternatives.</summary>
 internal sealed class FiguresTable(Dictionary<string, Row> rows)
 {
     private static readonly string[] s_headers = ["measurement", $"{Names.Own}:", "others:", ":"];
@@ -25,8 +25,8 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
         """;
 
     /// <summary>
-    /// The lines of a Markdown table that explains each row in which another library has a lower median. Rows with the
-    /// same explanation share a line. Empty if there is no such row.
+    /// The lines of a Markdown table that explains each measurement in which another library has a lower median.
+    /// Measurements with the same explanation share a line. Empty if there is no such measurement.
     /// </summary>
     public IEnumerable<string> Disadvantages
     {

@@ -3,15 +3,15 @@ using System.Text.Json.Serialization;
 namespace AspireElection.Benchmarks.Report;
 
 /// <summary>The results of one benchmark run. The property names are stored in <c>committed.json</c>.</summary>
-/// <param name="Quick">Whether this was a quick run.</param>
+/// <param name="Quick">Whether the benchmark ran with <c>--quick</c>.</param>
 /// <param name="Rounds">The requested number of rounds per measurement.</param>
-/// <param name="Began">The start time, in UTC.</param>
-/// <param name="Seconds">The duration of the run.</param>
-/// <param name="Machine">The machine that it ran on.</param>
+/// <param name="Began">The start time of the benchmark run, in UTC.</param>
+/// <param name="Seconds">The duration of the benchmark run.</param>
+/// <param name="Machine">The machine that the benchmark ran on.</param>
 /// <param name="Rows">The measured figures.</param>
 /// <param name="NotMeasured">The figures that could not be measured, with the reasons.</param>
 /// <param name="Broken">The errors and invariant violations that were observed.</param>
-/// <param name="Notes">Notes for the reader, such as rounds that failed.</param>
+/// <param name="Notes">Notes for the reader, such as benchmark rounds that failed.</param>
 internal sealed record Findings(
     bool Quick,
     int Rounds,
@@ -23,13 +23,16 @@ internal sealed record Findings(
     IReadOnlyList<string> Broken,
     [property: JsonPropertyName("told")] IReadOnlyList<string> Notes)
 {
-    /// <summary>Each figure's ratio to its peer.</summary>
+    /// <summary>Each figure's ratio to its baseline figure.</summary>
     [JsonIgnore]
     public IReadOnlyDictionary<string, double> Ratios =>
         Rows.Where(r => r.Ratio is not null).DistinctBy(r => r.Figure).ToDictionary(r => r.Figure, r => r.Ratio!.Value);
 
-    /// <summary>Replaces the given parts with their results from a later run, and adds a note that says so.</summary>
-    /// <exception cref="FormatException">The later run did not measure one of the parts.</exception>
+    /// <summary>
+    /// Replaces the results of the given benchmark parts with those from a later run, and adds a note that they were
+    /// measured separately.
+    /// </summary>
+    /// <exception cref="FormatException">The later run did not measure one of the benchmark parts.</exception>
     public Findings With(Findings later, IReadOnlyList<string> parts)
     {
         if (parts.FirstOrDefault(p => !later.Rows.Any(r => r.Part == p)) is { } missing)

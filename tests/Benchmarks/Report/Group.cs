@@ -1,8 +1,8 @@
 namespace AspireElection.Benchmarks.Report;
 
 /// <summary>A section of the results table, whose rows compare this library with the same set of libraries.</summary>
-/// <param name="Store">The store that all of them use.</param>
-/// <param name="Others">The other libraries.</param>
+/// <param name="Store">The store that all libraries in this section use.</param>
+/// <param name="Others">The libraries that this library is compared with.</param>
 /// <param name="Rows">
 /// The measurements, each with the reason why another library may be better. The reason is null if the other libraries
 /// have no equivalent.

@@ -9,9 +9,9 @@ namespace AspireElection.Benchmarks.Report;
 /// <param name="Servers">The versions of the servers and compared libraries, by name.</param>
 /// <param name="Commit">The Git commit, followed by a plus sign if the working tree had changes.</param>
 /// <param name="LoadBefore">
-/// The one-minute load average at the start of the run. Above 0.5, other work was running.
+/// The one-minute load average at the start of the benchmark run. Above 0.5, other work was running.
 /// </param>
-/// <param name="LoadAfter">The one-minute load average at the end of the run.</param>
+/// <param name="LoadAfter">The one-minute load average at the end of the benchmark run.</param>
 internal sealed record Machine(
     int Cores,
     double Memory,

@@ -4,8 +4,8 @@ using System.Globalization;
 namespace AspireElection.Benchmarks.Report;
 
 /// <summary>
-/// Reports the progress of a run: as one line that is overwritten in a terminal, or as at most one line every ten
-/// seconds if the output is redirected.
+/// Reports the progress of a benchmark run: as one line that is overwritten in a terminal, or as at most one line every
+/// ten seconds if the output is redirected.
 /// </summary>
 internal static class Progress
 {
@@ -19,9 +19,9 @@ internal static class Progress
     private static string s_part = string.Empty;
 
     /// <summary>Reports the start of a benchmark part.</summary>
-    /// <param name="part">The part's name.</param>
-    /// <param name="estimate">The part's estimated duration.</param>
-    /// <param name="laterPartsEstimate">The estimated duration of all later parts.</param>
+    /// <param name="part">The benchmark part's name.</param>
+    /// <param name="estimate">The benchmark part's estimated duration.</param>
+    /// <param name="laterPartsEstimate">The estimated duration of all later benchmark parts.</param>
     public static void StartPart(string part, TimeSpan estimate, TimeSpan laterPartsEstimate)
     {
         lock (s_gate)
@@ -38,7 +38,7 @@ internal static class Progress
             Write(text);
     }
 
-    /// <summary>Writes a line that is not overwritten.</summary>
+    /// <summary>Writes a line that later progress updates do not overwrite.</summary>
     public static void WriteLine(string line)
     {
         lock (s_gate)

@@ -2,14 +2,14 @@ using System.Text.Json.Serialization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>The committed baseline ratios, and the run that they come from.</summary>
+/// <summary>The committed figure-to-baseline ratios, and the benchmark run that they come from.</summary>
 internal sealed record QuickRatios(
     string Commit, DateTimeOffset Began, Machine Machine, IReadOnlyDictionary<string, double> Ratios);
 
-/// <summary>The quick runs of one commit on this machine.</summary>
+/// <summary>The <c>--quick</c> benchmark runs of one commit on this machine.</summary>
 /// <param name="Commit">The commit that was measured.</param>
-/// <param name="Last">The complete results of the latest run.</param>
-/// <param name="Ratios">The ratios of each run, oldest first.</param>
+/// <param name="Last">The complete results of the latest benchmark run.</param>
+/// <param name="Ratios">The figure-to-baseline ratios of each benchmark run, oldest first.</param>
 internal sealed record QuickHistory(
     string Commit, Findings Last, IReadOnlyList<IReadOnlyDictionary<string, double>> Ratios)
 {
@@ -24,7 +24,9 @@ internal sealed record QuickHistory(
                     ? all[all.Count / 2]
                     : 0);
 
-    /// <summary>Adds a run to the history, and discards the earlier runs if they measured another commit.</summary>
+    /// <summary>
+    /// Adds a benchmark run to the history, and discards the earlier runs if they measured another commit.
+    /// </summary>
     public static QuickHistory Append(
         QuickHistory? previous, Findings run, IReadOnlyDictionary<string, double> ratios) => new(
         run.Machine.Commit,

@@ -1,18 +1,18 @@
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>The statistics of one figure, and its ratio to another figure of the same run.</summary>
+/// <summary>The statistics of one benchmark figure, and its ratio to a baseline figure of the same run.</summary>
 /// <param name="Part">The benchmark part that measured the figure.</param>
-/// <param name="Figure">The figure's name.</param>
-/// <param name="Unit">The unit of the values.</param>
-/// <param name="Rounds">The number of rounds that succeeded.</param>
-/// <param name="Failed">The number of rounds that failed.</param>
+/// <param name="Figure">The benchmark figure's name.</param>
+/// <param name="Unit">The unit of the measured values.</param>
+/// <param name="Rounds">The number of benchmark rounds that succeeded.</param>
+/// <param name="Failed">The number of benchmark rounds that failed.</param>
 /// <param name="P5">The 5th percentile.</param>
 /// <param name="Median">The median.</param>
 /// <param name="P95">The 95th percentile.</param>
-/// <param name="Worst">The maximum.</param>
-/// <param name="Peer">The name of the figure that this one is compared with.</param>
+/// <param name="Worst">The largest measured value.</param>
+/// <param name="Peer">The name of the baseline figure that this figure is compared with.</param>
 /// <param name="Ratio">
-/// The median divided by the peer's median, or null if the peer was not measured in this run.
+/// The median divided by the baseline's median, or null if the baseline was not measured in this benchmark run.
 /// </param>
 internal sealed record Row(
     string Part,
@@ -27,7 +27,7 @@ internal sealed record Row(
     string? Peer,
     double? Ratio)
 {
-    /// <summary>The rows of a run, in the order in which they were measured.</summary>
+    /// <summary>Returns one row of statistics per benchmark figure, in the order in which they were measured.</summary>
     public static IReadOnlyList<Row> Of(IReadOnlyList<Figure> figures)
     {
         var medians = figures.DistinctBy(f => f.Name).ToDictionary(f => f.Name, f => f.Median);

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Formats all results of a run as a Markdown report.</summary>
+/// <summary>Formats all results of a benchmark run as a Markdown report.</summary>
 internal static class RunReport
 {
     private static readonly string[] s_headers =
@@ -38,7 +38,8 @@ internal static class RunReport
     }
 
     /// <summary>
-    /// Formats one row. It includes the number of failed rounds, because those may have been the slowest.
+    /// Formats one row of the benchmark report. It includes the number of failed rounds, because those may have been
+    /// the slowest.
     /// </summary>
     private static IReadOnlyList<string> Cells(Row row) =>
     [

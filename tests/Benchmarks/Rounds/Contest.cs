@@ -4,22 +4,26 @@ using AspireElection.Benchmarks.Report;
 namespace AspireElection.Benchmarks.Rounds;
 
 /// <summary>
-/// Measures several pairs in the same time window and in the same way, so that machine noise affects all of them.
+/// Measures several leader-follower process pairs, one per library and scenario, in the same time window and in the
+/// same way, so that machine noise affects all of them.
 /// </summary>
-/// <param name="run">The run.</param>
+/// <param name="run">The benchmark run that collects the figures.</param>
 /// <param name="timeLimit">
-/// The time after the first round at which no new round starts. A slow machine runs fewer rounds.
+/// How long after the first benchmark round starts new rounds may still start. A slow machine runs fewer rounds.
 /// </param>
 internal sealed class Contest(Run run, TimeSpan timeLimit)
 {
-    /// <summary>The pause before each measurement, which lets the previous pair finish its remaining work.</summary>
+    /// <summary>
+    /// The pause before each measurement, which lets the previously measured processes finish their remaining work.
+    /// </summary>
     private static readonly TimeSpan s_measurementPause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The number of warm-up rounds. See <see cref="Pair.PrepareAsync"/>.</summary>
     public int WarmUpRounds { get; init; }
 
     /// <summary>
-    /// The minimum time between preparation and a round. JIT compilation continues for a while in a new process.
+    /// The minimum time between preparing the processes and measuring a round. JIT compilation continues for a while in
+    /// a new process.
     /// </summary>
     public TimeSpan SettlingTime { get; init; }
 
@@ -30,7 +34,8 @@ internal sealed class Contest(Run run, TimeSpan timeLimit)
     public TimeSpan Period { get; init; }
 
     /// <summary>
-    /// Measures the pairs one after another, rotating their order each round. Use it for millisecond timings.
+    /// Measures the leader-follower pairs one after another, rotating their order each round. Use it for millisecond
+    /// timings.
     /// </summary>
     public async Task RunInterleavedAsync(params IEnumerable<Pair> pairs)
     {
@@ -52,7 +57,8 @@ internal sealed class Contest(Run run, TimeSpan timeLimit)
     }
 
     /// <summary>
-    /// Measures the pairs concurrently, each at its own pace. Use it for timings that are seconds of waiting.
+    /// Measures the leader-follower pairs concurrently, each at its own pace. Use it for timings that consist of
+    /// seconds of waiting.
     /// </summary>
     public Task RunConcurrentlyAsync(IEnumerable<Pair> pairs) =>
         Task.WhenAll(pairs.Select(pair => RunInterleavedAsync(pair)));
@@ -66,8 +72,8 @@ internal sealed class Contest(Run run, TimeSpan timeLimit)
         {
             await Task.WhenAll(all.Select(p => p.PrepareAsync(WarmUpRounds)));
             time.Start();
-            // Golden-ratio steps cover the period evenly after any number of rounds. Random offsets would need many
-            // more rounds.
+            // Golden-ratio start offsets cover the contender's polling or renewal period evenly after any number of
+            // rounds. Random offsets would need many more rounds.
             await Task.Delay(SettlingTime + Period * ((0.5 + round * 0.618034) % 1), run.Stop);
             for (var offset = 0; offset < all.Length; offset++)
             {

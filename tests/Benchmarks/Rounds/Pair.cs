@@ -4,8 +4,8 @@ using AspireElection.Benchmarks.Report;
 namespace AspireElection.Benchmarks.Rounds;
 
 /// <summary>
-/// A leader process and a follower process of one elector. Each round ends the leadership and measures the time until
-/// the follower leads. A failed round is counted, and the next round starts with new processes.
+/// A leader process and a follower process of one library on one store. Each benchmark round ends the leadership and
+/// measures the time until the follower leads. A failed round is counted, and the next round starts with new processes.
 /// </summary>
 /// <param name="elector">The library and store to measure.</param>
 /// <param name="measurement">
@@ -22,17 +22,17 @@ internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposab
     private ContenderProcess? _voter;
     private int _failed;
 
-    /// <summary>Whether each round uses a new election.</summary>
+    /// <summary>Whether each benchmark round uses a new election.</summary>
     public bool UsesNewElectionPerRound { get; init; }
 
     public bool HasGivenUp => _failed >= MaxFailures;
 
-    /// <summary>The error message of the most recent failed round.</summary>
+    /// <summary>The error message of the most recent failed benchmark round.</summary>
     public string? LastError { get; private set; }
 
     /// <summary>
-    /// The result. A quick run uses a PostgreSQL lock as the baseline for this library: that lock waits inside the
-    /// server, so its timing is the most stable.
+    /// The measured handover or failover times. A <c>--quick</c> run uses a PostgreSQL lock as the baseline for this
+    /// library: that lock waits inside the server, so its timing is the most stable.
     /// </summary>
     public Figure Figure => new(_elector.FigureName(measurement), "ms", _milliseconds)
     {
@@ -62,7 +62,7 @@ internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposab
         }
     });
 
-    /// <summary>Measures one round. Does nothing if the preparation failed.</summary>
+    /// <summary>Measures one handover or failover. Does nothing if preparing the processes failed.</summary>
     public Task MeasureAsync() => TryAsync(async () =>
     {
         if (_follower is not null)
@@ -108,8 +108,8 @@ internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposab
     private async Task<double> MeasureGapAsync(long endedAt)
     {
         var gap = (await _follower!.WaitUntilLeadingAsync() - endedAt) / 1e6;
-        // A negative gap can follow a machine stall of one lease duration. Every later round would then read the
-        // previous round's event.
+        // The follower can lead before the round starts if the machine stalls for one lease duration. Every later round
+        // would then read the previous round's leadership event.
         return gap >= 0
             ? gap
             : throw new InvalidOperationException($"the follower became leader {-gap:0} ms before the round started");

@@ -3,7 +3,7 @@ namespace AspireElection.FaultNodes.Registers;
 /// <summary>A fenced resource that only the newest leader may write to. The test reads it to verify fencing.</summary>
 internal interface IRegister
 {
-    /// <summary>Writes the term's token.</summary>
+    /// <summary>Writes the term's fencing token to the fenced resource.</summary>
     /// <exception cref="StaleTermException">The fence rejected the write.</exception>
     Task WriteAsync(Term term, CancellationToken cancellationToken);
 

@@ -1,6 +1,6 @@
 namespace AspireElection.FaultNodes.Registers;
 
-/// <summary>A register that appends to a log in the election's ledger.</summary>
+/// <summary>A fenced test resource that appends each write to a log in the election's ledger.</summary>
 internal sealed class LedgerRegister(ILedger ledger) : IRegister
 {
     public const string Log = "register";

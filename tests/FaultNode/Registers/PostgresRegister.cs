@@ -4,7 +4,7 @@ using Npgsql;
 namespace AspireElection.FaultNodes.Registers;
 
 /// <summary>
-/// A register that records every accepted write in a fenced PostgreSQL table, over a dedicated connection.
+/// A fenced test resource that records every accepted write in a PostgreSQL table, over a dedicated connection.
 /// </summary>
 internal sealed class PostgresRegister(string connectionString) : IRegister
 {

@@ -4,8 +4,8 @@ using StackExchange.Redis;
 namespace AspireElection.FaultNodes.Registers;
 
 /// <summary>
-/// A register in a fenced Redis key. It uses a dedicated connection, so a node that is partitioned from its store can
-/// still attempt to write.
+/// A fenced test resource in a Redis key. It uses a dedicated connection, so a node that is partitioned from its store
+/// can still attempt to write.
 /// </summary>
 internal sealed class RedisRegister(string connectionString) : IRegister
 {

@@ -1,7 +1,7 @@
 namespace AspireElection.FaultNodes.Registers;
 
 /// <summary>
-/// A register that writes one value in the election's ledger, for stores that retain every version of a value.
+/// A fenced test resource that is one value in the election's ledger, for stores that retain every version of a value.
 /// </summary>
 internal sealed class ValueRegister(ILedger ledger) : IRegister
 {
