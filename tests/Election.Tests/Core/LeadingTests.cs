@@ -58,23 +58,24 @@ public sealed class LeadingTests
         });
 
     [Fact]
-    public void A_slow_successful_renewal_extends_the_trust_window_only_from_its_send_time() => SimulatedWorld.Run(async world =>
-    {
-        var (candidate, interceptor) = await new Nodes(world).LeaderAsync("node-1");
-        var held = candidate.Leadership!;
-        var sentAt = 0L;
-        interceptor.OnRenew = async (renew, _) =>
+    public void A_slow_successful_renewal_extends_the_trust_window_only_from_its_send_time() =>
+        SimulatedWorld.Run(async world =>
         {
-            sentAt = world.Clock.Now;
-            var result = await renew();
-            await world.DelayAsync(TimeSpan.FromSeconds(3));
-            interceptor.OnRenew = (_, _) => throw new TimeoutException();
-            return result;
-        };
-        await world.UntilAsync(() => sentAt > 0, Nodes.LeaseDuration, "a renewal is sent");
-        await world.UntilAsync(() => !held.IsTrusted, Nodes.LeaseDuration * 2, "trust ends");
-        Assert.Equal(sentAt + Nodes.TrustWindow.Ticks, world.Clock.Now);
-    });
+            var (candidate, interceptor) = await new Nodes(world).LeaderAsync("node-1");
+            var held = candidate.Leadership!;
+            var sentAt = 0L;
+            interceptor.OnRenew = async (renew, _) =>
+            {
+                sentAt = world.Clock.Now;
+                var result = await renew();
+                await world.DelayAsync(TimeSpan.FromSeconds(3));
+                interceptor.OnRenew = (_, _) => throw new TimeoutException();
+                return result;
+            };
+            await world.UntilAsync(() => sentAt > 0, Nodes.LeaseDuration, "a renewal is sent");
+            await world.UntilAsync(() => !held.IsTrusted, Nodes.LeaseDuration * 2, "trust ends");
+            Assert.Equal(sentAt + Nodes.TrustWindow.Ticks, world.Clock.Now);
+        });
 
     [Theory]
     [InlineData(false)]

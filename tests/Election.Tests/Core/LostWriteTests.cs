@@ -29,21 +29,22 @@ public sealed class LostWriteTests
         });
 
     [Fact]
-    public void A_new_campaign_remembers_a_renewal_by_the_leader_that_the_lease_watch_missed() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new Nodes(world);
-        await nodes.LeaderAsync("node-1");
-        var (follower, interceptor) = await nodes.StartAsync("node-2");
-        await world.DelayAsync(TimeSpan.FromSeconds(1));
-        var first = interceptor.Candidacy!;
-        var renewed = Assert.Single(first.KnownTerms) with { EndsAt = world.Clock.After(Nodes.LeaseDuration) };
-        first.Saw(renewed);
-        interceptor.OnAcquire = _ => throw new StoreUnavailableException("restarts");
-        follower.Priority = -1;
-        await world.UntilAsync(
-            () => interceptor.Candidacy != first, TimeSpan.FromSeconds(1), "the follower starts a new campaign");
-        Assert.Equal(renewed, Assert.Single(interceptor.Candidacy!.KnownTerms));
-    });
+    public void A_new_campaign_remembers_a_renewal_by_the_leader_that_the_lease_watch_missed() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new Nodes(world);
+            await nodes.LeaderAsync("node-1");
+            var (follower, interceptor) = await nodes.StartAsync("node-2");
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
+            var first = interceptor.Candidacy!;
+            var renewed = Assert.Single(first.KnownTerms) with { EndsAt = world.Clock.After(Nodes.LeaseDuration) };
+            first.Saw(renewed);
+            interceptor.OnAcquire = _ => throw new StoreUnavailableException("restarts");
+            follower.Priority = -1;
+            await world.UntilAsync(
+                () => interceptor.Candidacy != first, TimeSpan.FromSeconds(1), "the follower starts a new campaign");
+            Assert.Equal(renewed, Assert.Single(interceptor.Candidacy!.KnownTerms));
+        });
 
     [Fact]
     public void A_term_that_the_store_revokes_before_its_confirmed_expiry_is_logged_as_a_lost_lease() =>

@@ -108,7 +108,8 @@ public sealed class OptionsTests
     [InlineData("a b", false)]
     [InlineData("a\n", false)]
     [InlineData("a/b", false)]
-    public void An_election_or_node_name_allows_only_ASCII_letters_digits_dots_underscores_and_hyphens(string name, bool allowed) =>
+    public void An_election_or_node_name_allows_only_ASCII_letters_digits_dots_underscores_and_hyphens(
+        string name, bool allowed) =>
         Assert.Equal(allowed, ElectionOptionsValidator.IsName(name));
 
     [Fact]

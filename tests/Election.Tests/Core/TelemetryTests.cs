@@ -164,33 +164,39 @@ public sealed class TelemetryTests
         });
 
     [Fact]
-    public void With_ElectionAttributes_disabled_elections_share_one_metric_series_per_store() => SimulatedWorld.Run(async world =>
-    {
-        const string node = "telemetry-of-many";
-        var measured = new Dictionary<string, List<double>>();
-        using var meters = Metrics.Listen((name, value, tags) =>
+    public void With_ElectionAttributes_disabled_elections_share_one_metric_series_per_store() =>
+        SimulatedWorld.Run(async world =>
         {
-            if (tags.GetValueOrDefault("election.node.id") is not node)
-                return;
-            Assert.DoesNotContain("election.name", tags.Keys);
-            if (!measured.TryGetValue(name, out var values))
-                measured[name] = values = [];
-            values.Add(value);
-        });
-        var store = new Nodes(world).Store;
-        foreach (var election in new[] { "many-1", "many-2", "many-3" })
-        {
-            var options =
-                new ElectionOptions { NodeId = node, LeaseDuration = Nodes.LeaseDuration, ElectionAttributes = false };
-            await world.CreateCandidate(election, store, options, null, new Random(1)).UntilLeadingAsync();
-        }
+            const string node = "telemetry-of-many";
+            var measured = new Dictionary<string, List<double>>();
+            using var meters = Metrics.Listen((name, value, tags) =>
+            {
+                if (tags.GetValueOrDefault("election.node.id") is not node)
+                    return;
+                Assert.DoesNotContain("election.name", tags.Keys);
+                if (!measured.TryGetValue(name, out var values))
+                    measured[name] = values = [];
+                values.Add(value);
+            });
+            var store = new Nodes(world).Store;
+            foreach (var election in new[] { "many-1", "many-2", "many-3" })
+            {
+                var options =
+                    new ElectionOptions
+                    {
+                        NodeId = node,
+                        LeaseDuration = Nodes.LeaseDuration,
+                        ElectionAttributes = false,
+                    };
+                await world.CreateCandidate(election, store, options, null, new Random(1)).UntilLeadingAsync();
+            }
 
-        await world.DelayAsync(TimeSpan.FromSeconds(4));
-        meters.RecordObservableInstruments();
-        Assert.Equal(3, Assert.Single(measured["election.is_leader"]));
-        Assert.Equal(3, Assert.Single(measured["election.members"]));
-        Assert.Single(measured["election.term"]);
-        Assert.InRange(Assert.Single(measured["election.lease.remaining"]), 1, 10);
-        Assert.Contains("election.renewal.duration", measured.Keys);
-    });
+            await world.DelayAsync(TimeSpan.FromSeconds(4));
+            meters.RecordObservableInstruments();
+            Assert.Equal(3, Assert.Single(measured["election.is_leader"]));
+            Assert.Equal(3, Assert.Single(measured["election.members"]));
+            Assert.Single(measured["election.term"]);
+            Assert.InRange(Assert.Single(measured["election.lease.remaining"]), 1, 10);
+            Assert.Contains("election.renewal.duration", measured.Keys);
+        });
 }

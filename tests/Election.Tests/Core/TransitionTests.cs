@@ -43,7 +43,8 @@ public sealed class TransitionTests
     [Theory]
     [InlineData("stopped")]
     [InlineData("preempted")]
-    public void A_leadership_transition_has_the_reason_that_the_previous_leader_recorded_for_ending_its_term(string reason) =>
+    public void A_leadership_transition_has_the_reason_that_the_previous_leader_recorded_for_ending_its_term(
+        string reason) =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);
@@ -150,7 +151,8 @@ public sealed class TransitionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void After_a_store_freeze_the_leaderless_time_is_measured_from_the_end_of_the_trust_window(bool leaderRecovers) =>
+    public void After_a_store_freeze_the_leaderless_time_is_measured_from_the_end_of_the_trust_window(
+        bool leaderRecovers) =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new Nodes(world);

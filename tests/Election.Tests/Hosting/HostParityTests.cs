@@ -27,7 +27,8 @@ public sealed class HostParityTests
     public static TheoryData<string> Names => [.. Scenarios.Keys];
 
     [Theory, MemberData(nameof(Names))]
-    public async Task Hosted_services_observe_the_same_calls_and_cancellation_tokens_as_in_the_generic_host(string scenario) =>
+    public async Task Hosted_services_observe_the_same_calls_and_cancellation_tokens_as_in_the_generic_host(
+        string scenario) =>
         Assert.Equal(
             await ObserveAsync(scenario, underElection: false), await ObserveAsync(scenario, underElection: true));
 

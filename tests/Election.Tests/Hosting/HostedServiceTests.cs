@@ -89,7 +89,8 @@ public sealed class HostedServiceTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_cancellation_token_passed_to_a_services_StartAsync_is_canceled_when_the_term_ends(bool asLeaderService)
+    public async Task The_cancellation_token_passed_to_a_services_StartAsync_is_canceled_when_the_term_ends(
+        bool asLeaderService)
     {
         await using var replica = await CreateReplica(election =>
             _ = asLeaderService

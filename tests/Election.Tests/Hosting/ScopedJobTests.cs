@@ -10,10 +10,12 @@ public sealed class ScopedJobTests
     private interface ISender;
 
     [Fact]
-    public Task A_job_that_depends_on_a_mediator_is_recreated_for_each_run() => AssertAsync<Mediator>(isRecreated: true);
+    public Task A_job_that_depends_on_a_mediator_is_recreated_for_each_run() =>
+        AssertAsync<Mediator>(isRecreated: true);
 
     [Fact]
-    public Task A_job_that_depends_on_a_mediator_from_a_factory_is_recreated_for_each_run() => AssertAsync<ISender>(isRecreated: true);
+    public Task A_job_that_depends_on_a_mediator_from_a_factory_is_recreated_for_each_run() =>
+        AssertAsync<ISender>(isRecreated: true);
 
     [Fact]
     public Task A_job_that_depends_on_a_scoped_service_with_only_DisposeAsync_is_recreated_for_each_run() =>
@@ -28,7 +30,8 @@ public sealed class ScopedJobTests
         AssertAsync<IServiceProvider>(isRecreated: false);
 
     [Fact]
-    public Task A_job_that_depends_on_a_typed_HTTP_client_is_created_only_once() => AssertAsync<Client>(isRecreated: false);
+    public Task A_job_that_depends_on_a_typed_HTTP_client_is_created_only_once() =>
+        AssertAsync<Client>(isRecreated: false);
 
     [Fact]
     public async Task A_job_that_is_recreated_for_each_run_picks_up_a_changed_schedule_without_having_to_run_first()

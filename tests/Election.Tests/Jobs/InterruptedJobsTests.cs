@@ -14,30 +14,32 @@ public sealed class InterruptedJobsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void The_next_leader_immediately_repeats_an_interrupted_job_run(bool killed) => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var job = Every("job", 3600, nodes.RunFor(TimeSpan.FromMinutes(1)));
-        var (first, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, job);
-        var second = nodes.Create("node-2", job);
-        await first.UntilLeadingAsync();
-        await second.StartAsync();
-        await world.DelayAsync(TimeSpan.FromSeconds(5));
-        if (killed)
-            interceptor.Failure = new StoreUnavailableException("killed");
-        else
-            _ = first.StopAsync();
-        await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMinutes(1), "the second node leads");
-        var takeoverAt = world.Clock.Now;
-        await world.DelayAsync(TimeSpan.FromSeconds(1));
-        Assert.Equal(2, nodes.StartTimes.Count);
-        Assert.InRange(nodes.StartTimes[1] - TimeSpan.FromTicks(takeoverAt).TotalSeconds, -0.1, 1);
-        await world.DelayAsync(TimeSpan.FromMinutes(10));
-        var state = await nodes.StateAsync();
-        Assert.Equal((1L, 0, "waiting"), (state.Runs, state.Interrupted, state.State));
-        Assert.Equal([("interrupted", "node-1"), ("done", "node-2")], state.LastRuns.Select(r => (r.Outcome, r.Node)));
-        Assert.Equal(2, nodes.StartTimes.Count);
-    }, Hour);
+    public void The_next_leader_immediately_repeats_an_interrupted_job_run(bool killed) =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var job = Every("job", 3600, nodes.RunFor(TimeSpan.FromMinutes(1)));
+            var (first, interceptor) = nodes.CreateIntercepted("node-1", world.Clock, job);
+            var second = nodes.Create("node-2", job);
+            await first.UntilLeadingAsync();
+            await second.StartAsync();
+            await world.DelayAsync(TimeSpan.FromSeconds(5));
+            if (killed)
+                interceptor.Failure = new StoreUnavailableException("killed");
+            else
+                _ = first.StopAsync();
+            await world.UntilAsync(() => second.IsLeader, TimeSpan.FromMinutes(1), "the second node leads");
+            var takeoverAt = world.Clock.Now;
+            await world.DelayAsync(TimeSpan.FromSeconds(1));
+            Assert.Equal(2, nodes.StartTimes.Count);
+            Assert.InRange(nodes.StartTimes[1] - TimeSpan.FromTicks(takeoverAt).TotalSeconds, -0.1, 1);
+            await world.DelayAsync(TimeSpan.FromMinutes(10));
+            var state = await nodes.StateAsync();
+            Assert.Equal((1L, 0, "waiting"), (state.Runs, state.Interrupted, state.State));
+            Assert.Equal(
+                [("interrupted", "node-1"), ("done", "node-2")], state.LastRuns.Select(r => (r.Outcome, r.Node)));
+            Assert.Equal(2, nodes.StartTimes.Count);
+        }, Hour);
 
     /// <summary>
     /// Uses job state as the library's first release wrote it, without fields for interrupted runs and without a run

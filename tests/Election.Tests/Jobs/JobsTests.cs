@@ -12,7 +12,8 @@ public sealed class JobsTests
     [InlineData("1", false)]
     [InlineData("0", true)]
     [InlineData(null, true)]
-    public void A_job_start_recorded_after_its_success_does_not_rerun_the_same_version_of_a_run_once_job(string? version, bool runsAgain) =>
+    public void A_job_start_recorded_after_its_success_does_not_rerun_the_same_version_of_a_run_once_job(
+        string? version, bool runsAgain) =>
         SimulatedWorld.Run(async world =>
         {
             var nodes = new JobNodes(world);
@@ -137,31 +138,32 @@ public sealed class JobsTests
         });
 
     [Fact]
-    public void The_job_state_contains_the_durations_of_recent_runs_and_the_time_of_the_next_run() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var run = 0;
-        await nodes.StartLeaderAsync(
-            "node-1",
-            Once("migrations", _ => { }),
-            Every("cache-warming", 60, async (_, stopping) =>
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(++run), world.Clock, stopping);
-                return run % 7 == 0
-                    ? throw new InvalidOperationException(new string('x', JobState.MaxErrorLength * 2))
-                    : JobOutcome.Done;
-            }) with
-            { Retry = JobRetry.Never });
-        await world.DelayAsync(TimeSpan.FromMinutes(20.5));
-        var all = await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default);
-        var (warming, migrations) = (all[0], all[1]);
-        Assert.Equal((21, "failed"), (warming.Runs, warming.State));
-        Assert.Equal(Enumerable.Range(2, JobState.DurationsKept).Select(ms => (double)ms), warming.DurationsMs);
-        Assert.Equal(warming.LastRun + TimeSpan.FromMinutes(1), warming.NextRun);
-        Assert.Equal(JobState.MaxErrorLength, warming.LastError!.Length);
-        Assert.Single(migrations.DurationsMs);
-        Assert.Null(migrations.NextRun);
-    }, TimeSpan.FromHours(1));
+    public void The_job_state_contains_the_durations_of_recent_runs_and_the_time_of_the_next_run() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var run = 0;
+            await nodes.StartLeaderAsync(
+                "node-1",
+                Once("migrations", _ => { }),
+                Every("cache-warming", 60, async (_, stopping) =>
+                {
+                    await Task.Delay(TimeSpan.FromMilliseconds(++run), world.Clock, stopping);
+                    return run % 7 == 0
+                        ? throw new InvalidOperationException(new string('x', JobState.MaxErrorLength * 2))
+                        : JobOutcome.Done;
+                }) with
+                { Retry = JobRetry.Never });
+            await world.DelayAsync(TimeSpan.FromMinutes(20.5));
+            var all = await JobState.ReadAllAsync(nodes.Nodes.Store, Nodes.Election, default);
+            var (warming, migrations) = (all[0], all[1]);
+            Assert.Equal((21, "failed"), (warming.Runs, warming.State));
+            Assert.Equal(Enumerable.Range(2, JobState.DurationsKept).Select(ms => (double)ms), warming.DurationsMs);
+            Assert.Equal(warming.LastRun + TimeSpan.FromMinutes(1), warming.NextRun);
+            Assert.Equal(JobState.MaxErrorLength, warming.LastError!.Length);
+            Assert.Single(migrations.DurationsMs);
+            Assert.Null(migrations.NextRun);
+        }, TimeSpan.FromHours(1));
 
     [Theory]
     [InlineData("""{"job":"a","schedule":"once"}""", "waiting")]

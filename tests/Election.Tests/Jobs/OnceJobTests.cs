@@ -8,22 +8,23 @@ namespace AspireElection.Tests.Jobs;
 public sealed class OnceJobTests
 {
     [Fact]
-    public void A_version_of_a_run_once_job_is_not_repeated_after_its_run_has_left_the_run_history() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var versions = Enumerable.Range(1, PastRun.Kept + 5).Select(i => $"v{i}").ToList();
-        List<string> runs = [];
-
-        foreach (var version in versions.Concat(versions))
+    public void A_version_of_a_run_once_job_is_not_repeated_after_its_run_has_left_the_run_history() =>
+        SimulatedWorld.Run(async world =>
         {
-            var node = await nodes.StartLeaderAsync(
-                "node", Once("job", _ => runs.Add(version)) with { Schedule = JobSchedule.Once(version) });
-            await world.DelayAsync(TimeSpan.FromSeconds(1));
-            await node.StopAsync();
-        }
+            var nodes = new JobNodes(world);
+            var versions = Enumerable.Range(1, PastRun.Kept + 5).Select(i => $"v{i}").ToList();
+            List<string> runs = [];
 
-        Assert.Equal(versions, runs);
-    });
+            foreach (var version in versions.Concat(versions))
+            {
+                var node = await nodes.StartLeaderAsync(
+                    "node", Once("job", _ => runs.Add(version)) with { Schedule = JobSchedule.Once(version) });
+                await world.DelayAsync(TimeSpan.FromSeconds(1));
+                await node.StopAsync();
+            }
+
+            Assert.Equal(versions, runs);
+        });
 
     [Fact]
     public void The_number_of_completed_versions_remembered_for_a_run_once_job_is_bounded() =>

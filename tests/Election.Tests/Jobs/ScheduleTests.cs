@@ -55,16 +55,18 @@ public sealed class ScheduleTests
     });
 
     [Fact]
-    public void A_run_once_job_whose_version_differs_on_every_read_runs_once_per_term() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var reads = 0;
+    public void A_run_once_job_whose_version_differs_on_every_read_runs_once_per_term() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            var reads = 0;
 
-        await nodes.StartLeaderAsync("node", new Configured(() => JobSchedule.Once($"v{reads++}"), nodes.RecordStart));
-        await world.DelayAsync(TimeSpan.FromMinutes(1));
+            await nodes.StartLeaderAsync(
+                "node", new Configured(() => JobSchedule.Once($"v{reads++}"), nodes.RecordStart));
+            await world.DelayAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Single(nodes.StartTimes);
-    });
+            Assert.Single(nodes.StartTimes);
+        });
 
     [Fact]
     public async Task A_job_Schedule_property_that_throws_is_logged_once_and_the_last_valid_schedule_is_kept()
@@ -95,7 +97,8 @@ public sealed class ScheduleTests
     [InlineData("0 0 30 2 *", "this date never occurs")]
     [InlineData("0 0 8 ? * MON#2", null)]
     [InlineData("0 8 * * 1-5", null)]
-    public async Task A_cron_expression_that_differs_in_Quartz_or_never_occurs_is_accepted_with_a_warning(string expression, string? warning)
+    public async Task A_cron_expression_that_differs_in_Quartz_or_never_occurs_is_accepted_with_a_warning(
+        string expression, string? warning)
     {
         await using var store = new InProcessStore();
         await using var replica = await new Replica("one", store, election =>
@@ -129,7 +132,8 @@ public sealed class ScheduleTests
     [InlineData("H 2 * * *", "H (a hashed value")]
     [InlineData("H/15 * * * *", "H (a hashed value")]
     [InlineData("0 0 8 ? * MON 2030", "Quartz's seventh field")]
-    public void The_error_for_unsupported_cron_syntax_explains_what_is_unsupported(string expression, string explanation) =>
+    public void The_error_for_unsupported_cron_syntax_explains_what_is_unsupported(
+        string expression, string explanation) =>
         Assert.Contains(
             explanation,
             Assert.Throws<ArgumentException>(() => JobSchedule.Cron(expression)).Message,

@@ -35,7 +35,8 @@ public sealed class SqlScriptTests
     [InlineData("SELECT 1;\n\nSELECT 'open", "1.sql: line 3: the quotation is not closed")]
     [InlineData("COPY t FROM stdin;\n1\n", "COPY data")]
     [InlineData("S\0E\0L\0", "1.sql: it is not valid UTF-8")]
-    public void A_SQL_script_that_cannot_be_applied_as_written_is_rejected_with_its_file_name_and_the_reason(string sql, string reason) =>
+    public void A_SQL_script_that_cannot_be_applied_as_written_is_rejected_with_its_file_name_and_the_reason(
+        string sql, string reason) =>
         Assert.Contains(
             reason,
             Assert.Throws<InvalidOperationException>(() => SqlScript.Parse(new SqlMigration("1.sql", sql))).Message,
@@ -71,7 +72,8 @@ public sealed class SqlScriptTests
     [InlineData("utf-16", true)]
     [InlineData("utf-16BE", true)]
     [InlineData("latin1", false)]
-    public void A_SQL_file_is_decoded_by_its_byte_order_mark_and_rejected_if_its_encoding_is_invalid(string encoding, bool isValid)
+    public void A_SQL_file_is_decoded_by_its_byte_order_mark_and_rejected_if_its_encoding_is_invalid(
+        string encoding, bool isValid)
     {
         using var folder = new LockFolder();
         File.WriteAllText(Path.Combine(folder.Path, "1.sql"), "SELECT 'Köln'", Encoding.GetEncoding(encoding));

@@ -126,7 +126,8 @@ public sealed class DrillTests : IDisposable
     [InlineData("?for=301s", 400)]
     [InlineData("?for=0s", 400)]
     [InlineData("?for=soon", 400)]
-    public async Task The_duration_of_the_admin_pause_command_must_be_positive_and_at_most_five_minutes(string query, int status)
+    public async Task The_duration_of_the_admin_pause_command_must_be_positive_and_at_most_five_minutes(
+        string query, int status)
     {
         await using var worker =
             await WorkerInProcess.StartLeaderAsync("--store memory --node-id n1", $"ELECTION_ADMIN_TOKEN={Token}");

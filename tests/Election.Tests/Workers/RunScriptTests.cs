@@ -26,7 +26,8 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("run tricks", "Unknown command 'tricks': see ./run --help")]
     [InlineData("test --onyl Election.Tests", "Unknown flag --onyl: see ./test --help")]
     [InlineData("test --filter", "--filter needs a value: see ./test --help")]
-    public async Task The_run_and_test_scripts_reject_an_invalid_argument_with_a_one_line_error(string command, string expectedError)
+    public async Task The_run_and_test_scripts_reject_an_invalid_argument_with_a_one_line_error(
+        string command, string expectedError)
     {
         var (code, output, errors) = await RunAsync(command);
         Assert.Equal(2, code);

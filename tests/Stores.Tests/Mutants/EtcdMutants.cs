@@ -19,13 +19,13 @@ internal static class EtcdMutants
                 "a renewal checks only the etcd lease",
                 "the leader key may have been deleted although its etcd lease is alive",
                 new Edit(HeldLease, "response.KeyOf(0).Created == _record.Created", "response.SentAt > 0")),
-            LeaseTest("A_renewal_reports_lost_if_the_key_was_deleted_although_the_etcd_lease_exists")),
+            LeaseTest("A_renewal_reports_lost_if_the_leader_key_was_deleted_although_the_etcd_lease_exists")),
         new(
             new(
                 "a renewal accepts any key with the same name",
                 "the key may have been re-created, and other nodes may have led in between",
                 new Edit(HeldLease, "response.KeyOf(0).Created == _record.Created", "response.KeyOf(0).Created > 0")),
-            LeaseTest("A_renewal_reports_lost_if_the_key_was_deleted_and_recreated")),
+            LeaseTest("A_renewal_reports_lost_if_the_leader_key_was_deleted_and_recreated")),
         new(
             new(
                 "a deleted leader key counts as the end of the term",
@@ -49,13 +49,13 @@ internal static class EtcdMutants
                 "a known term is ignored after a data loss",
                 "the empty server grants a lease that another node still trusts",
                 new Edit(QueueHead, "is { } until)", "is { } until && until < 0)")),
-            LossTest("After_a_data_loss_tokens_increase_and_a_candidate_waits_out_the_lease_it_observed")),
+            LossTest("After_data_loss_fencing_tokens_increase_and_a_candidate_waits_out_the_lease_it_observed")),
         new(
             new(
                 "a candidate yields to a higher priority behind an external candidate",
                 "the external candidate does not support priorities and waits indefinitely",
                 new Edit(QueueHead, ".TakeWhile(p => p.Candidate is not null)", "")),
-            QueueTest("A_candidate_does_not_yield_to_a_higher_priority_one_behind_an_external_candidate")),
+            QueueTest("A_candidate_does_not_yield_to_a_higher_priority_one_queued_behind_an_etcdctl_candidate")),
         new(
             new(
                 "the first candidate in the queue always leads",
@@ -72,7 +72,7 @@ internal static class EtcdMutants
                     "keepAliveHeader.RaftTerm > 0")),
             new DetectingTest(
                 typeof(ConcurrentKeepAliveTests),
-                "A_concurrent_keep_alive_is_valid_only_from_the_same_member_in_a_current_raft_term")),
+                "A_keep_alive_sent_with_a_transaction_is_valid_only_from_its_member_in_a_current_raft_term")),
         new(
             new(
                 "every waiter watches the leader",
@@ -90,13 +90,14 @@ internal static class EtcdMutants
                 "the grant is anchored before the wait",
                 "the trust window starts at a keep-alive that the candidate sent while it was waiting",
                 new Edit(QueueEntry, "_renewedAt = renewedAt ??", "_ = renewedAt ??")),
-            ConformanceTest("A_waiters_grant_is_anchored_after_the_previous_leaders_release")),
+            ConformanceTest("A_waiters_lease_starts_after_the_previous_leaders_release")),
         new(
             new(
                 "the token ignores the highest token that the candidate has seen",
                 "a server that was restored from a backup reuses a token",
                 new Edit(QueueEntry, "candidacy.HighestToken, client", "0, client")),
-            ConformanceTest("A_token_exceeds_the_highest_token_the_candidate_has_seen_and_so_do_later_tokens")),
+            ConformanceTest(
+                "A_granted_fencing_token_and_all_later_ones_exceed_the_highest_that_the_candidate_has_seen")),
         new(
             new(
                 "a handover identifies the successor's key only by its name",
@@ -132,7 +133,7 @@ internal static class EtcdMutants
                 "a successor accepts any token from its predecessor",
                 "the successor may have seen a higher token",
                 new Edit(QueueEntry, "snapshot.Term!.Token > candidacy.HighestTokenOfOthers &&", "")),
-            HandoverTest("A_successor_that_has_seen_a_higher_token_acquires_a_term_above_it")),
+            HandoverTest("A_successor_that_has_seen_a_higher_fencing_token_acquires_a_term_with_a_token_above_it")),
         new(
             new(
                 "a designated successor does not wait for a lost term",
@@ -144,7 +145,8 @@ internal static class EtcdMutants
                 "the previous leader can write any key after a handover",
                 "the previous leader overwrites the state of a job",
                 new Edit("Etcd/EtcdStore.Ledger.cs", "!(isNote && newer.Follows(term))", "!newer.Follows(term)")),
-            HandoverTest("After_a_handover_the_old_leader_can_write_only_its_note_until_the_successor_writes")),
+            HandoverTest(
+                "After_a_handover_the_old_leader_can_write_only_its_handover_note_until_the_successor_writes")),
         new(
             new(
                 "a release is not recorded",
@@ -156,7 +158,7 @@ internal static class EtcdMutants
                 "the fence ignores the holder",
                 "after a data loss, two terms with the same token can both write",
                 new Edit("Etcd/Records/Fence.cs", "|| (Token == term.Token && Holder != term.Candidate)", "")),
-            ConformanceTest("A_write_with_the_current_token_from_a_different_candidate_is_rejected")),
+            ConformanceTest("A_ledger_write_with_the_current_fencing_token_from_a_different_candidate_is_rejected")),
         new(
             new(
                 "the client always uses the first endpoint",

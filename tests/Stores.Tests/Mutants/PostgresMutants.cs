@@ -33,7 +33,8 @@ internal static class PostgresMutants
                 "a promotion is not detected",
                 "the promoted server has the term's row but not its lock",
                 new Edit(Acquire, "concat($15::text, mark) AS epoch", "left($15::text, 0) AS epoch")),
-            new DetectingTest(typeof(RecoveryTests), "After_a_promotion_the_next_term_waits_for_the_lease_to_expire")),
+            new DetectingTest(
+                typeof(RecoveryTests), "After_a_standby_promotion_the_next_term_waits_for_the_lease_to_expire")),
         new(
             new(
                 "an unrenewed lease on a shared session never expires",
@@ -135,19 +136,20 @@ internal static class PostgresMutants
                 new Edit("Postgres/Sessions/LeaseSession.cs", "respondingBackend == backend", "respondingBackend > 0")),
             new DetectingTest(
                 typeof(PoolerTests),
-                "The_lease_is_lost_if_a_different_backend_responds_to_the_heartbeat")),
+                "The_lease_is_lost_if_a_different_PostgreSQL_backend_responds_to_the_renewal")),
         new(
             new(
                 "the token comes only from a counter",
                 "a counter in a table restarts at 1 when the table is lost",
                 new Edit(Acquire, ", (date_part('epoch', clock_timestamp()) * 1e6)::bigint)", ")")),
-            ConformanceTest("Tokens_keep_increasing_after_the_store_loses_its_data")),
+            ConformanceTest("Fencing_tokens_keep_increasing_after_the_store_loses_its_data")),
         new(
             new(
                 "the token ignores the highest token that the candidate has seen",
                 "after a data loss, only the candidates know that token",
                 new Edit(Acquire, "before + 1, seen + 1,", "before + 1,")),
-            ConformanceTest("A_token_exceeds_the_highest_token_the_candidate_has_seen_and_so_do_later_tokens")),
+            ConformanceTest(
+                "A_granted_fencing_token_and_all_later_ones_exceed_the_highest_that_the_candidate_has_seen")),
         new(
             new(
                 "a known term is ignored after a data loss",
@@ -164,7 +166,7 @@ internal static class PostgresMutants
                     "ForEach(queue => Schedule(queue, 0))")),
             new DetectingTest(
                 typeof(SharedStoreTests),
-                "A_waiter_waits_one_lease_duration_from_its_interrupted_wait_if_the_store_lost_the_term",
+                "If_the_store_lost_the_term_a_waiter_waits_one_lease_duration_after_its_lock_wait_was_aborted",
                 [true])),
         new(
             new(
@@ -174,7 +176,7 @@ internal static class PostgresMutants
                     "Postgres/Leases/SessionWorker.cs",
                     "queues.Grant(due[i], acquired, anchor)",
                     "queues.Grant(due[i], acquired, anchor - clock.TimestampFrequency)")),
-            ConformanceTest("A_waiters_grant_is_anchored_after_the_previous_leaders_release")),
+            ConformanceTest("A_waiters_lease_starts_after_the_previous_leaders_release")),
         new(
             new(
                 "a term is identified only by its candidate",
@@ -208,7 +210,7 @@ internal static class PostgresMutants
                 "the fence ignores the holder",
                 "after a data loss, two terms with the same token can both write",
                 new Edit(Ledger, "WHERE f.token < excluded.token", "WHERE f.token <= excluded.token")),
-            ConformanceTest("A_write_with_the_current_token_from_a_different_candidate_is_rejected")),
+            ConformanceTest("A_ledger_write_with_the_current_fencing_token_from_a_different_candidate_is_rejected")),
     ];
 
     private static DetectingTest ConformanceTest(string method) => new(typeof(PostgresConformance), method);

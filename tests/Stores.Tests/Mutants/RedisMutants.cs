@@ -39,13 +39,13 @@ internal static class RedisMutants
                 "a renewal does not compare the holder",
                 "in Oban, the renewal matched any row, and there were two leaders for 19 days",
                 new Edit(RenewScript, TermCheck, ExistenceCheck)),
-            ConformanceTest("Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_token")),
+            ConformanceTest("Another_candidate_cannot_renew_or_release_the_lease_with_the_holders_fencing_token")),
         new(
             new(
                 "a renewal does not compare the term",
                 "in River before its rewrite, a former leader kept renewing successfully",
                 new Edit(RenewScript, TermCheck, HolderCheck)),
-            ConformanceTest("The_holder_cannot_renew_or_release_the_lease_with_a_different_token")),
+            ConformanceTest("The_holder_cannot_renew_or_release_the_lease_with_a_different_fencing_token")),
         new(
             new(
                 "a release deletes any lease",
@@ -73,31 +73,33 @@ internal static class RedisMutants
                 "the token comes only from a counter",
                 "the counter restarts at 1 after a data loss, and old writers pass the fence",
                 new Edit(AcquireScript, NextToken, "stored + 1")),
-            ConformanceTest("Tokens_keep_increasing_after_the_store_loses_its_data")),
+            ConformanceTest("Fencing_tokens_keep_increasing_after_the_store_loses_its_data")),
         new(
             new(
                 "the token comes only from the clock",
                 "a server whose clock is behind reuses a token",
                 new Edit(AcquireScript, NextToken, "now")),
-            ConformanceTest("A_token_exceeds_the_highest_token_the_candidate_has_seen_and_so_do_later_tokens")),
+            ConformanceTest(
+                "A_granted_fencing_token_and_all_later_ones_exceed_the_highest_that_the_candidate_has_seen")),
         new(
             new(
                 "the token ignores the highest token that the candidate has seen",
                 "after a data loss, only the candidates know that token",
                 new Edit(AcquireScript, "tonumber(highest_seen) + 1,", "")),
-            ConformanceTest("A_token_exceeds_the_highest_token_the_candidate_has_seen_and_so_do_later_tokens")),
+            ConformanceTest(
+                "A_granted_fencing_token_and_all_later_ones_exceed_the_highest_that_the_candidate_has_seen")),
         new(
             new(
                 "the last token is read from only one key",
                 "that key may have been evicted",
                 new Edit(AcquireScript, "fenced + 1,", "")),
-            LossTest("Tokens_keep_increasing_after_one_of_their_two_keys_is_evicted")),
+            LossTest("Fencing_tokens_keep_increasing_after_either_the_term_key_or_the_fence_key_is_evicted")),
         new(
             new(
                 "numbers are formatted with tostring",
                 "Lua formats a current token as 1.79e+15",
                 new Edit("Redis/Scripts/Lease.lua", "return string.format('%.0f', number)", "return tostring(number)")),
-            ConformanceTest("A_free_lease_is_granted_immediately_and_anchored_during_the_acquire_call")),
+            ConformanceTest("A_free_lease_is_granted_immediately_with_a_start_time_inside_the_acquire_call")),
         new(
             new(
                 "a known term is ignored after a data loss",
@@ -112,7 +114,7 @@ internal static class RedisMutants
                     AcquireScript,
                     "if known_terms_ended and (is_own or not current) then",
                     "if is_own or (known_terms_ended and not current) then")),
-            LossTest("After_data_loss_a_reservation_does_not_shorten_the_wait_for_an_earlier_term")),
+            LossTest("After_data_loss_a_waiter_with_a_reserved_lease_still_waits_for_the_earlier_term_to_expire")),
         new(
             new(
                 "the grant is anchored before the wait",
@@ -125,7 +127,7 @@ internal static class RedisMutants
                     QueueEntry,
                     "private volatile bool _reconnected;",
                     "private volatile bool _reconnected; private long _firstSentAt;")),
-            ConformanceTest("A_waiters_grant_is_anchored_after_the_previous_leaders_release")),
+            ConformanceTest("A_waiters_lease_starts_after_the_previous_leaders_release")),
         new(
             new(
                 "a handover notifies every waiter",
@@ -159,13 +161,13 @@ internal static class RedisMutants
                 "the fence compares tokens as strings",
                 "'9' sorts after '10'",
                 new Edit(FenceScript, "tonumber(newest) > tonumber(token)", "newest > token")),
-            ConformanceTest("A_successor_keeps_earlier_values_and_replaces_only_the_keys_that_it_writes")),
+            ConformanceTest("A_new_leader_keeps_earlier_ledger_values_and_replaces_only_the_keys_that_it_writes")),
         new(
             new(
                 "the fence ignores the holder",
                 "after a data loss, two terms with the same token can both write",
                 new Edit(FenceScript, "or (newest == token and writer ~= holder)", "")),
-            ConformanceTest("A_write_with_the_current_token_from_a_different_candidate_is_rejected")),
+            ConformanceTest("A_ledger_write_with_the_current_fencing_token_from_a_different_candidate_is_rejected")),
         new(
             new(
                 "the fence does not advance",

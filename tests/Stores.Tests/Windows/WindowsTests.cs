@@ -43,7 +43,8 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         // A few conformance tests are skipped because they do not apply to the file store or to Wine.
         Assert.True(results["Skip"].Count() * 10 < results["Pass"].Count(), runner.Output);
         // The rename request test runs only on the Windows runtime, so it must pass here.
-        Assert.Contains(nameof(SharedFileTests.Windows_accepts_the_layout_of_the_rename_request), results["Pass"]);
+        Assert.Contains(
+            nameof(SharedFileTests.Windows_accepts_the_memory_layout_of_the_file_rename_structure), results["Pass"]);
     }
 
     [Fact]

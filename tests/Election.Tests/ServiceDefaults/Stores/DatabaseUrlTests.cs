@@ -34,7 +34,8 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://a:1,b:2/db", "a:1,b:2", 5432)]
     [InlineData("host=h", "h", 5432)]
     [InlineData("Host=h;User ID=u", "h", 5432)]
-    public void The_host_and_port_are_parsed_from_each_PostgreSQL_connection_string_format(string text, string host, int port)
+    public void The_host_and_port_are_parsed_from_each_PostgreSQL_connection_string_format(
+        string text, string host, int port)
     {
         var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
         Assert.Equal(host, settings.Host);
@@ -85,7 +86,8 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://u:pass?word=secret@h/db", null)]
     [InlineData("postgres://u:p@h/db?sec%20ret=1", null)]
     [InlineData("postgres://u:p@h:0/db?sslmode=require", null)]
-    public void An_unknown_database_URL_parameter_is_reported_by_name_unless_it_may_be_part_of_a_password(string text, string? name)
+    public void An_unknown_database_URL_parameter_is_reported_by_name_unless_it_may_be_part_of_a_password(
+        string text, string? name)
     {
         Assert.Null(DatabaseUrl.Parse(text, out var unknown));
         Assert.Equal(name, unknown);

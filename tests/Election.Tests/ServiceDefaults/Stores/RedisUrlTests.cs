@@ -17,7 +17,8 @@ public sealed class RedisUrlTests
     [InlineData("redis://u:p@h?timeout=5", null)]
     [InlineData("http://u:p@h", null)]
     [InlineData("redis://", null)]
-    public void A_valid_Redis_URL_is_converted_to_a_configuration_string_and_an_invalid_one_is_rejected(string text, string? settings)
+    public void A_valid_Redis_URL_is_converted_to_a_configuration_string_and_an_invalid_one_is_rejected(
+        string text, string? settings)
     {
         Assert.True(RedisUrl.IsUrl(text));
         Assert.Equal(settings, RedisUrl.Parse(text));

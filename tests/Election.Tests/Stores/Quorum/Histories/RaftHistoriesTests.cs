@@ -106,7 +106,7 @@ public sealed class RaftHistoriesTests(ITestOutputHelper output)
                 $"seed {seed} violates {failure?.Message}; to replay it:",
                 $"RAFT_HISTORIES=1 FIRST_SEED={seed} dotnet test tests/Election.Tests --filter " +
                 (calm
-                    ? nameof(In_calm_histories_no_candidate_waits_for_a_lease_to_expire)
+                    ? nameof(Without_crashes_or_partitions_no_Raft_candidate_waits_for_a_lease_to_expire)
                     : nameof(Raft_histories_keep_every_property)),
                 history.Plan.ToString(),
                 .. history.Plan.Nodes.Select(n => "  " + n),
