@@ -14,7 +14,7 @@ internal static class PostgresMutants
         "A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token";
 
     private static readonly DetectingTest BackendCrashTest =
-        new(typeof(RecoveryTests), "After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire", [false]);
+        new(typeof(RecoveryTests), "After_a_backend_crash_the_next_term_waits_for_lease_expiry", [false]);
 
     /// <summary>The mutants that make a test hang, and so are detected only when its timeout expires.</summary>
     public static IReadOnlyList<StoreMutant> Hanging { get; } =
@@ -34,7 +34,7 @@ internal static class PostgresMutants
                 "the promoted server has the term's row but not its lock",
                 new Edit(Acquire, "concat($15::text, mark) AS epoch", "left($15::text, 0) AS epoch")),
             new DetectingTest(
-                typeof(RecoveryTests), "After_a_standby_promotion_the_next_term_waits_for_the_lease_to_expire")),
+                typeof(RecoveryTests), "After_a_standby_promotion_the_next_term_waits_for_lease_expiry")),
         new(
             new(
                 "an unrenewed lease on a shared session never expires",

@@ -93,7 +93,7 @@ internal static class RedisMutants
                 "the last token is read from only one key",
                 "that key may have been evicted",
                 new Edit(AcquireScript, "fenced + 1,", "")),
-            LossTest("Fencing_tokens_keep_increasing_after_either_the_term_key_or_the_fence_key_is_evicted")),
+            LossTest("Fencing_tokens_keep_increasing_after_the_term_key_or_the_fence_key_is_evicted")),
         new(
             new(
                 "numbers are formatted with tostring",

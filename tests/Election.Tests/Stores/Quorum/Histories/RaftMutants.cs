@@ -65,7 +65,8 @@ internal static class RaftMutants
             ["an older term's release does not wake a bound peer"] = (
                 typeof(ReleaseNotificationTests),
                 nameof(
-                    ReleaseNotificationTests.The_release_of_an_older_term_lets_a_peer_that_still_honors_its_lease_campaign)),
+                    ReleaseNotificationTests
+                        .The_release_of_an_older_term_lets_a_peer_that_still_honors_its_lease_campaign)),
             ["a restart forgets the release"] = (
                 typeof(ReleaseNotificationTests),
                 nameof(ReleaseNotificationTests.A_restarted_peer_learns_from_its_log_that_it_had_released_the_lease)),
@@ -78,7 +79,8 @@ internal static class RaftMutants
             ["an unannounced term binds its voters"] = (
                 typeof(AbandonedTermTests),
                 nameof(
-                    AbandonedTermTests.A_term_lost_before_its_win_was_announced_does_not_keep_its_voters_from_voting_again)),
+                    AbandonedTermTests
+                        .A_term_lost_before_its_win_was_announced_does_not_keep_its_voters_from_voting_again)),
             ["a lost term is never released"] = (
                 typeof(AbandonedTermTests),
                 nameof(AbandonedTermTests.Voters_elect_no_new_leader_until_the_deposed_leader_releases_its_lost_term)),
