@@ -23,7 +23,7 @@ internal sealed class WaitingCandidacy(Candidacy candidacy)
 /// <summary>The candidacies waiting at one peer. The peer campaigns on behalf of the highest-ranked one.</summary>
 internal sealed class Candidacies(TimeProvider clock)
 {
-    /// <summary>The waiting candidacies in order of arrival.</summary>
+    /// <summary>The pending requests to acquire the lease at this peer, in order of arrival.</summary>
     private readonly List<WaitingCandidacy> _waiting = [];
 
     public int Count => _waiting.Count(w => !w.IsCompleted);

@@ -210,7 +210,7 @@ public sealed class ElectionTelemetry
         FanOutDropped.Add(1, new KeyValuePair<string, object?>("election.name", election));
 
     /// <summary>
-    /// Counts a <see cref="Sighting"/> that was dropped because an observer of the store was too slow.
+    /// Counts a notification of the lease's state that was dropped because its reader was too slow.
     /// </summary>
     internal static void SightingDropped(string election, string store) => FanOutDropped.Add(
         1, new("election.name", election), new KeyValuePair<string, object?>("election.store", store));

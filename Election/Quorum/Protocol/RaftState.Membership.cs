@@ -6,7 +6,8 @@ namespace AspireElection.Stores.Quorum.Protocol;
 internal sealed partial class RaftState
 {
     /// <summary>
-    /// Promotes a peer from the peer list to voter. It counts toward majorities as soon as the entry is appended.
+    /// Promotes a peer from the peer list to voter. It counts toward majorities as soon as the Raft log entry for
+    /// the promotion is appended.
     /// </summary>
     public Proposal MakeEligible(TimeSpan now, long term, string peer)
     {

@@ -42,7 +42,7 @@ public sealed class CallerContextTests
         RunAsync(() => WaitForJobsThenCall(Calls[call]));
 
     [Fact]
-    public Task A_task_on_a_single_threaded_scheduler_can_block_without_a_deadlock() => Task.Factory
+    public Task Blocking_on_job_waits_and_host_disposal_does_not_deadlock_a_serial_scheduler() => Task.Factory
         .StartNew(
             () => WaitForJobsThenCall(Calls["dispose the host"]),
             CancellationToken.None,

@@ -26,7 +26,7 @@ public sealed class RepeatedKillTests(ITestOutputHelper output)
     /// acquire request times out, and is later granted to a candidate that is no longer waiting for the response.
     /// </summary>
     [Fact]
-    public async Task Recovery_meets_its_time_limit_if_the_server_stalls_as_the_lease_expires()
+    public async Task Failover_is_delayed_only_by_the_stall_if_Redis_freezes_as_the_lease_expires()
     {
         var stall = LeaseDuration / 2;
         var bound = RecoveryBounds.LeaseExpiry(LeaseDuration) + stall;

@@ -14,7 +14,7 @@ internal static class PostgresMutants
         "A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token";
 
     private static readonly DetectingTest BackendCrashTest =
-        new(typeof(RecoveryTests), "After_a_backend_crash_the_next_term_waits_for_lease_expiry", [false]);
+        new(typeof(RecoveryTests), "After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire", [false]);
 
     /// <summary>The mutants that make a test hang, and so are detected only when its timeout expires.</summary>
     public static IReadOnlyList<StoreMutant> Hanging { get; } =

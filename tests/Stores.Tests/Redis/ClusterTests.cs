@@ -186,6 +186,7 @@ public sealed class ClusterTests : IAsyncLifetime
         {
             // Each client discovers the slot's new server independently.
             var result = default(RenewAnswer);
+            var errors = new List<string>();
             await Wait.UntilAsync(async () =>
             {
                 try
@@ -193,11 +194,12 @@ public sealed class ClusterTests : IAsyncLifetime
                     result = await first.RenewAsync(held, leaseDuration, CancellationToken.None);
                     return true;
                 }
-                catch (StoreUnavailableException)
+                catch (StoreUnavailableException exception)
                 {
+                    errors.Add(exception.Message);
                     return false;
                 }
-            }, "the server responds to the renewal", within: leaseDuration);
+            }, "the server responds to the renewal", () => string.Join('\n', errors.Distinct()), leaseDuration);
             return result;
         }
     }
