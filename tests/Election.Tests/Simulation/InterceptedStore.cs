@@ -38,8 +38,6 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 
     public string Kind => store.Kind;
 
-    public StoreCapabilities Capabilities { get; } = StoreCapabilities.Of(store) with { Clock = null };
-
     public string Promise => store.Promise;
 
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
