@@ -18,7 +18,7 @@ public sealed class StoreCapabilitiesTests
             await using var byDefault = new Candidate("jobs", decorator, new ElectionOptions());
             await using var strict = new Candidate("jobs", decorator, new() { FailoverOnDisconnect = false });
             Assert.Contains("two leaders are possible", byDefault.Loop.Failover.Guarantee, StringComparison.Ordinal);
-            Assert.Equal(store.Promise, strict.Loop.Failover.Guarantee);
+            Assert.Equal(decorator.Promise, strict.Loop.Failover.Guarantee);
         }
     }
 
