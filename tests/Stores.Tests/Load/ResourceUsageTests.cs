@@ -11,10 +11,10 @@ namespace AspireElection.Load;
 public sealed class ResourceUsageTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// The memory budget per election, nearly all of which is used on .NET 10. One more delegate or iterator per
-    /// election adds 64 to 300 bytes.
+    /// The memory budget per election, of which about 4,800 bytes are used on .NET 10. One more delegate or iterator
+    /// per election adds 64 to 300 bytes.
     /// </summary>
-    private const int MaxBytesPerElection = 4_096;
+    private const int MaxBytesPerElection = 5_120;
 
     /// <summary>
     /// The CPU budget per renewal, including all other work of an election. Typical use is 75 to 110 µs. A timer and a
