@@ -65,7 +65,7 @@ public sealed partial class EtcdStore : IElectionStore, IStoreCapabilities
     /// <inheritdoc/>
     public string Promise =>
         "one leader at a time, unless etcd loses data or a leader's lease is revoked manually; " +
-        "stale writes are always rejected";
+        "stale fenced writes are rejected";
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

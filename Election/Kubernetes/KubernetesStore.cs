@@ -81,7 +81,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
 
     /// <inheritdoc/>
     public string Promise =>
-        "one leader at a time unless the Lease is manually deleted or edited; stale writes are always rejected";
+        "one leader at a time unless the Lease is manually deleted or edited; stale fenced writes are rejected";
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

@@ -118,7 +118,7 @@ public static class PostgresElectionExtensions
         election.Services.TryAddKeyedSingleton(ownedSourceKey, (services, _) => NpgsqlDataSource.Create(
             services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
                 $"This host has neither an {nameof(NpgsqlDataSource)} with the key {UntrustedText.Name(name)} nor a " +
-                "connection string of that name (ConnectionStrings:NAME).")));
+                "connection string of that name. Add one to the ConnectionStrings configuration section.")));
         election.Services.AddKeyedSingleton(election.Election, new ElectionDatabase(
             services =>
                 services.GetKeyedService<NpgsqlDataSource>(name)

@@ -89,7 +89,7 @@ public sealed partial class QuorumStore : IElectionStore, IStoreCapabilities
     /// <inheritdoc/>
     public string Promise =>
         "one leader at a time, even if a minority of peers fails, unless a data folder is lost or rolled back; " +
-        "stale writes are always rejected";
+        "stale fenced writes are rejected";
 
     internal static void DeclareCapabilities() =>
         StoreCapabilities.Declare("quorum", new() { LedgerReadsNeedLeader = true });

@@ -105,10 +105,10 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     /// <summary>Describes the guarantee of a store with the given number of confirming replicas.</summary>
     internal static string GetGuarantee(int confirmByReplicas) => confirmByReplicas == 0
         ? "one leader at a time unless the server loses data or a lagging replica is promoted; "
-            + "stale writes are always rejected"
+            + "stale fenced writes are rejected"
         : "one leader at a time unless the server loses data, "
         + $"even if one of its {confirmByReplicas} replicas is promoted; "
-            + "stale writes are always rejected";
+            + "stale fenced writes are rejected";
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

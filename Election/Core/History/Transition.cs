@@ -82,7 +82,7 @@ public sealed record Transition
     {
         "died" => "exited",
         "lost" => "lost its lease",
-        _ => "became unresponsive",
+        _ => "stopped renewing its lease",
     };
 
     /// <summary>Describes the time without a leader, for the log.</summary>

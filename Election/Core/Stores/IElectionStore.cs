@@ -15,5 +15,5 @@ public interface IElectionStore : ILeaseStore, IMembership, ILedger, IAsyncDispo
     /// </summary>
     string Promise =>
         "one leader at a time unless the store loses data or fails over to a stale replica; " +
-        "stale writes are always refused";
+        "stale fenced writes are rejected";
 }

@@ -163,6 +163,8 @@ internal sealed class PeerConnections : IAsyncDisposable
                     new SendQueue(_clock),
                     _clock);
             _reporter.Refused(claim?.From, refusal);
+            // Aborting immediately could reset the connection before the other side has read why it was refused.
+            await socket.CloseAsync(WebSocketCloseStatus.PolicyViolation, null, linked.Token);
             return null;
         }
         finally

@@ -21,7 +21,7 @@ internal sealed class NamedClient(string connectionString) : IAsyncDisposable
     public static NamedClient FromConfiguration(IServiceProvider services, string name) => new(
         services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
             $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor " +
-            "a connection string of that name (ConnectionStrings:NAME)."));
+            "a connection string of that name. Add one to the ConnectionStrings configuration section."));
 
     /// <summary>Connects to the server, blocking the caller. Can be called again after it throws.</summary>
     /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>

@@ -142,7 +142,7 @@ public sealed class TransitionTests
                 () => first.Candidate.IsLeader, Nodes.LeaseDuration * 2, "the first node leads again");
             await world.DelayAsync(ShortWait);
             Assert.Matches(
-                "^Election 'jobs': the previous leader node-2 became unresponsive; " +
+                "^Election 'jobs': the previous leader node-2 stopped renewing its lease; " +
                 $@"node-1 acquired a new lease with term {first.Candidate.Leadership!.Token}\. " +
                 @"There was no leader for 1\.[0-9]+ to 1[0-9]\.[0-9]+ s$",
                 Assert.Single(log.Lines));
