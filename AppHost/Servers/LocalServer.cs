@@ -82,7 +82,8 @@ internal sealed record LocalServer
         {
             using var probe = Process.Start(new ProcessStartInfo(
                 "setpriv",
-                ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"]) { RedirectStandardError = true })!;
+                ["--pdeathsig", "TERM", "flock", "--shared", "/", "true"])
+            { RedirectStandardError = true })!;
             probe.StandardError.ReadToEnd();
             probe.WaitForExit();
             return probe.ExitCode == 0;

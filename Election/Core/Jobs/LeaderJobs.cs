@@ -76,7 +76,8 @@ internal sealed class LeaderJobs(
             new JobStateWriter(job.Name, leadership, ledger, clock, retryPeriod, logger),
             leadership,
             JobRecord.From(entries, job.Name),
-            clock) { OnRunStarting = OnJobsStarted };
+            clock)
+        { OnRunStarting = OnJobsStarted };
 
     /// <summary>
     /// Reads the job records, retrying for as long as the term lasts. Without them, a run-once job would be repeated.

@@ -113,7 +113,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         JobRecord.From(main, MigrationJob.JobName),
         own is null ? new JobRecord(null, [], []) : JobRecord.From(own, MigrationJob.JobName),
         JobRecord.ParseVersions(own?.GetValueOrDefault(StepsKey)))
-    {
-        IsComplete = own is not null,
-    };
+        {
+            IsComplete = own is not null,
+        };
 }

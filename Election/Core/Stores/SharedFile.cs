@@ -115,8 +115,11 @@ internal static class SharedFile
     /// Windows reports a pending delete and an open rename target as "access denied", just like missing permissions.
     /// </summary>
     internal static bool IsBusyOnWindows(Exception failure) =>
-        failure is UnauthorizedAccessException or IOException { HResult: SharingViolation or LockViolation
-            or DeletePending };
+        failure is UnauthorizedAccessException or IOException
+        {
+            HResult: SharingViolation or LockViolation
+            or DeletePending
+        };
 
     private static bool IsBusy(Exception failure) => OperatingSystem.IsWindows() && IsBusyOnWindows(failure);
 

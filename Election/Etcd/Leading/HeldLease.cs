@@ -46,7 +46,8 @@ internal sealed class HeldLease : IDisposable
         _wakeSignal = new WakeSignal(clock, candidacy.LeaseDuration / 10);
         Grant = new Grant(
             new Term(candidacy.Election, candidacy.Id, record.Token),
-            anchoredAt) { PreviousTermReleased = previousTermReleased };
+            anchoredAt)
+        { PreviousTermReleased = previousTermReleased };
         _ = DetachedTask.Start(WatchAsync);
     }
 

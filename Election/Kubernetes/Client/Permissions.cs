@@ -60,7 +60,8 @@ internal sealed class Permissions(IKubernetes client, string namespaceName, Time
 
             if (retry == MaxRetries)
                 throw new StoreUnavailableException(
-                    denial.Message, denial.InnerException) { IsPermissionDenied = true };
+                    denial.Message, denial.InnerException)
+                { IsPermissionDenied = true };
             await Task.Delay(RetryDelay, clock, cancellationToken);
         }
     }

@@ -62,12 +62,12 @@ internal sealed record TermRecord(
         var record = UntrustedJson.Parse(text, LeaseJson.Default.TermRecord);
         return record
             is
-            {
-                Version: CurrentVersion,
-                Token: > 0,
-                Milliseconds: > 0 and <= int.MaxValue,
-                Holder: { NodeId: not null, Incarnation: not null },
-            }
+        {
+            Version: CurrentVersion,
+            Token: > 0,
+            Milliseconds: > 0 and <= int.MaxValue,
+            Holder: { NodeId: not null, Incarnation: not null },
+        }
             ? record
             : null;
     }

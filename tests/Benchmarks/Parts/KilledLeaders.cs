@@ -26,7 +26,8 @@ internal sealed class KilledLeaders : IPart
             // election.
             new Pair(
                 redis with { Kind = "connected" },
-                Names.KilledWithDisconnectFailover) { UsesNewElectionPerRound = true });
+                Names.KilledWithDisconnectFailover)
+            { UsesNewElectionPerRound = true });
 
         Contest CreateContest(TimeSpan timeLimit) => new(run, timeLimit)
         {

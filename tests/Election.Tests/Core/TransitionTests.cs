@@ -329,7 +329,8 @@ public sealed class TransitionTests
             world.Clock,
             world.Threads,
             new SemaphoreSlim(8),
-            log ?? NullLogger.Instance) { IsNotifiedOfJobs = true };
+            log ?? NullLogger.Instance)
+        { IsNotifiedOfJobs = true };
         candidate.AddWork(recorder.StartAsync);
         var job = new JobRun(
             JobNodes.Every("cache-warming", 1, () => { }),
@@ -344,7 +345,8 @@ public sealed class TransitionTests
                 interceptor,
                 world.Clock,
                 ShortWait,
-                NullLogger.Instance) { OnJobsStarted = recorder.OnJobsStarted }.RunAsync);
+                NullLogger.Instance)
+            { OnJobsStarted = recorder.OnJobsStarted }.RunAsync);
         return (candidate, interceptor);
     }
 

@@ -29,7 +29,12 @@ public sealed class JobsPageTests : PageTestBase
         });
         await WriteAsync(new JobState
         {
-            Job = "migrations", Schedule = "once", State = "failed", LastError = error, LastDurationMs = 1234, Runs = 1,
+            Job = "migrations",
+            Schedule = "once",
+            State = "failed",
+            LastError = error,
+            LastDurationMs = 1234,
+            Runs = 1,
         });
         await WriteAsync(
             new JobState { Job = "overdue", Schedule = "every 1s", NextRun = now - TimeSpan.FromSeconds(5) });

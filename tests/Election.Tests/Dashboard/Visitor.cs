@@ -53,16 +53,16 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
     /// <summary>Returns the fields that a browser would submit for a failover test form.</summary>
     public static Dictionary<string, string> Fields(
         string forms, string drill, string node = "leader", string? key = null) => new()
-    {
-        ["key"] = key ?? Value(forms, "key"),
-        ["number"] = Value(forms, "number") is { Length: > 0 } number ? number : new string('0', 32),
-        ["range"] = Value(forms, "range"),
-        ["election"] = "leader-election-demo",
-        ["drill"] = drill,
-        ["node"] = node,
-        ["for"] = "5",
-        ["job"] = "stale-members",
-    };
+        {
+            ["key"] = key ?? Value(forms, "key"),
+            ["number"] = Value(forms, "number") is { Length: > 0 } number ? number : new string('0', 32),
+            ["range"] = Value(forms, "range"),
+            ["election"] = "leader-election-demo",
+            ["drill"] = drill,
+            ["node"] = node,
+            ["for"] = "5",
+            ["job"] = "stale-members",
+        };
 
     public async Task<HttpResponseMessage> SendAsync(Dictionary<string, string> fields, string? host = null)
     {

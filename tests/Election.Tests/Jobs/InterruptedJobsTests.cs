@@ -90,8 +90,13 @@ public sealed class InterruptedJobsTests
                 (new Term(Nodes.Election, new CandidateId("old", "gone"), 1), world.Clock.GetUtcNow());
             var start = new JobState
             {
-                Job = "job", Schedule = "every 3600s", State = "running", LastRun = started, NextRun = started + Hour,
-                LastTerm = 1, LastNode = "old",
+                Job = "job",
+                Schedule = "every 3600s",
+                State = "running",
+                LastRun = started,
+                NextRun = started + Hour,
+                LastTerm = 1,
+                LastNode = "old",
             };
             await nodes.Nodes.Store.WriteAsync(
                 term,

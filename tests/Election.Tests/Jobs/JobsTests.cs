@@ -23,7 +23,11 @@ public sealed class JobsTests
                 new PastRun { Started = startedAt, Node = "old", Term = 1, Outcome = "done", Version = version };
             var startRecord = new JobState
             {
-                Job = "migrations", Schedule = "once", State = "running", LastRun = startedAt, LastTerm = 1,
+                Job = "migrations",
+                Schedule = "once",
+                State = "running",
+                LastRun = startedAt,
+                LastTerm = 1,
                 LastNode = "old",
             };
             await nodes.Nodes.Store.WriteAsync(term, "jobs/migrations/runs", PastRun.ToJson([result]), default);

@@ -100,7 +100,8 @@ public sealed partial class ReadmeTests
                 Assert.Empty(Compile(Path.GetFileNameWithoutExtension(program), Programs(page)[number], file));
             var configuration = Path.Combine(AppContext.BaseDirectory, "Workers.runtimeconfig.json");
             var info = new ProcessStartInfo(
-                "dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\"") { WorkingDirectory = folder.Path };
+                "dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\"")
+            { WorkingDirectory = folder.Path };
             await using var running = new WorkerProcess(info, folder.AsTempDirectory);
             await verify(running);
         }

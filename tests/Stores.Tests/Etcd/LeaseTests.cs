@@ -93,7 +93,8 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
             new Candidacy(
                 Election,
                 CreateCandidacy("node-2").Id,
-                leaseDuration) { RetryPeriod = TimeSpan.FromMilliseconds(200) });
+                leaseDuration)
+            { RetryPeriod = TimeSpan.FromMilliseconds(200) });
         await UntilQueueLength(2);
         await EtcdHelpers.DeleteAsync(Admin, (await ReadSnapshotAsync()).Term!.Key);
         var after = await next.WaitAsync(WaitTimeout);

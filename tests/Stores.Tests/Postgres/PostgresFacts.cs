@@ -26,7 +26,8 @@ public abstract class PostgresFacts(PostgresServer server) : StoreTestBase
 
     protected PostgresStore CreateStore(string? connectionString = null, bool behindSessionPooler = false) =>
         DisposeAfterTest(new PostgresStore(
-            connectionString ?? Server.ConnectionString, Clock) { BehindSessionPooler = behindSessionPooler });
+            connectionString ?? Server.ConnectionString, Clock)
+        { BehindSessionPooler = behindSessionPooler });
 
     internal string Through(TcpProxy proxy) =>
         new NpgsqlConnectionStringBuilder(Server.ConnectionString) { Port = proxy.Port }.ConnectionString;

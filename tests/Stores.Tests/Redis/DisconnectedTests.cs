@@ -151,7 +151,8 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         new(
             Election,
             new CandidateId(node, Guid.NewGuid().ToString("N")),
-            s_leaseDuration) { FailoverOnDisconnect = failoverOnDisconnect };
+            s_leaseDuration)
+        { FailoverOnDisconnect = failoverOnDisconnect };
 
     private Task UntilSeenConnectedAsync(long token) => Admin.Multiplexer.UntilSeenConnectedAsync(Election, token);
 

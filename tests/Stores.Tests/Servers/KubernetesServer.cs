@@ -49,12 +49,12 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
     /// </summary>
     public KubernetesClientConfiguration Configuration(
         string token = "admin", string namespaceName = "default", int? port = null) => new()
-    {
-        Host = $"https://127.0.0.1:{port ?? Port}",
-        SkipTlsVerify = true,
-        AccessToken = token,
-        Namespace = namespaceName,
-    };
+        {
+            Host = $"https://127.0.0.1:{port ?? Port}",
+            SkipTlsVerify = true,
+            AccessToken = token,
+            Namespace = namespaceName,
+        };
 
     public IKubernetes Client() => new k8s.Kubernetes(Configuration());
 

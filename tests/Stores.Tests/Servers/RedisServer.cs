@@ -36,7 +36,8 @@ public sealed class RedisServer : RealServer
             {
                 Password = password.Length > 0 ? password : found.Password,
                 Flags = $"--cluster-enabled yes --cluster-port {bus}",
-            }) { BusPort = bus };
+            })
+        { BusPort = bus };
     }
 
     internal override async Task ProbeAsync(CancellationToken cancellation)

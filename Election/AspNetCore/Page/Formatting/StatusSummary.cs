@@ -109,12 +109,12 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         $"{leader.NodeId}, the leader of {snapshot.Election}, {symptom}.",
         $"▲ {leader.NodeId} {symptom} · {snapshot.Election}",
         snapshot.UnresponsiveSince(leader) ?? now)
-    {
-        CountdownLabel = snapshot.HasOtherCandidates(leader, now)
+        {
+            CountdownLabel = snapshot.HasOtherCandidates(leader, now)
             ? countdownLabel
             : "No other candidate is available to take over",
-        FailoverBy = snapshot.HasOtherCandidates(leader, now) ? until : null,
-    };
+            FailoverBy = snapshot.HasOtherCandidates(leader, now) ? until : null,
+        };
 
     private static StatusSummary HasLeader(MonitorSnapshot snapshot, Leader leader, DateTimeOffset now)
     {

@@ -91,7 +91,8 @@ public sealed class LeadershipTimeline
             builder.StartSegment(new TimelineSegment(
                 SegmentKind.Leaderless,
                 knownUntil - overdue,
-                knownUntil) { Reason = $"the lease of {leader.NodeId} expired" });
+                knownUntil)
+            { Reason = $"the lease of {leader.NodeId} expired" });
     }
 
     private static void AddVacancy(TimelineBuilder builder, Vacancy vacancy, DateTimeOffset knownUntil)

@@ -118,7 +118,8 @@ public sealed class RolloutTests(PostgresServer postgres) : IClassFixture<Postgr
 
     private WorkerProcess Start(string build, string node) => _processes.Track(new WorkerProcess(
         new ProcessStartInfo(
-            "dotnet", [Deploy(build), "--Build", build, "--Node", node]) { WorkingDirectory = _builds.Path },
+            "dotnet", [Deploy(build), "--Build", build, "--Node", node])
+        { WorkingDirectory = _builds.Path },
         [$"ConnectionStrings__shop={ConnectionString}"]));
 
     /// <summary>

@@ -53,8 +53,11 @@ internal static class RaftFaults
     {
         var cut =
             (from f in Enumerable
-                .Range(0, history.Nodes.Count) from t in Enumerable
-                    .Range(0, history.Nodes.Count) where f != t && isCut(f, t) select (f, t))
+                .Range(0, history.Nodes.Count)
+             from t in Enumerable
+                    .Range(0, history.Nodes.Count)
+             where f != t && isCut(f, t)
+             select (f, t))
                 .ToArray();
         foreach (var (from, to) in cut)
             history.Network.Cut(from, to, 1);

@@ -74,7 +74,8 @@ internal sealed class SimulatedEtcdConnection : EtcdConnection
         {
             var (stream, end) = typeof(TRequest) == typeof(WatchRequest)
                 ? CreateWatch()
-                : (new KeepAliveStream(this), static () => { });
+                : (new KeepAliveStream(this), static () => { }
+            );
             return new(
                 (IClientStreamWriter<TRequest>)stream,
                 (IAsyncStreamReader<TResponse>)stream,
