@@ -68,7 +68,7 @@ public sealed class ProcessExitWatchTests : IDisposable
     [Theory]
     [InlineData("died")]
     [InlineData(null)]
-    public async Task A_node_granted_the_lease_before_its_process_exit_watch_fires_tells_a_crash_from_a_release(
+    public async Task A_node_granted_the_lease_before_its_process_exit_watch_fires_records_how_the_term_ended(
         string? endReason)
     {
         var process = StartSleepProcess();
