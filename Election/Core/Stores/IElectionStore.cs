@@ -1,10 +1,11 @@
 namespace AspireElection;
 
 /// <summary>
-/// The backend of an election, which stores its lease, members and ledger. Implement this interface to add a store.
+/// The backend of an election, which stores its lease, members and ledger.
 /// </summary>
 /// <remarks>
-/// The stores in this library use <c>LeaseWaiter</c> to wait for a lease and <c>LeaseWatch</c> to observe it.
+/// To add a store, implement <see cref="Stores.Records.IRecordStore"/>, which has two methods. Implement this interface
+/// only to use a server's native leases or notifications.
 /// </remarks>
 public interface IElectionStore : ILeaseStore, IMembership, ILedger, IAsyncDisposable
 {

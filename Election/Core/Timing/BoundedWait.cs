@@ -28,6 +28,13 @@ internal static class BoundedWait
         return task.WaitAsync(timeout, clock, cancellationToken);
     }
 
+    /// <summary>Stops waiting when the token is canceled. A later failure of the task is observed.</summary>
+    public static Task<T> AbandonOn<T>(this Task<T> task, CancellationToken cancellationToken)
+    {
+        ObserveFailure(task);
+        return task.WaitAsync(cancellationToken);
+    }
+
     /// <summary>Waits for the duration or for cancellation, without throwing.</summary>
     public static Task PauseAsync(this TimeProvider clock, TimeSpan duration, CancellationToken cancellationToken) =>
         Task.WhenAny(Task.Delay(duration, clock, cancellationToken));

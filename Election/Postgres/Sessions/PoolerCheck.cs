@@ -14,6 +14,8 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
     private const int FirstCheckConnections = 24;
     private const int RecheckConnections = 1;
     private const int Rounds = 24;
+    private const string TransactionModeAdvice =
+        "behind a pooler in transaction mode, call UseSql from AspireElection.Sql instead of UsePostgres";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -34,9 +36,10 @@ internal sealed class PoolerCheck(StoreConnections connections, PostgresErrors e
 
     public StoreUnavailableException CreateException() => errors.Unsuitable(connections.BehindSessionPooler
         ? "the pooler shares server sessions between clients, so it cannot hold a lock for one of them; " +
-            "connect to the server directly, or set pool_mode to session and keep its server_reset_query"
+            "connect to the server directly, or set pool_mode to session and keep its server_reset_query; " +
+            TransactionModeAdvice
         : "the connection goes through a pooler; connect to the server directly, " +
-            "or set BehindSessionPooler if the pooler runs in session mode (transaction mode cannot work)");
+            $"or set BehindSessionPooler if the pooler runs in session mode; {TransactionModeAdvice}");
 
     private static async Task<int> BackendOfAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         (int)(await connection.RunAsync([new("SELECT pg_backend_pid()")], cancellationToken))!;

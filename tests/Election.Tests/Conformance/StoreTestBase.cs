@@ -29,6 +29,9 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
     /// <summary>A cancellation token that is canceled at the end of the test.</summary>
     protected CancellationToken TestCancellation => _testCancellation.Token;
 
+    /// <summary>The retry period of each candidacy, or null for one fifth of its lease duration.</summary>
+    protected virtual TimeSpan? RetryPeriod => null;
+
     public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public virtual async ValueTask DisposeAsync()
@@ -60,7 +63,10 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
             leaseDuration ?? LongLease,
             priority,
             $"http://127.0.0.1/{node}",
-            renewNow);
+            renewNow)
+        {
+            RetryPeriod = RetryPeriod ?? default,
+        };
 
     /// <summary>
     /// Starts to acquire the lease, without a timeout. The campaign is canceled at the end of the test.

@@ -18,6 +18,8 @@ public sealed partial class ConventionTests
         "Etcd",
         "Kubernetes",
         "Quorum",
+        "Sql",
+        "AzureBlob",
     ];
 
     [Theory]
@@ -34,7 +36,7 @@ public sealed partial class ConventionTests
                     .Select(m => (File: Path.GetFileName(file), Used: m.Groups[1].Value)))
             .Where(u => u.Used.StartsWith("AspireElection", StringComparison.Ordinal))
             .Where(u =>
-                u.Used is not "AspireElection.Timing" &&
+                u.Used is not ("AspireElection.Timing" or "AspireElection.Stores.Records") &&
                 !$"{u.Used}.".StartsWith($"AspireElection.Stores.{Path.GetFileName(store)}.", StringComparison.Ordinal))
             .Select(u => $"{u.File} uses {u.Used}");
         Assert.Empty(forbidden);

@@ -13,6 +13,7 @@ internal static class LibraryAssemblies
             typeof(Candidate),
             typeof(RedisElectionExtensions),
             typeof(PostgresElectionExtensions),
+            typeof(SqlElectionExtensions),
             typeof(EtcdElectionExtensions),
             typeof(KubernetesElectionExtensions),
             typeof(QuorumElectionExtensions),

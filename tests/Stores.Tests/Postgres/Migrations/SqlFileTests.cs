@@ -168,7 +168,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await old.Connection.RunAsync(
             [
                 new(Raise),
-                Sql.Command(
+                Stores.Postgres.Sql.Command(
                     "INSERT INTO applied_migrations VALUES ('2.sql', $1, 1, 'old')",
                     new SqlMigration("2.sql", Raise).Checksum),
             ],

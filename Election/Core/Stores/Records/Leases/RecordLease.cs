@@ -1,0 +1,120 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Records;
+
+/// <summary>
+/// Reads and changes the lease record of one election, for all of its candidates and observers in this process.
+/// </summary>
+internal sealed class RecordLease
+{
+    private readonly RecordClient _client;
+    private readonly TimeSpan _pollPeriod;
+    private readonly SharedRecord<LeaseContent> _record;
+    private readonly SharedCall<RecordView<LeaseContent>> _poll = new();
+    private readonly Lock _gate = new();
+    private volatile WakeSignal[] _listeners = [];
+    private volatile LeaseState? _latest;
+    private volatile PollSchedule? _schedule;
+
+    public RecordLease(RecordClient client, string election, TimeSpan pollPeriod)
+    {
+        (_client, _pollPeriod) = (client, pollPeriod);
+        _record = new(client, election, OnLatest);
+    }
+
+    /// <summary>The latest known state. It is available after the first read.</summary>
+    public LeaseState Latest => _latest!;
+
+    /// <summary>The schedule of this process's last campaign, or else that of an observer.</summary>
+    public PollSchedule Schedule =>
+        _schedule ?? PollSchedule.ForObserver(_pollPeriod, _latest?.Lease.Term?.LeaseDuration);
+
+    public PollSchedule UseScheduleOf(Candidacy candidacy) =>
+        _schedule = new PollSchedule(_pollPeriod, candidacy.RetryPeriod, candidacy.LeaseDuration);
+
+    /// <summary>Sets the signal whenever a request of this process shows that the record has changed.</summary>
+    public void AddListener(WakeSignal signal)
+    {
+        lock (_gate)
+            _listeners = [.. _listeners, signal];
+    }
+
+    public void RemoveListener(WakeSignal signal)
+    {
+        lock (_gate)
+            _listeners = [.. _listeners.Where(listener => listener != signal)];
+    }
+
+    public async Task<LeaseState> ReadAsync(TimeSpan timeout)
+    {
+        await _record.ReadAsync(timeout);
+        return Latest;
+    }
+
+    /// <summary>Returns the timestamp at which the latest state is one period old.</summary>
+    public long NextPollAt(TimeSpan period) => Latest.View.ReceivedAt + period.ToTicksOf(_client.Clock);
+
+    /// <summary>Reads the record unless a request of this process has returned it within the period.</summary>
+    public async ValueTask PollAsync(TimeSpan period, CancellationToken cancellationToken)
+    {
+        if (_client.Clock.GetTimestamp() >= NextPollAt(period))
+            await _poll.JoinAsync(() => _record.ReadAsync(Schedule.Timeout)).AbandonOn(cancellationToken);
+    }
+
+    /// <summary>Replaces exactly the version that the caller has seen to be free.</summary>
+    public async Task<bool> TryReplaceAsync(LeaseState seen, LeaseContent content, TimeSpan timeout) =>
+        (await _record.TryWriteAsync(seen.View, content, timeout)).IsWritten;
+
+    /// <returns>False if the term does not hold the lease.</returns>
+    public Task<bool> RenewAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) => UpdateAsync(
+        lease => lease.IsHeldUnder(term)
+            ? lease with
+            {
+                Term = lease.Term! with
+                {
+                    Stamp = _client.CreateId(),
+                    LeaseMilliseconds = leaseDuration.TotalMilliseconds,
+                },
+            }
+            : null,
+        UpdateMode.Owner,
+        RecordClient.TimeoutFor(leaseDuration),
+        cancellationToken);
+
+    /// <returns>False if the term does not hold the lease.</returns>
+    public Task<bool> ReleaseAsync(Term term, CancellationToken cancellationToken) => UpdateAsync(
+        lease => lease.IsHeldUnder(term) ? lease.Release(_client.CreateId()) : null,
+        UpdateMode.Owner,
+        Schedule.Timeout,
+        cancellationToken);
+
+    public Task<bool> AddWaiterAsync(QueuedCandidate waiter, CancellationToken cancellationToken) => UpdateAsync(
+        lease => lease.Admits(waiter) ? lease.Enqueue(waiter) : null,
+        UpdateMode.Contended,
+        Schedule.Timeout,
+        cancellationToken);
+
+    public Task<bool> RemoveWaitersAsync(IReadOnlyCollection<CandidateId> ids, CancellationToken cancellationToken) =>
+        UpdateAsync(
+            lease => lease.Queue.Any(waiter => ids.Contains(waiter.Id)) ? lease.Dequeue(ids, _client.CreateId()) : null,
+            UpdateMode.Contended,
+            Schedule.Timeout,
+            cancellationToken);
+
+    private async Task<bool> UpdateAsync(
+        Func<LeaseContent, LeaseContent?> change,
+        UpdateMode mode,
+        TimeSpan timeout,
+        CancellationToken cancellationToken) =>
+        (await _record.UpdateAsync(change, mode, timeout, cancellationToken)).IsWritten;
+
+    private void OnLatest(RecordView<LeaseContent> view)
+    {
+        var previous = _latest;
+        _latest = LeaseState.From(view, previous, _client.Clock);
+        if (previous is not null && previous.View.Version == view.Version)
+            return;
+        foreach (var listener in _listeners)
+            listener.Set();
+    }
+}

@@ -1,0 +1,122 @@
+using System.Diagnostics;
+using System.Globalization;
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Records;
+
+/// <summary>
+/// Sends the requests of all elections to the adapter. Each request ends within its timeout, whatever the adapter does,
+/// and each failure is a <see cref="StoreUnavailableException"/>.
+/// </summary>
+/// <remarks>
+/// A caller that is canceled only stops waiting. Its request continues, because many drivers cancel a request by
+/// dropping the connection, and because a campaign has to know whether its last write was applied.
+/// </remarks>
+internal sealed class RecordClient
+{
+    /// <summary>How long an adapter has to report why a request timed out, which it knows better.</summary>
+    private static readonly TimeSpan ErrorGrace = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A shorter timeout would abort every attempt to open a connection to a remote server.</summary>
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly IRecordStore _records;
+    private readonly Func<long> _nextRandom;
+    private readonly ReadBatcher _reads;
+    private readonly SharedCall<DateTimeOffset?> _timeRequest = new();
+    private volatile bool _isClosed;
+
+    public RecordClient(IRecordStore records, string kind, TimeProvider clock, Func<long> nextRandom)
+    {
+        (_records, Kind, Clock, _nextRandom) = (records, kind, clock, nextRandom);
+        Time = new ServerTime(clock);
+        _reads = new ReadBatcher(clock, SendReadAsync);
+    }
+
+    public string Kind { get; }
+
+    public TimeProvider Clock { get; }
+
+    public ServerTime Time { get; }
+
+    /// <summary>
+    /// Returns the timeout of a request for a lease. It is shorter than the default renew period, so that the adapter's
+    /// error is reported instead of the leader's generic timeout.
+    /// </summary>
+    public static TimeSpan TimeoutFor(TimeSpan leaseDuration) =>
+        RequestTimeout.ForLease(leaseDuration * 0.9) is var timeout && timeout > MinTimeout ? timeout : MinTimeout;
+
+    public string CreateId() => _nextRandom().ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <summary>Returns a random duration below the limit.</summary>
+    public TimeSpan Jitter(TimeSpan limit) => limit * ((_nextRandom() & 1023) / 1024.0);
+
+    public Task<StoredRecord?> ReadAsync(string key, TimeSpan timeout) =>
+        WaitAsync(_reads.ReadAsync(key, timeout), timeout + ReadBatcher.Interval + ErrorGrace);
+
+    public Task<string?> WriteAsync(string key, string value, string? expectedVersion, TimeSpan timeout) =>
+        CallAsync(limit => _records.WriteAsync(key, value, expectedVersion, limit), timeout);
+
+    /// <summary>Queries the server's time if <see cref="Time"/> is missing or out of date.</summary>
+    public async Task SynchronizeTimeAsync()
+    {
+        if (Time.IsDue)
+            Time.Record(await _timeRequest.JoinAsync(() => CallAsync(_records.GetTimeAsync, RequestTimeout.Max)));
+    }
+
+    public StoreUnavailableException CreateException(string problem, Exception? cause = null) =>
+        new($"{Kind}: {problem}", cause);
+
+    /// <summary>Refuses further requests, which ends the polling of campaigns that are still waiting.</summary>
+    public void Close() => _isClosed = true;
+
+    private async Task<IReadOnlyDictionary<string, StoredRecord>> SendReadAsync(
+        IReadOnlyList<string> keys, TimeSpan timeout)
+    {
+        if (keys is not [var key])
+            return await CallAsync(limit => _records.ReadManyAsync(keys, limit), timeout);
+        var records = new Dictionary<string, StoredRecord>(1);
+        if (await CallAsync(limit => _records.ReadAsync(key, limit), timeout) is { } record)
+            records[key] = record;
+        return records;
+    }
+
+    private Task<T> CallAsync<T>(Func<CancellationToken, ValueTask<T>> request, TimeSpan timeout) =>
+        WaitAsync(SendAsync(request, timeout), timeout + ErrorGrace);
+
+    private async Task<T> SendAsync<T>(Func<CancellationToken, ValueTask<T>> request, TimeSpan timeout)
+    {
+        if (_isClosed)
+            throw CreateException("the store has been disposed");
+        // Under a parent that is not sampled, drivers create no span for each poll, and none for a conflict.
+        Activity.Current = null;
+        using var untraced = new Activity("request").SetIdFormat(ActivityIdFormat.W3C).Start();
+        using var limit = new CancellationTokenSource(timeout, Clock);
+        try
+        {
+            return await request(limit.Token);
+        }
+        catch (Exception exception) when (exception is not StoreUnavailableException)
+        {
+            throw limit.IsCancellationRequested
+                ? CreateTimeoutException(timeout)
+                : CreateException($"{exception.GetType().Name}: {UntrustedText.Line(exception.Message)}", exception);
+        }
+    }
+
+    private async Task<T> WaitAsync<T>(Task<T> request, TimeSpan timeout)
+    {
+        try
+        {
+            return await new ValueTask<T>(request).WithTimeout(timeout, Clock);
+        }
+        catch (TimeoutException)
+        {
+            throw CreateTimeoutException(timeout);
+        }
+    }
+
+    private StoreUnavailableException CreateTimeoutException(TimeSpan timeout) => CreateException(string.Create(
+        CultureInfo.InvariantCulture,
+        $"the server did not respond within {timeout.TotalSeconds:0} s; check its load and the network"));
+}

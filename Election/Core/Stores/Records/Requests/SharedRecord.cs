@@ -1,0 +1,154 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Records;
+
+/// <summary>One version of a record.</summary>
+/// <param name="Content">The content, which is empty if the record does not exist.</param>
+/// <param name="Version">The adapter's version, or null if the record does not exist.</param>
+/// <param name="Sequence">See <see cref="Envelope{T}.Sequence"/>.</param>
+/// <param name="WriteId">See <see cref="Envelope{T}.WriteId"/>.</param>
+/// <param name="ReceivedAt">The timestamp at which the response arrived.</param>
+internal sealed record RecordView<T>(T Content, string? Version, long Sequence, string? WriteId, long ReceivedAt);
+
+/// <param name="IsWritten">Whether the write was applied.</param>
+/// <param name="View">The record after the write, or as it was found instead.</param>
+internal readonly record struct WriteResult<T>(bool IsWritten, RecordView<T> View);
+
+internal enum UpdateMode
+{
+    /// <summary>
+    /// The caller is normally the only writer. It starts from the cached record and retries immediately, so that it
+    /// wins against writers that back off.
+    /// </summary>
+    Owner,
+
+    /// <summary>The caller reads first, and backs off for a random time after a conflict.</summary>
+    Contended,
+}
+
+/// <summary>Reads and conditionally writes one record, and caches its latest known version.</summary>
+/// <param name="client">Sends the requests.</param>
+/// <param name="election">The name of the election.</param>
+/// <param name="onLatest">Called under a lock with each view that replaces the cached one.</param>
+internal sealed class SharedRecord<T>(RecordClient client, string election, Action<RecordView<T>>? onLatest = null)
+    where T : class, IRecordContent<T>
+{
+    private const int MaxAttempts = 40;
+
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(640);
+
+    private readonly string _key = $"{election}.{T.Name}";
+    private readonly Lock _gate = new();
+    private volatile RecordView<T>? _latest;
+
+    public async Task<RecordView<T>> ReadAsync(TimeSpan timeout)
+    {
+        var before = _latest;
+        return Cache(before, Parse(await client.ReadAsync(_key, timeout)));
+    }
+
+    /// <summary>Writes the content if the record is still at the given version.</summary>
+    /// <exception cref="StoreUnavailableException">The outcome is unknown.</exception>
+    public async Task<WriteResult<T>> TryWriteAsync(RecordView<T> basis, T content, TimeSpan timeout)
+    {
+        var envelope = new Envelope<T>(RecordFormat.Current, basis.Sequence + 1, client.CreateId(), content);
+        var (value, before) = (RecordFormat.Serialize(envelope), _latest);
+        try
+        {
+            if (await client.WriteAsync(_key, value, basis.Version, timeout) is { } version)
+                return new(true, Cache(before, ToView(envelope, version)));
+        }
+        catch (StoreUnavailableException)
+        {
+            // Only the response may have been lost. If the write is not found, it can still be in flight.
+            if (await TryReadAsync(timeout) is { } found && found.WriteId == envelope.WriteId)
+                return new(true, found);
+            throw;
+        }
+
+        // A driver that repeats a request after losing the response conflicts with its own first attempt.
+        var current = await ReadAsync(timeout);
+        return new(current.WriteId == envelope.WriteId, current);
+    }
+
+    /// <summary>Applies a change, and applies it again to the newer record after each conflict.</summary>
+    /// <param name="change">Returns the new content, or null to write nothing.</param>
+    /// <param name="mode">How the update competes with other writers.</param>
+    /// <param name="timeout">The timeout of each request.</param>
+    /// <param name="cancellationToken">Prevents further writes. A request in flight is awaited.</param>
+    public async Task<WriteResult<T>> UpdateAsync(
+        Func<T, T?> change, UpdateMode mode, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        // The cache may be stale, so only a read can show that there is nothing to write.
+        var view = mode == UpdateMode.Owner && _latest is { } cached && change(cached.Content) is not null
+            ? cached
+            : await ReadAsync(timeout);
+        var backoff = FirstBackoff;
+        for (var attempt = 1; attempt <= MaxAttempts; attempt++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (change(view.Content) is not { } content)
+                return new(false, view);
+            (var isWritten, view) = await TryWriteAsync(view, content, timeout);
+            if (isWritten)
+                return new(true, view);
+            if (mode == UpdateMode.Owner)
+                continue;
+            await Task.Delay(client.Jitter(backoff).ForTimer(), client.Clock, cancellationToken);
+            backoff = backoff < MaxBackoff ? backoff * 2 : backoff;
+            view = await ReadAsync(timeout);
+        }
+
+        throw client.CreateException(
+            $"a write to the record '{_key}' conflicted {MaxAttempts} times in a row; " +
+            "check that the election has at most 100 nodes, and that reads do not go to a replica");
+    }
+
+    private async Task<RecordView<T>?> TryReadAsync(TimeSpan timeout)
+    {
+        try
+        {
+            return await ReadAsync(timeout);
+        }
+        catch (StoreUnavailableException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Caches a response unless a newer one has overtaken it. If no response arrived during the request, this one is
+    /// the newest even with a lower sequence number, because the store has then lost data.
+    /// </summary>
+    private RecordView<T> Cache(RecordView<T>? beforeRequest, RecordView<T> view)
+    {
+        lock (_gate)
+        {
+            if (ReferenceEquals(_latest, beforeRequest) || view.Sequence >= _latest!.Sequence)
+            {
+                _latest = view;
+                onLatest?.Invoke(view);
+            }
+        }
+
+        return view;
+    }
+
+    private RecordView<T> Parse(StoredRecord? stored)
+    {
+        if (stored is not null && RecordFormat.Parse<T>(stored.Value) is { } envelope)
+            return ToView(envelope, stored.Version);
+        if (stored is not null && FindProblem(stored.Value) is { } problem)
+            throw new StoreUnavailableException($"{client.Kind}: record '{_key}' {problem}") { IsUnsuitable = true };
+        return new(T.Empty, stored?.Version, 0, null, client.Clock.GetTimestamp());
+    }
+
+    private static string? FindProblem(string unreadable) =>
+        RecordFormat.FormatOf(unreadable) is > RecordFormat.Current and var format
+            ? $"has format version {format}, which this release cannot read; upgrade this node"
+            : T.Remedy is { } remedy ? $"is damaged, and was left unchanged; {remedy}" : null;
+
+    private RecordView<T> ToView(Envelope<T> envelope, string version) =>
+        new(envelope.Content, version, envelope.Sequence, envelope.WriteId, client.Clock.GetTimestamp());
+}

@@ -1,0 +1,49 @@
+using System.Data.Common;
+
+namespace AspireElection.Stores.Sql;
+
+/// <summary>Creates the store's errors, each with the server, the cause and the remedy.</summary>
+internal sealed class SqlErrors(SqlTarget target, TableName table)
+{
+    private const string PoolAdvice =
+        "if the application has exhausted its connection pool, give the election a separate one, for example with " +
+        "another Application Name in its connection string";
+
+    private bool IsSqlite => target.Dialect.Kind == SqlDialect.Sqlite;
+
+    private string LockAdvice => IsSqlite
+        ? "SQLite has one writer at a time, so give the election a separate database file"
+        : $"check the server's load, the network, and whether a transaction has locked {table}";
+
+    public StoreUnavailableException TimedOut(bool isOpening) => Create(isOpening
+        ? $"no connection could be opened in time; check the server and the network, and {PoolAdvice}"
+        : $"a statement did not complete in time; {LockAdvice}");
+
+    public StoreUnavailableException AutocommitIsOff() => Create(
+        "sessions start without autocommit, so writes would never be committed; turn autocommit on (on SQL Server, " +
+        "turn IMPLICIT_TRANSACTIONS off) for the election's connections");
+
+    public StoreUnavailableException Translate(Exception exception)
+    {
+        var failure = exception is DbException database ? target.Dialect.Classify(database) : SqlFailure.Other;
+        var found = UntrustedText.Line(exception.Message.ReplaceLineEndings(" ")).TrimEnd('.', ' ');
+        var remedy = failure switch
+        {
+            SqlFailure.LoginFailed => "check the user, the password and the database in the connection string",
+            SqlFailure.MissingDatabase when IsSqlite => "check that the file's folder exists and is writable",
+            SqlFailure.MissingDatabase => "create the database, or correct its name in the connection string",
+            SqlFailure.ReadOnly when IsSqlite => "the election needs write access to the file and its folder",
+            SqlFailure.ReadOnly => "the database is read-only, and an election needs to write; connect to the primary",
+            SqlFailure.PermissionDenied or SqlFailure.MissingTable =>
+                $"grant the user SELECT, INSERT and UPDATE on {table}, and if that table does not exist, have an " +
+                $"administrator run: {target.Dialect.CreateRecordsTable(table)}",
+            SqlFailure.Locked => LockAdvice,
+            _ when found.Contains("pool", StringComparison.OrdinalIgnoreCase) => PoolAdvice,
+            _ => "check the connection string and the server",
+        };
+        return Create($"{found}; {remedy}", exception);
+    }
+
+    private StoreUnavailableException Create(string problem, Exception? cause = null) =>
+        new($"{SqlStore.Kind} ({target.Description}): {problem}", cause);
+}

@@ -1,0 +1,116 @@
+using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+
+namespace AspireElection.Stores.Sql;
+
+/// <summary>The statements and error codes of one kind of database. Parameters are numbered from <c>@p0</c>.</summary>
+internal abstract class Dialect
+{
+    /// <summary>Whether a term may write: its token is higher, or it is the term that wrote last.</summary>
+    protected const string FenceCondition = "token < @p1 OR (token = @p1 AND node_id = @p2 AND incarnation = @p3)";
+
+    private static readonly Dialect[] All =
+        [new SqlServerDialect(), new MySqlDialect(), new SqliteDialect(), new PostgreSqlDialect()];
+
+    public abstract SqlDialect Kind { get; }
+
+    /// <summary>Returns the server's time in milliseconds since 1970, or null if autocommit is off.</summary>
+    public abstract string SelectTime { get; }
+
+    /// <summary>The name of the drivers' connection classes, ignoring case.</summary>
+    protected abstract string ConnectionType { get; }
+
+    /// <exception cref="ArgumentException">No dialect is specified, and the connection's type is unknown.</exception>
+    public static Dialect Of(DbConnection connection, SqlDialect? specified, string option)
+    {
+        if (specified is not null)
+            return Of(specified.Value);
+        for (var type = connection.GetType(); type is not null; type = type.BaseType)
+        {
+            if (All.FirstOrDefault(d => type.Name.Equals(d.ConnectionType, StringComparison.OrdinalIgnoreCase))
+                is { } dialect)
+                return dialect;
+        }
+
+        throw new UnusableConnectionException(
+            $"The connection is a {connection.GetType().Name}, which is not a known driver for SQL Server, MySQL, " +
+            $"SQLite or PostgreSQL; if it wraps one of them, set {option}.Dialect");
+    }
+
+    public static Dialect Of(SqlDialect kind) => All.Single(dialect => dialect.Kind == kind);
+
+    public static string SelectRecords(TableName table, int keys) =>
+        $"SELECT record_key, version, content FROM {table} " +
+        $"WHERE record_key IN ({string.Join(", ", Enumerable.Range(0, keys).Select(ParameterName))})";
+
+    public virtual TableName Name(string? schema, string table) => string.IsNullOrEmpty(schema)
+        ? new(null, table, Quote(table))
+        : new(schema, table, $"{Quote(schema)}.{Quote(table)}");
+
+    public abstract string CreateRecordsTable(TableName table);
+
+    /// <summary>Takes the key, version and content. It affects no row, or fails, if the key exists.</summary>
+    public virtual string InsertRecord(TableName table) =>
+        $"INSERT INTO {table} (record_key, version, content) VALUES (@p0, @p1, @p2) ON CONFLICT DO NOTHING";
+
+    /// <summary>Takes the key, version, content and expected version.</summary>
+    public virtual string UpdateRecord(TableName table) =>
+        $"UPDATE {table} SET version = @p1, content = @p2 WHERE record_key = @p0 AND version = @p3";
+
+    /// <summary>Returns 1 if the table exists, and otherwise 0. It never fails a transaction.</summary>
+    public abstract string CountTables(TableName table);
+
+    public abstract string CreateFenceTable(TableName table);
+
+    /// <summary>Takes the election. Creates its fence row with token 0 if it is missing.</summary>
+    public virtual string InsertFence(TableName table) =>
+        $"INSERT INTO {table} (election, token, node_id, incarnation) VALUES (@p0, 0, '', '') ON CONFLICT DO NOTHING";
+
+    /// <summary>
+    /// Takes the election, token, node ID and incarnation. It locks the fence row, and affects it unless the term is
+    /// stale.
+    /// </summary>
+    public virtual string AdvanceFence(TableName table) =>
+        $"UPDATE {table} SET token = @p1, node_id = @p2, incarnation = @p3 WHERE election = @p0 AND ({FenceCondition})";
+
+    /// <summary>Makes the server end the current transaction if it is idle. Null if the server cannot.</summary>
+    public virtual string? LimitIdleTime(TimeSpan limit) => null;
+
+    /// <summary>Undoes <see cref="LimitIdleTime"/>. Null if that ends with the transaction.</summary>
+    public virtual string? ResetIdleTime => null;
+
+    /// <summary>Whether creating a table commits the current transaction.</summary>
+    public virtual bool CommitsOnCreate => false;
+
+    public abstract SqlFailure Classify(DbException exception);
+
+    public DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
+    {
+        var command = connection.CreateCommand();
+        command.CommandText = sql;
+        foreach (var (index, value) in values.Index())
+        {
+            var parameter = command.CreateParameter();
+            (parameter.ParameterName, parameter.Value) = (ParameterName(index), value);
+            Configure(parameter);
+            command.Parameters.Add(parameter);
+        }
+
+        return command;
+    }
+
+    /// <summary>Reads the error number, which <see cref="DbException"/> does not expose.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The number is also in the exception's data.")]
+    protected static int NumberOf(DbException exception, string dataKey) => Convert.ToInt32(
+        exception.GetType().GetProperty("Number")?.GetValue(exception) ?? exception.Data[dataKey],
+        CultureInfo.InvariantCulture);
+
+    protected virtual string Quote(string name) => $"\"{name}\"";
+
+    protected virtual void Configure(DbParameter parameter)
+    {
+    }
+
+    private static string ParameterName(int index) => string.Create(CultureInfo.InvariantCulture, $"@p{index}");
+}

@@ -1,0 +1,69 @@
+using System.Data.Common;
+using System.Globalization;
+
+namespace AspireElection.Stores.Sql;
+
+/// <summary>MySQL and MariaDB.</summary>
+internal sealed class MySqlDialect : Dialect
+{
+    private const string Storage = "ENGINE = InnoDB CHARACTER SET ascii COLLATE ascii_bin";
+
+    public override SqlDialect Kind => SqlDialect.MySql;
+
+    public override string SelectTime =>
+        "SELECT IF(@@autocommit, TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) DIV 1000, NULL)";
+
+    public override string ResetIdleTime => "SET SESSION wait_timeout = DEFAULT";
+
+    public override bool CommitsOnCreate => true;
+
+    protected override string ConnectionType => "MySqlConnection";
+
+    public override string CreateRecordsTable(TableName table) =>
+        $"CREATE TABLE IF NOT EXISTS {table} (record_key varchar(200) NOT NULL PRIMARY KEY, " +
+        $"version varchar(64) NOT NULL, content mediumtext NOT NULL) {Storage}";
+
+    /// <summary><c>INSERT IGNORE</c> would also hide errors other than a duplicate key.</summary>
+    public override string InsertRecord(TableName table) =>
+        $"INSERT INTO {table} (record_key, version, content) VALUES (@p0, @p1, @p2)";
+
+    public override string CountTables(TableName table) =>
+        "SELECT COUNT(*) FROM information_schema.tables " +
+        $"WHERE table_schema = {(table.Schema is null ? "DATABASE()" : $"'{table.Schema}'")} " +
+        $"AND table_name = '{table.Table}'";
+
+    public override string CreateFenceTable(TableName table) =>
+        $"CREATE TABLE IF NOT EXISTS {table} (election varchar(200) NOT NULL PRIMARY KEY, token bigint NOT NULL, " +
+        "node_id varchar(500) NOT NULL, incarnation varchar(500) NOT NULL, writes bigint NOT NULL DEFAULT 0) " +
+        Storage;
+
+    /// <summary>
+    /// This locks an existing row exclusively. <c>INSERT IGNORE</c> would take a shared lock, and two transactions that
+    /// both upgrade it deadlock.
+    /// </summary>
+    public override string InsertFence(TableName table) =>
+        $"INSERT INTO {table} (election, token, node_id, incarnation) VALUES (@p0, 0, '', '') " +
+        "ON DUPLICATE KEY UPDATE election = election";
+
+    /// <summary>The counter changes the row, because a driver can report an unchanged row as not affected.</summary>
+    public override string AdvanceFence(TableName table) =>
+        $"UPDATE {table} SET token = @p1, node_id = @p2, incarnation = @p3, writes = writes + 1 " +
+        $"WHERE election = @p0 AND ({FenceCondition})";
+
+    public override string LimitIdleTime(TimeSpan limit) =>
+        string.Create(CultureInfo.InvariantCulture, $"SET SESSION wait_timeout = {Math.Ceiling(limit.TotalSeconds)}");
+
+    public override SqlFailure Classify(DbException exception) => NumberOf(exception, "Server Error Code") switch
+    {
+        1020 or 1050 or 1062 or 1213 or 3101 => SqlFailure.Conflict,
+        1146 => SqlFailure.MissingTable,
+        1046 or 1049 => SqlFailure.MissingDatabase,
+        1044 or 1045 or 1698 => SqlFailure.LoginFailed,
+        1142 or 1143 => SqlFailure.PermissionDenied,
+        1036 or 1290 or 1792 or 1836 => SqlFailure.ReadOnly,
+        1205 => SqlFailure.Locked,
+        _ => SqlFailure.Other,
+    };
+
+    protected override string Quote(string name) => $"`{name}`";
+}

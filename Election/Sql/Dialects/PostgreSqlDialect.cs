@@ -1,0 +1,52 @@
+using System.Data.Common;
+using System.Globalization;
+
+namespace AspireElection.Stores.Sql;
+
+/// <summary>PostgreSQL.</summary>
+internal sealed class PostgreSqlDialect : Dialect
+{
+    public override SqlDialect Kind => SqlDialect.PostgreSql;
+
+    public override string SelectTime => "SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint";
+
+    protected override string ConnectionType => "NpgsqlConnection";
+
+    public override string CreateRecordsTable(TableName table) =>
+        CreateTable(table, "records", "record_key text PRIMARY KEY, version text NOT NULL, content text NOT NULL");
+
+    public override string CountTables(TableName table) => $"SELECT count(to_regclass('{table}'))";
+
+    /// <summary><c>PostgresFencedTransaction</c> uses the same table and lock, so both share one fence.</summary>
+    public override string CreateFenceTable(TableName table) => CreateTable(
+        table,
+        "fence",
+        "election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL");
+
+    public override string LimitIdleTime(TimeSpan limit) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"SET LOCAL idle_in_transaction_session_timeout = {Math.Ceiling(limit.TotalMilliseconds)}");
+
+    public override SqlFailure Classify(DbException exception) => exception.SqlState switch
+    {
+        "23505" or "40001" or "40P01" or "42710" or "42P06" or "42P07" => SqlFailure.Conflict,
+        "42P01" or "3F000" => SqlFailure.MissingTable,
+        "3D000" => SqlFailure.MissingDatabase,
+        "28000" or "28P01" => SqlFailure.LoginFailed,
+        "42501" => SqlFailure.PermissionDenied,
+        "25006" => SqlFailure.ReadOnly,
+        "55P03" => SqlFailure.Locked,
+        _ => SqlFailure.Other,
+    };
+
+    /// <summary>
+    /// Without the lock, concurrent sessions collide in the catalog despite <c>IF NOT EXISTS</c>. The schema is looked
+    /// up first, because <c>CREATE SCHEMA IF NOT EXISTS</c> needs a permission even if it exists.
+    /// </summary>
+    private static string CreateTable(TableName table, string lockName, string columns) =>
+        $"DO $$ BEGIN PERFORM pg_advisory_xact_lock(hashtextextended('AspireElection {lockName}', 0)); " +
+        (table.Schema is { } schema
+            ? $"IF to_regnamespace('\"{schema}\"') IS NULL THEN CREATE SCHEMA \"{schema}\"; END IF; "
+            : string.Empty) +
+        $"CREATE TABLE IF NOT EXISTS {table} ({columns}); END $$";
+}

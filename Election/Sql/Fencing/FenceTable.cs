@@ -1,0 +1,146 @@
+using System.Data.Common;
+using System.Globalization;
+using AspireElection.Stores;
+using AspireElection.Stores.Sql;
+using AspireElection.Telemetry;
+
+namespace AspireElection.Fencing;
+
+/// <summary>The table that records, for each election, the highest term that has written to a database.</summary>
+internal sealed class FenceTable
+{
+    private readonly DbConnection _connection;
+    private readonly Dialect _dialect;
+    private readonly TableName _table;
+    private readonly TimeSpan _idleTimeout;
+
+    /// <exception cref="ArgumentException">An option is invalid, or the kind of database is not recognized.</exception>
+    public FenceTable(DbConnection connection, SqlFenceOptions? options)
+    {
+        options ??= new();
+        if (options.Validate().FirstOrDefault() is { } problem)
+            throw new ArgumentException(problem, nameof(options));
+        _connection = connection;
+        _dialect = Dialect.Of(connection, options.Dialect, nameof(SqlFenceOptions));
+        _table = _dialect.Name(options.Schema, options.Table);
+        _idleTimeout = options.IdleTimeout;
+    }
+
+    private string? LimitIdleTime =>
+        _idleTimeout == Timeout.InfiniteTimeSpan ? null : _dialect.LimitIdleTime(_idleTimeout);
+
+    /// <summary>Fences a transaction that the application has begun and will end.</summary>
+    /// <param name="transaction">The transaction, or null if the connection is enlisted in an ambient one.</param>
+    /// <param name="term">The writer's term.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    public async Task FenceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
+    {
+        if (!await ExistsAsync(transaction, cancellationToken))
+        {
+            if (_dialect.CommitsOnCreate)
+                await CreateSeparatelyAsync(cancellationToken);
+            else
+                await CreateAsync(_connection, transaction, cancellationToken);
+        }
+
+        // A limit that outlasts the transaction is not set, because nothing would reset it.
+        if (_dialect.ResetIdleTime is null)
+            await LimitIdleTimeAsync(transaction, cancellationToken);
+        await AdvanceAsync(transaction, term, cancellationToken);
+    }
+
+    /// <summary>Creates the table before a transaction begins.</summary>
+    public async Task EnsureCreatedAsync(CancellationToken cancellationToken)
+    {
+        if (!await ExistsAsync(null, cancellationToken))
+            await CreateAsync(_connection, null, cancellationToken);
+    }
+
+    public async Task LimitIdleTimeAsync(DbTransaction? transaction, CancellationToken cancellationToken)
+    {
+        if (LimitIdleTime is { } limit)
+            await ExecuteAsync(_connection, transaction, limit, [], cancellationToken);
+    }
+
+    /// <summary>Undoes <see cref="LimitIdleTimeAsync"/> after the transaction has ended.</summary>
+    public async Task ResetIdleTimeAsync()
+    {
+        try
+        {
+            if (LimitIdleTime is not null && _dialect.ResetIdleTime is { } reset)
+                await ExecuteAsync(_connection, null, reset, [], CancellationToken.None);
+        }
+        catch (Exception exception) when (exception is DbException or InvalidOperationException)
+        {
+            // The connection is broken, so the setting has ended with its session.
+        }
+    }
+
+    /// <summary>Locks the election's row until the transaction ends, and records the term in it.</summary>
+    /// <exception cref="StaleTermException">A newer term has written.</exception>
+    public async Task AdvanceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
+    {
+        await ExecuteAsync(_connection, transaction, _dialect.InsertFence(_table), [term.Election], cancellationToken);
+        object[] values = [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation];
+        if (await ExecuteAsync(_connection, transaction, _dialect.AdvanceFence(_table), values, cancellationToken) > 0)
+            return;
+        ElectionTelemetry.StaleWriteRefused(term, SqlStore.Kind);
+        throw new StaleTermException(term);
+    }
+
+    private async Task<bool> ExistsAsync(DbTransaction? transaction, CancellationToken cancellationToken)
+    {
+        await using var command = _dialect.CreateCommand(_connection, _dialect.CountTables(_table), []);
+        command.Transaction = transaction;
+        return Convert.ToInt64(await command.ExecuteScalarAsync(cancellationToken), CultureInfo.InvariantCulture) > 0;
+    }
+
+    /// <summary>Creates the table on a second connection, because doing so would commit the transaction.</summary>
+    private async Task CreateSeparatelyAsync(CancellationToken cancellationToken)
+    {
+        await using var separate =
+            (_connection as ICloneable)?.Clone() as DbConnection ?? throw CreateMissingException(null);
+        await IsolatedTask.Start(async () =>
+        {
+            await separate.OpenAsync(cancellationToken);
+            await CreateAsync(separate, null, cancellationToken);
+            return true;
+        });
+    }
+
+    private async Task CreateAsync(
+        DbConnection connection, DbTransaction? transaction, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ExecuteAsync(connection, transaction, _dialect.CreateFenceTable(_table), [], cancellationToken);
+        }
+        catch (DbException exception) when (transaction is null && _dialect.Classify(exception) == SqlFailure.Conflict)
+        {
+            // Another connection created the table at the same time.
+        }
+        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.PermissionDenied)
+        {
+            throw CreateMissingException(exception);
+        }
+    }
+
+    private InvalidOperationException CreateMissingException(DbException? cause) => new(
+        $"The fence table {_table} is missing or not accessible, and could not be created" +
+        (cause is null ? string.Empty : $" ({UntrustedText.Line(cause.Message)})") +
+        $". Grant the user SELECT, INSERT and UPDATE on it, after an administrator has run: " +
+        _dialect.CreateFenceTable(_table),
+        cause);
+
+    private async Task<int> ExecuteAsync(
+        DbConnection connection,
+        DbTransaction? transaction,
+        string sql,
+        object[] values,
+        CancellationToken cancellationToken)
+    {
+        await using var command = _dialect.CreateCommand(connection, sql, values);
+        command.Transaction = transaction;
+        return await command.ExecuteNonQueryAsync(cancellationToken);
+    }
+}

@@ -1,0 +1,178 @@
+using System.Data;
+using System.Data.Common;
+using AspireElection.Timing;
+
+namespace AspireElection.Fencing;
+
+/// <summary>
+/// A transaction that is guarded by a fencing token. The database rejects older terms, even if a paused or partitioned
+/// process still acts as the leader.
+/// </summary>
+/// <remarks>
+/// Works on SQL Server, MySQL, MariaDB, SQLite and PostgreSQL, whichever store the election uses. The election's row in
+/// the fence table stays locked until the transaction ends, so the transactions of one election run one at a time.
+/// </remarks>
+public sealed class SqlFencedTransaction : IAsyncDisposable
+{
+    private readonly FenceTable _fence;
+    private readonly bool _closesConnection;
+    private DbTransaction? _transaction;
+    private bool _disposesConnection;
+    private bool _hasEnded;
+
+    private SqlFencedTransaction(DbConnection connection, SqlFenceOptions options)
+    {
+        Connection = connection;
+        _fence = new FenceTable(connection, options);
+        _closesConnection = connection.State == ConnectionState.Closed;
+    }
+
+    /// <summary>Gets the open connection.</summary>
+    public DbConnection Connection { get; }
+
+    /// <summary>Gets the transaction, to pass to commands. Commit it with <see cref="CommitAsync"/>.</summary>
+    public DbTransaction Transaction => _transaction!;
+
+    /// <summary>Opens a connection, begins a transaction and locks the election's fence row for the term.</summary>
+    /// <param name="dataSource">The database to write to.</param>
+    /// <param name="term">The term whose fencing token guards the writes.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="StaleTermException">
+    /// A newer term, or another holder of the same fencing token, has already written.
+    /// </exception>
+    /// <exception cref="ArgumentException">
+    /// An argument is null or invalid, or the kind of database is not recognized.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">The fence table is missing and could not be created.</exception>
+    /// <exception cref="DbException">The database returned an error.</exception>
+    public static Task<SqlFencedTransaction> BeginAsync(
+        DbDataSource dataSource, Term term, CancellationToken cancellationToken = default) =>
+        BeginAsync(dataSource, term, new SqlFenceOptions(), cancellationToken);
+
+    /// <summary>Opens a connection, begins a transaction and locks the election's fence row for the term.</summary>
+    /// <param name="dataSource">The database to write to.</param>
+    /// <param name="term">The term whose fencing token guards the writes.</param>
+    /// <param name="options">The fence table and the idle timeout.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <inheritdoc cref="BeginAsync(DbDataSource, Term, CancellationToken)" path="/exception"/>
+    public static async Task<SqlFencedTransaction> BeginAsync(
+        DbDataSource dataSource, Term term, SqlFenceOptions options, CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(dataSource);
+        var connection = dataSource.CreateConnection();
+        try
+        {
+            var fenced = await BeginAsync(connection, term, options, cancellationToken);
+            fenced._disposesConnection = true;
+            return fenced;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Begins a transaction on a connection and locks the election's fence row for the term.</summary>
+    /// <param name="connection">
+    /// The connection. If it is closed, it is opened, and closed again when the transaction is disposed.
+    /// </param>
+    /// <param name="term">The term whose fencing token guards the writes.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <inheritdoc cref="BeginAsync(DbDataSource, Term, CancellationToken)" path="/exception"/>
+    public static Task<SqlFencedTransaction> BeginAsync(
+        DbConnection connection, Term term, CancellationToken cancellationToken = default) =>
+        BeginAsync(connection, term, new SqlFenceOptions(), cancellationToken);
+
+    /// <summary>Begins a transaction on a connection and locks the election's fence row for the term.</summary>
+    /// <param name="connection">
+    /// The connection. If it is closed, it is opened, and closed again when the transaction is disposed.
+    /// </param>
+    /// <param name="term">The term whose fencing token guards the writes.</param>
+    /// <param name="options">The fence table and the idle timeout.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <inheritdoc cref="BeginAsync(DbDataSource, Term, CancellationToken)" path="/exception"/>
+    public static async Task<SqlFencedTransaction> BeginAsync(
+        DbConnection connection, Term term, SqlFenceOptions options, CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(connection);
+        ArgumentNullException.ThrowIfNull(term);
+        ArgumentNullException.ThrowIfNull(options);
+        var fenced = new SqlFencedTransaction(connection, options);
+        try
+        {
+            await fenced.StartAsync(term, cancellationToken);
+            return fenced;
+        }
+        catch
+        {
+            await fenced.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Creates a command that runs inside the transaction.</summary>
+    /// <param name="commandText">The SQL text.</param>
+    public DbCommand CreateCommand(string commandText)
+    {
+        var command = Connection.CreateCommand();
+        (command.Transaction, command.CommandText) = (Transaction, commandText);
+        return command;
+    }
+
+    /// <summary>Commits the transaction. Its changes are not visible to other connections until then.</summary>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="DbException">The commit failed, or the server has ended the idle transaction.</exception>
+    public async Task CommitAsync(CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        await Transaction.CommitAsync(cancellationToken);
+        await EndAsync();
+    }
+
+    /// <summary>Rolls back the transaction if it was not committed, and closes a connection that it opened.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        using var detached = CallerContext.Leave();
+        try
+        {
+            await EndAsync();
+        }
+        finally
+        {
+            if (_disposesConnection)
+                await Connection.DisposeAsync();
+            else if (_closesConnection)
+                await Connection.CloseAsync();
+        }
+    }
+
+    private async Task StartAsync(Term term, CancellationToken cancellationToken)
+    {
+        if (_closesConnection)
+            await Connection.OpenAsync(cancellationToken);
+        await _fence.EnsureCreatedAsync(cancellationToken);
+        _transaction = await Connection.BeginTransactionAsync(cancellationToken);
+        await _fence.LimitIdleTimeAsync(_transaction, cancellationToken);
+        await _fence.AdvanceAsync(_transaction, term, cancellationToken);
+    }
+
+    private async Task EndAsync()
+    {
+        if (_transaction is null || _hasEnded)
+            return;
+        _hasEnded = true;
+        try
+        {
+            await _transaction.DisposeAsync();
+        }
+        catch (DbException)
+        {
+            // The rollback failed because the server has closed the connection, which rolls back too.
+        }
+
+        await _fence.ResetIdleTimeAsync();
+    }
+}

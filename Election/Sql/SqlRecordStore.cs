@@ -1,0 +1,120 @@
+using System.Data.Common;
+using System.Globalization;
+using AspireElection.Stores.Records;
+
+namespace AspireElection.Stores.Sql;
+
+/// <summary>
+/// Keeps records in one table. Each operation is a single autocommit statement without session state, so it also works
+/// behind a transaction pooler.
+/// </summary>
+internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
+{
+    private readonly Dialect _dialect;
+    private readonly TableName _table;
+    private readonly SqlErrors _errors;
+    private readonly SqlConnections _connections;
+
+    public SqlRecordStore(SqlTarget target, SqlStoreOptions options)
+    {
+        _dialect = target.Dialect;
+        _table = _dialect.Name(options.Schema, options.Table);
+        _errors = new SqlErrors(target, _table);
+        _connections = new SqlConnections(target, _errors);
+    }
+
+    public async ValueTask<StoredRecord?> ReadAsync(string key, CancellationToken cancellationToken) =>
+        (await ReadManyAsync([key], cancellationToken)).GetValueOrDefault(key);
+
+    /// <summary>A missing table has no records, so that an observer needs no permission to create it.</summary>
+    public async ValueTask<IReadOnlyDictionary<string, StoredRecord>> ReadManyAsync(
+        IReadOnlyList<string> keys, CancellationToken cancellationToken) =>
+        await _connections.RunAsync(
+            async connection =>
+            {
+                var records = new Dictionary<string, StoredRecord>(keys.Count);
+                await using var command = CreateCommand(connection, Dialect.SelectRecords(_table, keys.Count), keys);
+                try
+                {
+                    await using var rows = await command.ExecuteReaderAsync(cancellationToken);
+                    while (await rows.ReadAsync(cancellationToken))
+                        records[rows.GetString(0)] = new StoredRecord(rows.GetString(2), rows.GetString(1));
+                }
+                catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.MissingTable)
+                {
+                    records.Clear();
+                }
+
+                return records;
+            },
+            cancellationToken);
+
+    public async ValueTask<string?> WriteAsync(
+        string key, string value, string? expectedVersion, CancellationToken cancellationToken)
+    {
+        var version = Guid.NewGuid().ToString("N");
+        return await _connections.RunAsync(WriteOrCreateAsync, cancellationToken) ? version : null;
+
+        async Task<bool> WriteOrCreateAsync(DbConnection connection)
+        {
+            try
+            {
+                return await TryWriteAsync(connection);
+            }
+            catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.MissingTable)
+            {
+                await CreateTableAsync(connection, cancellationToken);
+                return await TryWriteAsync(connection);
+            }
+        }
+
+        async Task<bool> TryWriteAsync(DbConnection connection)
+        {
+            await using var command = expectedVersion is null
+                ? CreateCommand(connection, _dialect.InsertRecord(_table), [key, version, value])
+                : CreateCommand(connection, _dialect.UpdateRecord(_table), [key, version, value, expectedVersion]);
+            try
+            {
+                return await command.ExecuteNonQueryAsync(cancellationToken) > 0;
+            }
+            catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.Conflict)
+            {
+                return false;
+            }
+        }
+    }
+
+    public async ValueTask<DateTimeOffset?> GetTimeAsync(CancellationToken cancellationToken) =>
+        await _connections.RunAsync<DateTimeOffset?>(
+            async connection =>
+            {
+                await using var command = CreateCommand(connection, _dialect.SelectTime, []);
+                return await command.ExecuteScalarAsync(cancellationToken) is { } time and not DBNull
+                    ? DateTimeOffset.FromUnixTimeMilliseconds(Convert.ToInt64(time, CultureInfo.InvariantCulture))
+                    : throw _errors.AutocommitIsOff();
+            },
+            cancellationToken);
+
+    public ValueTask DisposeAsync() => _connections.DisposeAsync();
+
+    private async Task CreateTableAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        await using var command = CreateCommand(connection, _dialect.CreateRecordsTable(_table), []);
+        try
+        {
+            await command.ExecuteNonQueryAsync(cancellationToken);
+        }
+        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.Conflict)
+        {
+            // Another node created the table at the same time.
+        }
+    }
+
+    private DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
+    {
+        var command = _dialect.CreateCommand(connection, sql, values);
+        // SQLite ignores cancellation while it waits for a lock.
+        command.CommandTimeout = (int)RequestTimeout.Max.TotalSeconds;
+        return command;
+    }
+}
