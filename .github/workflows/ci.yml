@@ -33,3 +33,31 @@ jobs:
       - uses: ./.github/actions/set-up-integration
       - run: ./test integration
       - run: dotnet format AspireElection.sln --verify-no-changes
+
+  sql-server:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - name: Start SQL Server and create a database
+        run: |
+          MSSQL_SA_PASSWORD="Aa1-$(openssl rand -hex 16)"
+          export MSSQL_SA_PASSWORD SQLCMDPASSWORD=$MSSQL_SA_PASSWORD
+          echo "::add-mask::$MSSQL_SA_PASSWORD"
+          docker run --detach --name sql-server --publish 127.0.0.1:1433:1433 --env ACCEPT_EULA=Y \
+            --env MSSQL_SA_PASSWORD mcr.microsoft.com/mssql/server:2022-latest
+          for _ in $(seq 60); do
+            if docker exec --env SQLCMDPASSWORD sql-server /opt/mssql-tools18/bin/sqlcmd -C -b -U sa \
+              -Q 'CREATE DATABASE election'; then
+              login="User ID=sa;Password=$MSSQL_SA_PASSWORD;TrustServerCertificate=True"
+              echo "ELECTION_TEST_SQLSERVER=Server=127.0.0.1,1433;Database=election;$login" >> "$GITHUB_ENV"
+              exit 0
+            fi
+            sleep 2
+          done
+          docker logs sql-server
+          exit 1
+      - run: dotnet test tests/Stores.Tests --filter SqlServer

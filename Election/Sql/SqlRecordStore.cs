@@ -33,7 +33,7 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
             async connection =>
             {
                 var records = new Dictionary<string, StoredRecord>(keys.Count);
-                await using var command = CreateCommand(connection, Dialect.SelectRecords(_table, keys.Count), keys);
+                await using var command = CreateCommand(connection, _dialect.SelectRecords(_table, keys.Count), keys);
                 try
                 {
                     await using var rows = await command.ExecuteReaderAsync(cancellationToken);
@@ -63,7 +63,8 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
             }
             catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.MissingTable)
             {
-                await CreateTableAsync(connection, cancellationToken);
+                await using var create = CreateCommand(connection, _dialect.CreateRecordsTable(_table), []);
+                await _dialect.CreateTableAsync(create, cancellationToken);
                 return await TryWriteAsync(connection);
             }
         }
@@ -96,19 +97,6 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
             cancellationToken);
 
     public ValueTask DisposeAsync() => _connections.DisposeAsync();
-
-    private async Task CreateTableAsync(DbConnection connection, CancellationToken cancellationToken)
-    {
-        await using var command = CreateCommand(connection, _dialect.CreateRecordsTable(_table), []);
-        try
-        {
-            await command.ExecuteNonQueryAsync(cancellationToken);
-        }
-        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.Conflict)
-        {
-            // Another node created the table at the same time.
-        }
-    }
 
     private DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
     {

@@ -8,7 +8,7 @@ public sealed class SqlStoreOptions
     /// <summary>
     /// The schema of the table: up to 63 characters from <c>A-Z a-z 0-9 _ -</c>. On SQL Server and PostgreSQL it is
     /// created if it is missing, on MySQL it names an existing database, and SQLite ignores it. The default is null,
-    /// which selects the connection's default schema.
+    /// which selects <c>dbo</c> on SQL Server, and otherwise the connection's default schema.
     /// </summary>
     public string? Schema { get; set; }
 

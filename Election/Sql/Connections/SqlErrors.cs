@@ -31,7 +31,8 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
         {
             SqlFailure.LoginFailed => "check the user, the password and the database in the connection string",
             SqlFailure.MissingDatabase when IsSqlite => "check that the file's folder exists and is writable",
-            SqlFailure.MissingDatabase => "create the database, or correct its name in the connection string",
+            SqlFailure.MissingDatabase =>
+                "create the database and grant the user access, or correct its name in the connection string",
             SqlFailure.ReadOnly when IsSqlite => "the election needs write access to the file and its folder",
             SqlFailure.ReadOnly => "the database is read-only, and an election needs to write; connect to the primary",
             SqlFailure.PermissionDenied or SqlFailure.MissingTable =>

@@ -10,6 +10,8 @@ internal abstract class Dialect
     /// <summary>Whether a term may write: its token is higher, or it is the term that wrote last.</summary>
     protected const string FenceCondition = "token < @p1 OR (token = @p1 AND node_id = @p2 AND incarnation = @p3)";
 
+    private const int MaxCreateAttempts = 3;
+
     private static readonly Dialect[] All =
         [new SqlServerDialect(), new MySqlDialect(), new SqliteDialect(), new PostgreSqlDialect()];
 
@@ -40,7 +42,7 @@ internal abstract class Dialect
 
     public static Dialect Of(SqlDialect kind) => All.Single(dialect => dialect.Kind == kind);
 
-    public static string SelectRecords(TableName table, int keys) =>
+    public virtual string SelectRecords(TableName table, int keys) =>
         $"SELECT record_key, version, content FROM {table} " +
         $"WHERE record_key IN ({string.Join(", ", Enumerable.Range(0, keys).Select(ParameterName))})";
 
@@ -98,6 +100,28 @@ internal abstract class Dialect
         }
 
         return command;
+    }
+
+    /// <summary>
+    /// Runs a statement that creates a table if it is missing. After a race with another connection it is run again,
+    /// because that may have created only the schema so far.
+    /// </summary>
+    public async Task CreateTableAsync(DbCommand create, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await create.ExecuteNonQueryAsync(cancellationToken);
+                return;
+            }
+            catch (DbException exception)
+                when (create.Transaction is null && attempt < MaxCreateAttempts &&
+                    Classify(exception) == SqlFailure.Conflict)
+            {
+                // The next attempt finds what the other connection created.
+            }
+        }
     }
 
     /// <summary>Reads the error number, which <see cref="DbException"/> does not expose.</summary>

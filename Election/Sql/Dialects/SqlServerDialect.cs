@@ -12,15 +12,27 @@ internal sealed class SqlServerDialect : Dialect
     /// </summary>
     private const string CountRows = "SET NOCOUNT OFF; ";
 
+    /// <summary>A pooled connection keeps the isolation level of its last transaction.</summary>
+    private const string ReadCommitted = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ";
+
+    private const string DefaultSchema = "dbo";
     private const int MaxShortString = 4000;
 
     public override SqlDialect Kind => SqlDialect.SqlServer;
 
-    /// <summary>Bit 2 of <c>@@OPTIONS</c> is <c>IMPLICIT_TRANSACTIONS</c>.</summary>
+    /// <summary>The value 2 in <c>@@OPTIONS</c> is <c>IMPLICIT_TRANSACTIONS</c>.</summary>
     public override string SelectTime =>
         "SELECT CASE WHEN @@OPTIONS & 2 = 0 THEN DATEDIFF_BIG(millisecond, '19700101', SYSUTCDATETIME()) END";
 
     protected override string ConnectionType => "SqlConnection";
+
+    /// <summary>
+    /// An unqualified name resolves to each user's default schema, so two logins could elect in separate tables.
+    /// </summary>
+    public override TableName Name(string? schema, string table) =>
+        base.Name(string.IsNullOrEmpty(schema) ? DefaultSchema : schema, table);
+
+    public override string SelectRecords(TableName table, int keys) => ReadCommitted + base.SelectRecords(table, keys);
 
     public override string CreateRecordsTable(TableName table) => CreateTable(
         table,
@@ -29,10 +41,10 @@ internal sealed class SqlServerDialect : Dialect
 
     /// <summary>The range lock makes a concurrent insert wait, instead of failing with a duplicate key.</summary>
     public override string InsertRecord(TableName table) =>
-        $"{CountRows}INSERT INTO {table} (record_key, version, content) SELECT @p0, @p1, @p2 " +
+        $"{ReadCommitted}{CountRows}INSERT INTO {table} (record_key, version, content) SELECT @p0, @p1, @p2 " +
         $"WHERE NOT EXISTS (SELECT 1 FROM {table} WITH (UPDLOCK, HOLDLOCK) WHERE record_key = @p0)";
 
-    public override string UpdateRecord(TableName table) => CountRows + base.UpdateRecord(table);
+    public override string UpdateRecord(TableName table) => ReadCommitted + CountRows + base.UpdateRecord(table);
 
     public override string CountTables(TableName table) =>
         $"SELECT CASE WHEN OBJECT_ID(N'{table}', N'U') IS NULL THEN 0 ELSE 1 END";
@@ -50,7 +62,7 @@ internal sealed class SqlServerDialect : Dialect
 
     public override SqlFailure Classify(DbException exception) => NumberOf(exception, "HelpLink.EvtID") switch
     {
-        1205 or 2601 or 2627 or 2714 or 2759 or 3960 => SqlFailure.Conflict,
+        1205 or 2601 or 2627 or 2714 or 3960 => SqlFailure.Conflict,
         208 => SqlFailure.MissingTable,
         4060 => SqlFailure.MissingDatabase,
         18456 => SqlFailure.LoginFailed,
@@ -69,8 +81,9 @@ internal sealed class SqlServerDialect : Dialect
             parameter.Size = text.Length <= MaxShortString ? MaxShortString : -1;
     }
 
-    /// <summary><c>CREATE SCHEMA</c> must be the only statement in its batch.</summary>
-    private static string CreateTable(TableName table, string columns) =>
-        (table.Schema is { } schema ? $"IF SCHEMA_ID(N'{schema}') IS NULL EXEC(N'CREATE SCHEMA [{schema}]'); " : "") +
-        $"IF OBJECT_ID(N'{table}', N'U') IS NULL CREATE TABLE {table} ({columns})";
+    /// <summary><c>CREATE SCHEMA</c> must be alone in its batch, and the table is compiled after it.</summary>
+    private static string CreateTable(TableName table, string columns) => table.Schema == DefaultSchema
+        ? $"IF OBJECT_ID(N'{table}', N'U') IS NULL CREATE TABLE {table} ({columns})"
+        : $"IF SCHEMA_ID(N'{table.Schema}') IS NULL EXEC(N'CREATE SCHEMA [{table.Schema}]'); " +
+            $"IF OBJECT_ID(N'{table}', N'U') IS NULL EXEC(N'CREATE TABLE {table} ({columns})')";
 }

@@ -59,7 +59,7 @@ internal sealed class FenceTable
     public async Task LimitIdleTimeAsync(DbTransaction? transaction, CancellationToken cancellationToken)
     {
         if (LimitIdleTime is { } limit)
-            await ExecuteAsync(_connection, transaction, limit, [], cancellationToken);
+            await ExecuteAsync(transaction, limit, [], cancellationToken);
     }
 
     /// <summary>Undoes <see cref="LimitIdleTimeAsync"/> after the transaction has ended.</summary>
@@ -68,7 +68,7 @@ internal sealed class FenceTable
         try
         {
             if (LimitIdleTime is not null && _dialect.ResetIdleTime is { } reset)
-                await ExecuteAsync(_connection, null, reset, [], CancellationToken.None);
+                await ExecuteAsync(null, reset, [], CancellationToken.None);
         }
         catch (Exception exception) when (exception is DbException or InvalidOperationException)
         {
@@ -80,9 +80,9 @@ internal sealed class FenceTable
     /// <exception cref="StaleTermException">A newer term has written.</exception>
     public async Task AdvanceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
-        await ExecuteAsync(_connection, transaction, _dialect.InsertFence(_table), [term.Election], cancellationToken);
+        await ExecuteAsync(transaction, _dialect.InsertFence(_table), [term.Election], cancellationToken);
         object[] values = [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation];
-        if (await ExecuteAsync(_connection, transaction, _dialect.AdvanceFence(_table), values, cancellationToken) > 0)
+        if (await ExecuteAsync(transaction, _dialect.AdvanceFence(_table), values, cancellationToken) > 0)
             return;
         ElectionTelemetry.StaleWriteRefused(term, SqlStore.Kind);
         throw new StaleTermException(term);
@@ -111,13 +111,11 @@ internal sealed class FenceTable
     private async Task CreateAsync(
         DbConnection connection, DbTransaction? transaction, CancellationToken cancellationToken)
     {
+        await using var create = _dialect.CreateCommand(connection, _dialect.CreateFenceTable(_table), []);
+        create.Transaction = transaction;
         try
         {
-            await ExecuteAsync(connection, transaction, _dialect.CreateFenceTable(_table), [], cancellationToken);
-        }
-        catch (DbException exception) when (transaction is null && _dialect.Classify(exception) == SqlFailure.Conflict)
-        {
-            // Another connection created the table at the same time.
+            await _dialect.CreateTableAsync(create, cancellationToken);
         }
         catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.PermissionDenied)
         {
@@ -133,13 +131,9 @@ internal sealed class FenceTable
         cause);
 
     private async Task<int> ExecuteAsync(
-        DbConnection connection,
-        DbTransaction? transaction,
-        string sql,
-        object[] values,
-        CancellationToken cancellationToken)
+        DbTransaction? transaction, string sql, object[] values, CancellationToken cancellationToken)
     {
-        await using var command = _dialect.CreateCommand(connection, sql, values);
+        await using var command = _dialect.CreateCommand(_connection, sql, values);
         command.Transaction = transaction;
         return await command.ExecuteNonQueryAsync(cancellationToken);
     }
