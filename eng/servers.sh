@@ -3,7 +3,7 @@
 # nothing, and except for Wine it installs nothing and needs no root. ./run calls it, and so do tests that miss a tool.
 # AppHost/Servers/ServerExecutable.cs and tests/Dashboard.Tests/Browsing/Chromium.cs search the same locations.
 #   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose] [wine]
-#                  [valkey-server] [garnet-server]
+#                  [valkey-server] [garnet-server] [mariadbd] [mysqld] [azurite-blob]
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -25,7 +25,7 @@ is_available() {
         postgres) installed_postgres ;;
         etcd) command -v etcd > /dev/null && command -v etcdctl > /dev/null ;;
         pgbouncer | kube-apiserver | kubectl | docker-compose) command -v "$1" > /dev/null ;;
-        valkey-server | garnet-server) command -v "$1" > /dev/null ;;
+        valkey-server | garnet-server | mariadbd | mysqld | azurite-blob) command -v "$1" > /dev/null ;;
         wine) command -v wine > /dev/null && command -v wineserver > /dev/null ;;
         chromium) { command -v chromium || command -v chromium-browser || command -v google-chrome; } > /dev/null ;;
     esac
@@ -161,6 +161,15 @@ unpack_pgbouncer() {
     "$tree/bin/pgbouncer" --version | indent
 }
 
+unpack_mariadbd() {
+    step 'MariaDB is not installed: unpacking mariadb-server-core into the cache (about 8 MB)'
+    download mariadb-server-core || return 1
+    unpack_downloads
+    add_libraries "$tree/usr/sbin/mariadbd" || return 1
+    write_launcher mariadbd usr/sbin/mariadbd
+    "$tree/bin/mariadbd" --no-defaults --version | indent
+}
+
 # The tests also need etcdctl, which they run as a candidate.
 unpack_etcd() {
     step 'etcd is not installed: unpacking etcd-server and etcd-client into the cache (about 13 MB)'
@@ -220,6 +229,59 @@ from_conda_forge() {
     rm -rf "$work"
 }
 
+# create_environment PROGRAM PACKAGE: for programs that need their whole conda environment, which cannot be moved.
+create_environment() {
+    local tree=$cache/servers/$1 package=$2 conda
+    if ! conda=$(command -v micromamba || command -v mamba || command -v conda); then
+        warn "put $1 on PATH, or install micromamba so that $package can be fetched from conda-forge"
+        return 1
+    fi
+    step "Fetching $package from conda-forge into the cache"
+    rm -rf "$tree"
+    if ! "$conda" create --yes --quiet --override-channels --channel conda-forge --prefix "$tree" "$package" < /dev/null
+    then
+        warn "$package could not be fetched from conda-forge: check the network, or put $1 on PATH"
+        return 1
+    fi
+}
+
+# Initializing a data folder takes several seconds, so serve.sh copies the one that is created here.
+install_mysql() {
+    local tree=$cache/servers/mysqld
+    create_environment mysqld mysql-server || return 1
+    if ! "$tree/bin/mysqld" --no-defaults --initialize-insecure --user="$(id -un)" --datadir="$tree/empty-data" \
+        --innodb-redo-log-capacity=8M 2>&1 | indent; then
+        warn 'mysqld could not initialize a data folder'
+        return 1
+    fi
+    echo mysql-server > "$tree/unpacked"
+}
+
+has_recent_node() {
+    command -v npm > /dev/null && node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2> /dev/null
+}
+
+install_azurite() {
+    local tree=$cache/servers/azurite-blob package=azurite@3.35.0
+    rm -rf "$tree"
+    has_recent_node || create_environment azurite-blob 'nodejs=22' || return 1
+    step "Azurite is not installed: fetching $package with npm into the cache"
+    mkdir -p "$tree/bin" "$tree/azurite"
+    if ! PATH=$tree/bin:$PATH npm install --prefix "$tree/azurite" --ignore-scripts --no-audit --no-fund \
+        --loglevel error "$package" < /dev/null 2>&1 | indent; then
+        warn "$package could not be installed with npm: check the network, or put azurite-blob on PATH"
+        return 1
+    fi
+    cat > "$tree/bin/azurite-blob" << 'LAUNCHER'
+#!/bin/sh
+tree=$(dirname "$(dirname "$(readlink -f "$0")")")
+PATH=$tree/bin:$PATH
+exec node "$tree/azurite/node_modules/azurite/dist/src/blob/main.js" "$@"
+LAUNCHER
+    chmod +x "$tree/bin/azurite-blob"
+    echo "$package" > "$tree/unpacked"
+}
+
 install_garnet() {
     local tree=$cache/servers/garnet-server
     step 'garnet-server is not installed: fetching the .NET tool into the cache'
@@ -253,6 +315,9 @@ set_up() {
         docker-compose) from_conda_forge "$server" docker-compose; return ;;
         valkey-server) from_conda_forge "$server" valkey-server libssl libcrypto; return ;;
         garnet-server) install_garnet; return ;;
+        mysqld) install_mysql; return ;;
+        azurite-blob) install_azurite; return ;;
+        mariadbd) get=mariadb-server-core ;;
         redis) get=redis-server ;;
         etcd) get='etcd-server etcd-client' ;;
         postgres) get=postgresql ;;

@@ -14,7 +14,7 @@ namespace AspireElection.AppHost.Servers;
 /// </remarks>
 internal sealed record LocalServer
 {
-    /// <summary>The kind of server: <c>redis</c>, <c>postgres</c> or <c>etcd</c>.</summary>
+    /// <summary>The kind of server, as <c>serve.sh</c> names it, such as <c>redis</c> or <c>postgres</c>.</summary>
     public required string Kind { get; init; }
 
     public required ServerExecutable Executable { get; init; }
@@ -29,7 +29,7 @@ internal sealed record LocalServer
     /// </summary>
     public string Password { get; init; } = NewPassword();
 
-    /// <summary>A PostgreSQL database to create in a new data folder.</summary>
+    /// <summary>A database to create in a new data folder, or the name of Azurite's storage account.</summary>
     public string? Database { get; init; }
 
     /// <summary>
@@ -71,6 +71,13 @@ internal sealed record LocalServer
 
     /// <summary>Describes an etcd server, or returns null if <c>etcd</c> is not installed.</summary>
     public static LocalServer? Etcd(int port) => Find("etcd", "etcd", port);
+
+    /// <summary>Describes a server of any kind, or returns null if its executable is not installed.</summary>
+    public static LocalServer? Find(string kind, string executable, int port)
+    {
+        if (!OperatingSystem.IsLinux() || ServerExecutable.Find(executable) is not { } found) return null;
+        return new LocalServer { Kind = kind, Executable = found, Folder = ServerFolder.Choose(kind), Port = port };
+    }
 
     /// <summary>
     /// Returns whether <c>setpriv</c> and <c>flock</c> work as <c>serve.sh</c> requires. Minimal systems have reduced
@@ -137,12 +144,6 @@ internal sealed record LocalServer
 
     /// <summary>Describes the server without its password, which a C# record's generated method would print.</summary>
     public override string ToString() => $"{Kind} on 127.0.0.1:{Format(Port)}";
-
-    private static LocalServer? Find(string kind, string executable, int port)
-    {
-        if (!OperatingSystem.IsLinux() || ServerExecutable.Find(executable) is not { } found) return null;
-        return new LocalServer { Kind = kind, Executable = found, Folder = ServerFolder.Choose(kind), Port = port };
-    }
 
     private static string NewPassword() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Runs one temporary server (Redis, PostgreSQL or etcd) until its owner process exits. The server listens on loopback
-# only and uses a dedicated folder, which is deleted on exit.
+# Runs one temporary server until its owner process exits. The server listens on loopback only and uses a dedicated
+# folder, which is deleted on exit.
 #
-#   SERVER_PASSWORD=... sh serve.sh redis|postgres|etcd EXECUTABLE FOLDER PORT OWNER_PID
+#   SERVER_PASSWORD=... sh serve.sh redis|postgres|etcd|mariadb|mysql|azurite EXECUTABLE FOLDER PORT OWNER_PID
 #
 # SERVER_PASSWORD     letters and digits; not an argument, because every user can read a process's arguments
 # SERVER_ACCOUNT      the account to run as when started by root (PostgreSQL refuses to run as root)
-# SERVER_DATABASE     postgres: a database to create in a new data folder
+# SERVER_DATABASE     postgres, mariadb, mysql: a database to create; azurite: the name of the storage account
 # SERVER_KEEP=1       the data survives a kill and the folder is kept on exit, for tests that restart the server
 # SERVER_CONNECTIONS  postgres: the maximum number of connections, default 300
 # SERVER_CLUSTER      etcd: the peer ports of all cluster members, starting with this one; default: a single member
@@ -156,6 +156,64 @@ start_etcd() {
     server=$!
 }
 
+# mariadb-install-db is not used, because it also loads the help tables and the sys schema, which take most of its time.
+start_mariadb() {
+    base=$(dirname "$(dirname "$executable")")
+    if [ -f "$base/unpacked" ]; then base=$base/usr; fi
+    set -- --no-defaults --user="$(id -un)" --basedir="$base" --tmpdir="$folder" --innodb-log-file-size=8M \
+        --innodb-buffer-pool-size=32M --innodb-use-native-aio=0 --character-set-server=utf8mb4
+    if [ ! -d data ]; then
+        rm -rf data.new
+        mkdir data.new
+        # The script's folder and name depend on the version.
+        for tables in "$base"/share/m*/m*_system_tables.sql; do break; done
+        { printf 'CREATE DATABASE mysql;\nUSE mysql;\n' && cat "$tables"; } |
+            "$executable" "$@" --datadir="$folder/data.new" --bootstrap > bootstrap.log 2>&1 ||
+            fail "could not create the system tables: $(tail -n 3 bootstrap.log | tr '\n' ' ')"
+        mv data.new data
+    fi
+    serve_mysql_protocol "$@"
+}
+
+start_mysql() {
+    set -- --no-defaults --user="$(id -un)" --tmpdir="$folder" --innodb-redo-log-capacity=8M --innodb-use-native-aio=0
+    if [ ! -d data ]; then
+        rm -rf data.new
+        empty=$(dirname "$(dirname "$executable")")/empty-data
+        if [ -d "$empty" ]; then
+            cp -R "$empty" data.new
+        else
+            "$executable" "$@" --datadir="$folder/data.new" --initialize-insecure > bootstrap.log 2>&1 ||
+                fail "could not initialize the data folder: $(tail -n 3 bootstrap.log | tr '\n' ' ')"
+        fi
+        mv data.new data
+    fi
+    serve_mysql_protocol "$@" --mysqlx=OFF --performance-schema=OFF --skip-log-bin
+}
+
+# The server runs the statements before it accepts connections, so no account is ever reachable without a password.
+# The socket's path is relative to the data folder, because it is limited to 107 bytes.
+serve_mysql_protocol() {
+    cat > init.sql << SQL
+DROP USER IF EXISTS 'root'@'localhost';
+CREATE USER IF NOT EXISTS 'root'@'127.0.0.1' IDENTIFIED BY '$password';
+GRANT ALL ON *.* TO 'root'@'127.0.0.1' WITH GRANT OPTION;
+CREATE DATABASE IF NOT EXISTS \`$database\`;
+SQL
+    exec_as_account "$executable" "$@" --datadir="$folder/data" --init-file="$folder/init.sql" --socket=socket \
+        --bind-address=127.0.0.1 --port="$port" --skip-name-resolve --max-connections="$connections" &
+    server=$!
+}
+
+# The password is the account key. Azurite saves its data every few seconds and on SIGTERM, so a kill loses writes.
+start_azurite() {
+    mkdir -p data
+    export AZURITE_ACCOUNTS="$database:$password"
+    exec_as_account "$executable" --blobHost 127.0.0.1 --blobPort "$port" --location "$folder/data" --silent \
+        --disableTelemetry --skipApiVersionCheck &
+    server=$!
+}
+
 has_clients() {
     grep -q " 0100007F:$(printf %04X "$port") [0-9A-F]*:[0-9A-F]* 01 " /proc/net/tcp
 }
@@ -182,7 +240,9 @@ stop_server() {
 case $kind in
     redis | etcd) stop_signal=TERM ;;
     postgres) stop_signal=INT ;; # On SIGTERM, PostgreSQL waits for every client to disconnect.
-    *) fail "unknown server; allowed: redis, postgres or etcd" ;;
+    # These also run as root, which saves copying up to 200 MB to a folder that another account can read.
+    mariadb | mysql | azurite) stop_signal=TERM account='' ;;
+    *) fail "unknown server; allowed: redis, postgres, etcd, mariadb, mysql or azurite" ;;
 esac
 
 trap 'stopping=yes' TERM INT HUP

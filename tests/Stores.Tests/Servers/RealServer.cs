@@ -32,7 +32,7 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     public string Folder => Settings.Folder;
 
     /// <summary>The connection string for the server's client library.</summary>
-    public string ConnectionString => Settings.ConnectionString;
+    public virtual string ConnectionString => Settings.ConnectionString;
 
     private LocalServer Settings => _settings.Value;
 

@@ -1,0 +1,4 @@
+namespace AspireElection.Stores.Tests.Servers;
+
+/// <summary>A real MySQL with an empty database.</summary>
+public sealed class MySqlServer() : MySqlProtocolServer("mysql", "mysqld");
