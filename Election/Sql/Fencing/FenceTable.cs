@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Net.Sockets;
 using AspireElection.Stores;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
@@ -28,6 +29,10 @@ internal sealed class FenceTable
 
     private string? LimitIdleTime =>
         _idleTimeout == Timeout.InfiniteTimeSpan ? null : _dialect.LimitIdleTime(_idleTimeout);
+
+    /// <summary>Whether an exception is one of those with which drivers report a closed connection.</summary>
+    public static bool IsBrokenConnection(Exception exception) =>
+        exception is DbException or InvalidOperationException or IOException or SocketException;
 
     /// <summary>Fences a transaction that the application has begun and will end.</summary>
     /// <param name="transaction">The transaction, or null if the connection is enlisted in an ambient one.</param>
@@ -70,7 +75,7 @@ internal sealed class FenceTable
             if (LimitIdleTime is not null && _dialect.ResetIdleTime is { } reset)
                 await ExecuteAsync(null, reset, [], CancellationToken.None);
         }
-        catch (Exception exception) when (exception is DbException or InvalidOperationException)
+        catch (Exception exception) when (IsBrokenConnection(exception))
         {
             // The connection is broken, so the setting has ended with its session.
         }

@@ -168,7 +168,7 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         {
             await _transaction.DisposeAsync();
         }
-        catch (DbException)
+        catch (Exception exception) when (FenceTable.IsBrokenConnection(exception))
         {
             // The rollback failed because the server has closed the connection, which rolls back too.
         }

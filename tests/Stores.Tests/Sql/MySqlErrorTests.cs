@@ -1,0 +1,98 @@
+using AspireElection.Fencing;
+
+namespace AspireElection.Stores.Tests.Sql;
+
+/// <summary>The messages of the SQL store on a misconfigured MySQL or MariaDB server.</summary>
+public abstract class MySqlFamilyErrorTests(ServerDatabase database) : SqlTestBase(database)
+{
+    private string User => Table[..20];
+
+    private string Login => $"User ID={User};Password=s3cret";
+
+    [Theory]
+    [InlineData("Password=s3cret", "Access denied", "check the user, the password")]
+    [InlineData("Database=missing", "Unknown database", "create the database")]
+    [InlineData("Database=", "No database selected", "correct its name in the connection string")]
+    public async Task A_wrong_connection_string_is_reported_with_the_servers_message_and_a_remedy(
+        string setting, string found, string remedy)
+    {
+        var message = await GetErrorAsync(Open(setting));
+        Assert.Contains(found, message, StringComparison.Ordinal);
+        Assert.Contains(remedy, message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_that_cannot_create_the_table_gets_a_script_after_which_the_election_works()
+    {
+        await CreateUserAsync();
+        var store = Open(Login);
+
+        await Database.QueryAsync((await GetErrorAsync(store)).Split("run: ")[1]);
+
+        await Acquire(store, CreateCandidacy("node-1"));
+    }
+
+    [Fact]
+    public async Task A_user_that_cannot_create_the_fence_table_gets_a_script_after_which_fenced_writes_work()
+    {
+        await CreateUserAsync();
+        var (connection, term) = (DisposeAfterTest(Database.CreateConnection(Login)), new Term("e", new("n", "i"), 1));
+        var options = new SqlFenceOptions { Table = Table };
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => SqlFencedTransaction.BeginAsync(connection, term, options));
+        await Database.QueryAsync(error.Message.Split("run: ")[1]);
+
+        await using var fenced = await SqlFencedTransaction.BeginAsync(connection, term, options);
+        await fenced.CommitAsync();
+        Assert.Equal(1, await Database.CountAsync(Table));
+    }
+
+    [Theory]
+    [InlineData("read_only", 1, "connect to the primary")]
+    [InlineData("autocommit", 0, "turn autocommit on")]
+    public async Task An_unsuitable_server_is_refused_with_the_reason(string variable, int value, string remedy)
+    {
+        await Release(await Acquire(Open(), CreateCandidacy("node-0")));
+        await CreateUserAsync();
+        await Database.QueryAsync($"SET GLOBAL {variable} = {value}");
+        try
+        {
+            Assert.Contains(remedy, await GetErrorAsync(Open(Login)), StringComparison.Ordinal);
+        }
+        finally
+        {
+            await Database.QueryAsync($"SET GLOBAL {variable} = {1 - value}");
+        }
+
+        ValueTask Release(Grant grant) => Open().ReleaseAsync(grant.Term, default);
+    }
+
+    [Fact]
+    public async Task A_frozen_server_fails_a_renewal_within_the_store_timeout_despite_unlimited_driver_timeouts()
+    {
+        var store = Open("Default Command Timeout=0;Connection Timeout=600");
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
+        database.Server.Freeze();
+        try
+        {
+            await Assert.ThrowsAsync<StoreUnavailableException>(
+                () => store.RenewAsync(term, TimeSpan.FromSeconds(3), default).AsTask().WaitAsync(WaitTimeout / 2));
+        }
+        finally
+        {
+            database.Server.Continue();
+        }
+
+        await Until(async () => await TryRenewAsync(store, term) == RenewAnswer.Renewed, "the lease is renewed again");
+    }
+
+    private Task<object?> CreateUserAsync() => Database.QueryAsync(
+        $"CREATE USER '{User}'@'%' IDENTIFIED BY 's3cret'; GRANT SELECT, INSERT, UPDATE ON election.* TO '{User}'@'%'");
+}
+
+[Collection<SqlOnMariaDb>]
+public sealed class MariaDbErrorTests(MariaDbDatabase database) : MySqlFamilyErrorTests(database);
+
+[Collection<SqlOnMySql>, FullTier]
+public sealed class MySqlErrorTests(MySqlDatabase database) : MySqlFamilyErrorTests(database);

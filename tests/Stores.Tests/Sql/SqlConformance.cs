@@ -1,0 +1,35 @@
+using AspireElection.Conformance;
+using AspireElection.Stores.Records;
+using AspireElection.Stores.Sql;
+
+namespace AspireElection.Stores.Tests.Sql;
+
+public abstract class SqlConformance(SqlDatabase database) : RecordStoreConformance
+{
+    private readonly string _table = SqlDatabase.NewName();
+
+    protected override Func<Task>? Wipe => () => database.QueryAsync($"DROP TABLE {_table}");
+
+    protected override Task<IRecordStore> CreateRecordStoreAsync()
+    {
+        // Reading the connection string skips the test if the server is missing.
+        _ = database.ConnectionString;
+        return Task.FromResult<IRecordStore>(
+            new SqlRecordStore(SqlTarget.Inspect(() => database.CreateConnection(), null), new() { Table = _table }));
+    }
+}
+
+[Collection<SqlOnMariaDb>]
+public sealed class MariaDbConformance(MariaDbDatabase database) : SqlConformance(database);
+
+[Collection<SqlOnMySql>, FullTier]
+public sealed class MySqlConformance(MySqlDatabase database) : SqlConformance(database);
+
+[Collection<SqlOnPostgres>]
+public sealed class PooledPostgresConformance(PooledPostgresDatabase database) : SqlConformance(database);
+
+[Collection<SqlOnSqlite>]
+public sealed class SqliteConformance(SqliteDatabase database) : SqlConformance(database);
+
+[Collection<SqlOnSqlServer>]
+public sealed class SqlServerConformance(SqlServerDatabase database) : SqlConformance(database);

@@ -1,0 +1,179 @@
+using System.Data.Common;
+using AspireElection.Fencing;
+using AspireElection.Stores.Sql;
+
+namespace AspireElection.Stores.Tests.Sql;
+
+/// <summary>Fenced transactions on every database.</summary>
+public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database)
+{
+    private readonly SqlFenceOptions _options = new() { Table = SqlDatabase.NewName() };
+
+    public override async ValueTask InitializeAsync() => await Database.QueryAsync($"CREATE TABLE {Table} (n int)");
+
+    [Fact]
+    public async Task A_term_can_write_repeatedly_until_a_newer_term_has_written()
+    {
+        await WriteAsync(TermOf(5));
+        await WriteAsync(TermOf(5));
+        await WriteAsync(TermOf(FencingToken.Max, "node-2"));
+        await Assert.ThrowsAsync<StaleTermException>(() => WriteAsync(TermOf(FencingToken.Max - 1)));
+        Assert.Equal(3, await Database.CountAsync(Table));
+    }
+
+    [Theory]
+    [InlineData("node-2", "mine")]
+    [InlineData("NODE-1", "mine")]
+    [InlineData("node-1", "MINE")]
+    public async Task Another_holder_of_the_same_token_is_rejected(string node, string incarnation)
+    {
+        await WriteAsync(TermOf(5));
+        await Assert.ThrowsAsync<StaleTermException>(() => WriteAsync(TermOf(5, node, incarnation)));
+    }
+
+    [Fact]
+    public async Task Elections_whose_names_differ_in_case_have_separate_fences()
+    {
+        await WriteAsync(TermOf(9) with { Election = "Shop" });
+        await WriteAsync(TermOf(5) with { Election = "shop" });
+        Assert.Equal(2, await Database.CountAsync(_options.Table));
+    }
+
+    [Fact]
+    public async Task Concurrent_first_writes_create_the_fence_table_and_all_succeed()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(n =>
+            Task.Run(() => WriteAsync(TermOf(5) with { Election = $"election-{n % 2}" }))));
+        Assert.Equal(6, await Database.CountAsync(Table));
+    }
+
+    [Fact]
+    public async Task Disposing_without_a_commit_rolls_back_the_writes_and_the_fence()
+    {
+        await using (var fenced = await BeginAsync(TermOf(9)))
+            await InsertAsync(fenced.Transaction);
+        await WriteAsync(TermOf(5));
+        Assert.Equal(1, await Database.CountAsync(Table));
+    }
+
+    [Fact]
+    public async Task A_stale_writer_that_races_with_its_successors_open_transaction_is_rejected()
+    {
+        await WriteAsync(TermOf(5));
+        await using var successor = await BeginAsync(TermOf(6, "node-2"));
+        var stale = Task.Run(() => WriteAsync(TermOf(5)));
+        await InsertAsync(successor.Transaction);
+        await successor.CommitAsync();
+        await Assert.ThrowsAsync<StaleTermException>(() => stale.WaitAsync(WaitTimeout));
+    }
+
+    [Fact]
+    public async Task Fencing_an_existing_transaction_creates_the_table_without_committing_earlier_writes()
+    {
+        var connection = DisposeAfterTest(Database.CreateConnection());
+        await connection.OpenAsync();
+        await using (var transaction = await connection.BeginTransactionAsync())
+        {
+            await InsertAsync(transaction);
+            await transaction.FenceAsync(TermOf(9), _options);
+        }
+
+        await WriteAsync(TermOf(5));
+        Assert.Equal(1, await Database.CountAsync(Table));
+    }
+
+    [Fact]
+    public async Task An_existing_transaction_of_a_stale_term_cannot_be_committed_even_with_an_older_snapshot()
+    {
+        await WriteAsync(TermOf(5));
+        var connection = DisposeAfterTest(Database.CreateConnection());
+        await connection.OpenAsync();
+        // SQLite allows only one write transaction at a time.
+        if (Database.Kind == SqlDialect.Sqlite)
+            await WriteAsync(TermOf(6, "node-2"));
+        await using var transaction = await connection.BeginTransactionAsync();
+        await ExecuteAsync(transaction, $"SELECT COUNT(*) FROM {_options.Table}");
+        await InsertAsync(transaction);
+        if (Database.Kind != SqlDialect.Sqlite)
+            await WriteAsync(TermOf(6, "node-2"));
+
+        await Assert.ThrowsAsync<StaleTermException>(() => transaction.FenceAsync(TermOf(5), _options));
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync());
+        Assert.Equal(2, await Database.CountAsync(Table));
+    }
+
+    [Fact]
+    public async Task A_frozen_leaders_transaction_is_ended_by_the_server_so_that_its_successor_can_write()
+    {
+        Assert.SkipUnless(Database.Kind is SqlDialect.MySql or SqlDialect.PostgreSql, "The server has no idle limit.");
+        var impatient = new SqlFenceOptions { Table = _options.Table, IdleTimeout = TimeSpan.FromSeconds(2) };
+        await using var frozen = await BeginAsync(TermOf(5), impatient);
+
+        await WriteAsync(TermOf(6, "node-2")).WaitAsync(WaitTimeout);
+
+        var error = await Assert.ThrowsAnyAsync<Exception>(() => InsertAsync(frozen.Transaction));
+        Assert.True(FenceTable.IsBrokenConnection(error), error.ToString());
+        Assert.Equal(1, await Database.CountAsync(Table));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_idle_limit_does_not_outlast_the_transaction(bool commits)
+    {
+        Assert.SkipUnless(Database.Kind is SqlDialect.MySql or SqlDialect.PostgreSql, "The server has no idle limit.");
+        var connection = DisposeAfterTest(Database.CreateConnection());
+        await connection.OpenAsync();
+        await using var limit = connection.CreateCommand();
+        limit.CommandText =
+            Database.Kind == SqlDialect.MySql ? "SELECT @@wait_timeout" : "SHOW idle_in_transaction_session_timeout";
+        var before = await limit.ExecuteScalarAsync();
+
+        await using (var fenced = await SqlFencedTransaction.BeginAsync(connection, TermOf(5), _options))
+        {
+            if (commits)
+                await fenced.CommitAsync();
+        }
+
+        Assert.Equal(before, await limit.ExecuteScalarAsync());
+    }
+
+    private static async Task ExecuteAsync(DbTransaction transaction, string sql)
+    {
+        await using var command = transaction.Connection!.CreateCommand();
+        (command.Transaction, command.CommandText) = (transaction, sql);
+        await command.ExecuteScalarAsync();
+    }
+
+    private Task InsertAsync(DbTransaction transaction) => ExecuteAsync(transaction, $"INSERT INTO {Table} VALUES (1)");
+
+    private Term TermOf(long token, string node = "node-1", string incarnation = "mine") =>
+        new(Election, new CandidateId(node, incarnation), token);
+
+    private Task<SqlFencedTransaction> BeginAsync(Term term, SqlFenceOptions? options = null) =>
+        SqlFencedTransaction.BeginAsync(Database.CreateConnection(), term, options ?? _options);
+
+    private async Task WriteAsync(Term term)
+    {
+        await using var fenced = await BeginAsync(term);
+        await using var command = fenced.CreateCommand($"INSERT INTO {Table} VALUES (1)");
+        await command.ExecuteNonQueryAsync();
+        await fenced.CommitAsync();
+    }
+}
+
+[Collection<SqlOnMariaDb>]
+public sealed class MariaDbFenceTests(MariaDbDatabase database) : SqlFenceTests(database);
+
+[Collection<SqlOnMySql>, FullTier]
+public sealed class MySqlFenceTests(MySqlDatabase database) : SqlFenceTests(database);
+
+[Collection<SqlOnPostgres>]
+public sealed class PooledPostgresFenceTests(PooledPostgresDatabase database) : SqlFenceTests(database);
+
+[Collection<SqlOnSqlite>]
+public sealed class SqliteFenceTests(SqliteDatabase database) : SqlFenceTests(database);
+
+[Collection<SqlOnSqlServer>]
+public sealed class SqlServerFenceTests(SqlServerDatabase database) : SqlFenceTests(database);
