@@ -40,18 +40,22 @@ internal sealed class FenceTable
     /// <param name="cancellationToken">Cancels the operation.</param>
     public async Task FenceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
-        if (!await ExistsAsync(transaction, cancellationToken))
-        {
-            if (_dialect.CommitsOnCreate)
-                await CreateSeparatelyAsync(cancellationToken);
-            else
-                await CreateAsync(_connection, transaction, cancellationToken);
-        }
-
+        if (!_dialect.CommitsOnCreate && !await ExistsAsync(transaction, cancellationToken))
+            await CreateAsync(_connection, transaction, cancellationToken);
         // A limit that outlasts the transaction is not set, because nothing would reset it.
         if (_dialect.ResetIdleTime is null)
             await LimitIdleTimeAsync(transaction, cancellationToken);
-        await AdvanceAsync(transaction, term, cancellationToken);
+        try
+        {
+            await AdvanceAsync(transaction, term, cancellationToken);
+        }
+        catch (DbException exception)
+            when (_dialect.CommitsOnCreate && _dialect.Classify(exception) == SqlFailure.MissingTable)
+        {
+            // Looking the table up first would start a snapshot on MySQL, in which a newer table cannot be used.
+            await CreateSeparatelyAsync(cancellationToken);
+            await AdvanceAsync(transaction, term, cancellationToken);
+        }
     }
 
     /// <summary>Creates the table before a transaction begins.</summary>
