@@ -13,14 +13,14 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
     private readonly Dialect _dialect;
     private readonly TableName _table;
     private readonly SqlErrors _errors;
-    private readonly SqlConnections _connections;
+    private readonly StatementRunner _runner;
 
     public SqlRecordStore(SqlTarget target, SqlStoreOptions options)
     {
         _dialect = target.Dialect;
         _table = _dialect.Name(options.Schema, options.Table);
         _errors = new SqlErrors(target, _table);
-        _connections = new SqlConnections(target, _errors);
+        _runner = new StatementRunner(target, _errors);
     }
 
     public async ValueTask<StoredRecord?> ReadAsync(string key, CancellationToken cancellationToken) =>
@@ -29,15 +29,15 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
     /// <summary>A missing table has no records, so that an observer needs no permission to create it.</summary>
     public async ValueTask<IReadOnlyDictionary<string, StoredRecord>> ReadManyAsync(
         IReadOnlyList<string> keys, CancellationToken cancellationToken) =>
-        await _connections.RunAsync(
-            async connection =>
+        await _runner.RunAsync(
+            async (connection, abort) =>
             {
                 var records = new Dictionary<string, StoredRecord>(keys.Count);
                 await using var command = CreateCommand(connection, _dialect.SelectRecords(_table, keys.Count), keys);
                 try
                 {
-                    await using var rows = await command.ExecuteReaderAsync(cancellationToken);
-                    while (await rows.ReadAsync(cancellationToken))
+                    await using var rows = await command.ExecuteReaderAsync(abort);
+                    while (await rows.ReadAsync(abort))
                         records[rows.GetString(0)] = new StoredRecord(rows.GetString(2), rows.GetString(1));
                 }
                 catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.MissingTable)
@@ -53,30 +53,30 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
         string key, string value, string? expectedVersion, CancellationToken cancellationToken)
     {
         var version = Guid.NewGuid().ToString("N");
-        return await _connections.RunAsync(WriteOrCreateAsync, cancellationToken) ? version : null;
+        return await _runner.RunAsync(WriteOrCreateAsync, cancellationToken) ? version : null;
 
-        async Task<bool> WriteOrCreateAsync(DbConnection connection)
+        async Task<bool> WriteOrCreateAsync(DbConnection connection, CancellationToken abort)
         {
             try
             {
-                return await TryWriteAsync(connection);
+                return await TryWriteAsync(connection, abort);
             }
             catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.MissingTable)
             {
                 await using var create = CreateCommand(connection, _dialect.CreateRecordsTable(_table), []);
-                await _dialect.CreateTableAsync(create, cancellationToken);
-                return await TryWriteAsync(connection);
+                await _dialect.CreateTableAsync(create, abort);
+                return await TryWriteAsync(connection, abort);
             }
         }
 
-        async Task<bool> TryWriteAsync(DbConnection connection)
+        async Task<bool> TryWriteAsync(DbConnection connection, CancellationToken abort)
         {
             await using var command = expectedVersion is null
                 ? CreateCommand(connection, _dialect.InsertRecord(_table), [key, version, value])
                 : CreateCommand(connection, _dialect.UpdateRecord(_table), [key, version, value, expectedVersion]);
             try
             {
-                return await command.ExecuteNonQueryAsync(cancellationToken) > 0;
+                return await command.ExecuteNonQueryAsync(abort) > 0;
             }
             catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.Conflict)
             {
@@ -86,17 +86,17 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
     }
 
     public async ValueTask<DateTimeOffset?> GetTimeAsync(CancellationToken cancellationToken) =>
-        await _connections.RunAsync<DateTimeOffset?>(
-            async connection =>
+        await _runner.RunAsync<DateTimeOffset?>(
+            async (connection, abort) =>
             {
                 await using var command = CreateCommand(connection, _dialect.SelectTime, []);
-                return await command.ExecuteScalarAsync(cancellationToken) is { } time and not DBNull
+                return await command.ExecuteScalarAsync(abort) is { } time and not DBNull
                     ? DateTimeOffset.FromUnixTimeMilliseconds(Convert.ToInt64(time, CultureInfo.InvariantCulture))
                     : throw _errors.AutocommitIsOff();
             },
             cancellationToken);
 
-    public ValueTask DisposeAsync() => _connections.DisposeAsync();
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     private DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
     {

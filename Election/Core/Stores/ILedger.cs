@@ -18,7 +18,7 @@ namespace AspireElection;
 /// <item>
 /// The ledger is meant for small values. The quorum store allows 1,024 characters per name, 262,144 per value and
 /// 1,048,576 per election. etcd allows 1.5 MB per request, and one request holds a whole log. Kubernetes allows 256 KiB
-/// per election after compression.
+/// per election after compression. The SQL and Azure Blob stores allow 2 MiB of escaped JSON per election.
 /// </item>
 /// </list>
 /// A canceled call throws <see cref="OperationCanceledException"/>, but a canceled write may still have been applied.

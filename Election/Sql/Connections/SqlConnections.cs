@@ -1,127 +1,114 @@
 using System.Data;
 using System.Data.Common;
-using System.Diagnostics.CodeAnalysis;
 using AspireElection.Timing;
 
 namespace AspireElection.Stores.Sql;
 
-/// <summary>Runs the store's statements on connections from the application's pool.</summary>
+/// <summary>Lends connections from the application's pool to the store's statements.</summary>
 /// <remarks>
-/// One connection is kept between statements. Renewals then continue while the application exhausts the pool, and the
-/// driver does not send extra statements to reset the session for every poll.
+/// One connection is kept between statements, and a statement that is waiting for the pool takes any connection that
+/// another has finished with. Renewals therefore continue while the application exhausts the pool, and the driver sends
+/// no extra statements to reset the session for every poll.
 /// </remarks>
-[SuppressMessage("Design", "CA2213", Justification = "The semaphore has no wait handle to free.")]
-internal sealed class SqlConnections(SqlTarget target, SqlErrors errors) : IAsyncDisposable
+internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
 {
-    private const int MaxConcurrency = 8;
-
     /// <summary>A smaller pool cannot spare a connection permanently.</summary>
     private const int MinPoolSizeToKeepOne = 10;
 
-    // SQLite has one writer, so concurrent statements would only wait for each other's file locks.
-    private readonly SemaphoreSlim _slots = new(target.Dialect.Kind == SqlDialect.Sqlite ? 1 : MaxConcurrency);
     private readonly Lock _gate = new();
+    private readonly List<TaskCompletionSource<DbConnection>> _waiters = [];
     private DbConnection? _kept;
     private bool _isDisposed;
-    private int _opening;
 
-    private bool IsSqlite => target.Dialect.Kind == SqlDialect.Sqlite;
-
-    /// <exception cref="StoreUnavailableException">The statement failed or timed out.</exception>
-    public async Task<T> RunAsync<T>(Func<DbConnection, Task<T>> statement, CancellationToken timeout)
+    /// <summary>Whether a statement is waiting for a connection.</summary>
+    public bool HasWaiters
     {
-        var hasSlot = false;
+        get
+        {
+            lock (_gate)
+                return _waiters.Count > 0;
+        }
+    }
+
+    /// <summary>Returns an open connection. Pass it to <see cref="ReturnAsync"/>, or dispose it on error.</summary>
+    public async Task<DbConnection> RentAsync(CancellationToken cancellationToken)
+    {
+        var waiter = new TaskCompletionSource<DbConnection>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (_kept is { } kept)
+            {
+                _kept = null;
+                return kept;
+            }
+
+            _waiters.Add(waiter);
+        }
+
         try
         {
-            await _slots.WaitAsync(timeout);
-            hasSlot = true;
-            return await IsolatedTask.Start(() => RunOnConnectionAsync(statement, timeout)).AbandonOn(timeout);
-        }
-        catch (Exception exception)
-            when (timeout.IsCancellationRequested && exception is not StoreUnavailableException)
-        {
-            throw errors.TimedOut(isOpening: Volatile.Read(ref _opening) > 0);
-        }
-        catch (Exception exception) when (exception is not StoreUnavailableException)
-        {
-            throw errors.Translate(exception);
+            _ = IsolatedTask.Start(() => OpenForAsync(waiter));
+            using var registration = cancellationToken.Register(() => waiter.TrySetCanceled(cancellationToken));
+            return await waiter.Task;
         }
         finally
         {
-            if (hasSlot)
-                _slots.Release();
+            lock (_gate)
+                _waiters.Remove(waiter);
         }
+    }
+
+    public async ValueTask ReturnAsync(DbConnection connection)
+    {
+        if (!TryReuse(connection))
+            await connection.DisposeAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
+        DbConnection? kept;
         lock (_gate)
-            _isDisposed = true;
-        if (TakeKept() is { } kept)
+            (kept, _kept, _isDisposed) = (_kept, null, true);
+        if (kept is not null)
             await kept.DisposeAsync();
     }
 
-    private async Task<T> RunOnConnectionAsync<T>(Func<DbConnection, Task<T>> statement, CancellationToken timeout)
+    /// <returns>Whether the waiter got this connection.</returns>
+    private async Task<bool> OpenForAsync(TaskCompletionSource<DbConnection> waiter)
     {
-        var connection = TakeKept() ?? target.CreateConnection();
-        var isKept = false;
+        // The limit is separate from the statement's, so that a slow open still serves a later statement.
+        using var limit = new CancellationTokenSource(RequestTimeout.Max * 2, BootClock.Instance);
+        DbConnection? connection = null;
         try
         {
+            connection = target.CreateConnection();
             if (connection.State != ConnectionState.Open)
-                await OpenAsync(connection, timeout);
-            var result = await statement(connection);
-            isKept = TryKeep(connection);
-            return result;
+                await target.Dialect.OpenAsync(connection, limit.Token);
+            if (waiter.TrySetResult(connection))
+                return true;
+            await ReturnAsync(connection);
         }
-        finally
+        catch (Exception exception)
         {
-            if (!isKept)
+            waiter.TrySetException(exception);
+            if (connection is not null)
                 await connection.DisposeAsync();
         }
+
+        return false;
     }
 
-    private async Task OpenAsync(DbConnection connection, CancellationToken timeout)
+    private bool TryReuse(DbConnection connection)
     {
-        if (IsSqlite)
-        {
-            // A pooled connection would keep using a file that has been deleted or replaced, unlike newer nodes.
-            connection.ConnectionString += ";Pooling=False";
-            connection.Open();
-            await using var command = target.Dialect.CreateCommand(connection, SqliteDialect.WaitForLocks, []);
-            await command.ExecuteNonQueryAsync(timeout);
-            return;
-        }
-
-        Interlocked.Increment(ref _opening);
-        try
-        {
-            await connection.OpenAsync(timeout);
-        }
-        catch (Exception) when (timeout.IsCancellationRequested)
-        {
-            throw errors.TimedOut(isOpening: true);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _opening);
-        }
-    }
-
-    private DbConnection? TakeKept()
-    {
-        lock (_gate)
-        {
-            var kept = _kept;
-            _kept = null;
-            return kept;
-        }
-    }
-
-    private bool TryKeep(DbConnection connection)
-    {
-        if (IsSqlite || target.MaxPoolSize < MinPoolSizeToKeepOne)
+        // A reused SQLite connection would keep writing to a file that has been deleted or replaced.
+        if (target.Dialect.Kind == SqlDialect.Sqlite)
             return false;
         lock (_gate)
-            return !_isDisposed && (_kept ??= connection) == connection;
+        {
+            if (_waiters.Exists(waiter => waiter.TrySetResult(connection)))
+                return true;
+            var canKeep = !_isDisposed && target.MaxPoolSize is null or >= MinPoolSizeToKeepOne;
+            return canKeep && (_kept ??= connection) == connection;
+        }
     }
 }

@@ -27,9 +27,9 @@ internal sealed record SqlTarget(
         {
             // The driver's message quotes the offending text, which may be part of a password.
             throw new UnusableConnectionException(
-                $"The driver rejected the connection string ({exception.GetType().Name}). Check that it has the form " +
-                "keyword=value;… and is not a URL, that the keywords are this driver's, and that values with a " +
-                "semicolon are quoted.");
+                $"Creating a connection threw {exception.GetType().Name}, probably because the driver rejected the " +
+                "connection string. Check that it has the form keyword=value;… and is not a URL, that the keywords " +
+                "are this driver's, and that values with a semicolon are quoted.");
         }
     }
 
@@ -41,34 +41,47 @@ internal sealed record SqlTarget(
         var dialect = Dialect.Of(connection, specified, nameof(SqlStoreOptions));
         if (string.IsNullOrWhiteSpace(connection.ConnectionString))
             throw new UnusableConnectionException("The connection string is empty; check the configuration.");
-        var isSqlite = dialect.Kind == SqlDialect.Sqlite;
-        if (isSqlite && connection.DataSource is "" or ":memory:")
-        {
-            throw new UnusableConnectionException(
-                "The SQLite database is private to one connection; name a file, or call UseInProcess instead.");
-        }
-
-        var description = isSqlite || string.IsNullOrEmpty(connection.Database)
-            ? connection.DataSource
-            : $"{connection.DataSource}, database {connection.Database}";
+        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
+        var description = dialect.Kind == SqlDialect.Sqlite ? DescribeFile(settings) : DescribeServer(connection);
         return new(
             createConnection,
             dialect,
             UntrustedText.Line($"{dialect.Kind} at {description}"),
             (dialect.Kind, new ConnectionStringKey(connection.ConnectionString)),
-            ReadMaxPoolSize(connection.ConnectionString));
+            int.TryParse(Find(settings, "MaxPoolSize", "MaximumPoolSize"), CultureInfo.InvariantCulture, out var size)
+                ? size
+                : null);
     }
 
-    private static int? ReadMaxPoolSize(string connectionString)
+    /// <summary>An in-memory database ends with each connection, so every node would elect itself.</summary>
+    private static string DescribeFile(DbConnectionStringBuilder settings) =>
+        Find(settings, "DataSource", "Filename", "FullUri", "Uri") is { Length: > 0 } file &&
+        !file.Contains(":memory:", StringComparison.OrdinalIgnoreCase) &&
+        !settings.ConnectionString.Contains("mode=memory", StringComparison.OrdinalIgnoreCase)
+            ? file
+            : throw new UnusableConnectionException(
+                "The SQLite database is in memory or temporary; name a file, or call UseInProcess instead.");
+
+    /// <summary>A password can end up in either name by mistake, and both appear in every error.</summary>
+    private static string DescribeServer(DbConnection connection)
     {
-        var settings = new DbConnectionStringBuilder { ConnectionString = connectionString };
-        var key = settings.Keys.Cast<string>().FirstOrDefault(name =>
-            name.Replace(" ", string.Empty, StringComparison.Ordinal).ToUpperInvariant()
-                is "MAXPOOLSIZE" or "MAXIMUMPOOLSIZE");
-        return key is not null && int.TryParse(settings[key] as string, CultureInfo.InvariantCulture, out var size)
-            ? size
-            : null;
+        var (server, database) = (connection.DataSource ?? string.Empty, connection.Database ?? string.Empty);
+        if (server.AsSpan().ContainsAny('=', '@') || database.Contains('=', StringComparison.Ordinal))
+        {
+            throw new UnusableConnectionException(
+                "The server or database name in the connection string contains = or @; check for a missing " +
+                "semicolon, and put the user and the password in separate settings.");
+        }
+
+        return database.Length == 0 ? server : $"{server}, database {database}";
     }
+
+    private static string? Find(DbConnectionStringBuilder settings, params string[] synonyms) =>
+        settings.Keys.Cast<string>()
+            .Where(key => synonyms.Contains(
+                key.Replace(" ", string.Empty, StringComparison.Ordinal), StringComparer.OrdinalIgnoreCase))
+            .Select(key => settings[key] as string)
+            .FirstOrDefault();
 }
 
 /// <summary>An argument error whose message is known to contain no secret.</summary>

@@ -87,6 +87,10 @@ internal abstract class Dialect
 
     public abstract SqlFailure Classify(DbException exception);
 
+    /// <summary>Opens one of the store's connections.</summary>
+    public virtual Task OpenAsync(DbConnection connection, CancellationToken cancellationToken) =>
+        connection.OpenAsync(cancellationToken);
+
     public DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
     {
         var command = connection.CreateCommand();
@@ -129,6 +133,13 @@ internal abstract class Dialect
     protected static int NumberOf(DbException exception, string dataKey) => Convert.ToInt32(
         exception.GetType().GetProperty("Number")?.GetValue(exception) ?? exception.Data[dataKey],
         CultureInfo.InvariantCulture);
+
+    protected static void ChangeSetting(DbConnection connection, string keyword, object value)
+    {
+        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
+        settings[keyword] = value;
+        connection.ConnectionString = settings.ConnectionString;
+    }
 
     protected virtual string Quote(string name) => $"\"{name}\"";
 

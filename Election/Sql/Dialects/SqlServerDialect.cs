@@ -60,6 +60,15 @@ internal sealed class SqlServerDialect : Dialect
 
     public override string AdvanceFence(TableName table) => CountRows + base.AdvanceFence(table);
 
+    /// <summary>
+    /// The driver would retry errors such as a missing database after 10 s, so only a timeout would ever be reported.
+    /// </summary>
+    public override Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        ChangeSetting(connection, "ConnectRetryCount", 0);
+        return connection.OpenAsync(cancellationToken);
+    }
+
     public override SqlFailure Classify(DbException exception) => NumberOf(exception, "HelpLink.EvtID") switch
     {
         1205 or 2601 or 2627 or 2714 or 3960 => SqlFailure.Conflict,

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Sql;
 internal sealed class SqliteDialect : Dialect
 {
     /// <summary>Without this, Microsoft.Data.Sqlite sleeps for 150 ms whenever another process is writing.</summary>
-    public const string WaitForLocks = "PRAGMA busy_timeout = 1000";
+    private const string WaitForLocks = "PRAGMA busy_timeout = 1000";
 
     public override SqlDialect Kind => SqlDialect.Sqlite;
 
@@ -26,6 +26,15 @@ internal sealed class SqliteDialect : Dialect
     public override string CreateFenceTable(TableName table) =>
         $"CREATE TABLE IF NOT EXISTS {table} (election TEXT NOT NULL PRIMARY KEY, token INTEGER NOT NULL, " +
         "node_id TEXT NOT NULL, incarnation TEXT NOT NULL)";
+
+    /// <summary>A pooled connection would keep using a file that has been deleted or replaced.</summary>
+    public override async Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        ChangeSetting(connection, "Pooling", false);
+        await connection.OpenAsync(cancellationToken);
+        await using var command = CreateCommand(connection, WaitForLocks, []);
+        await command.ExecuteNonQueryAsync(cancellationToken);
+    }
 
     /// <summary>A missing table has no error code, and every driver passes on SQLite's untranslated messages.</summary>
     public override SqlFailure Classify(DbException exception) =>

@@ -56,6 +56,10 @@ internal sealed class FenceTable
             await CreateSeparatelyAsync(cancellationToken);
             await AdvanceAsync(transaction, term, cancellationToken);
         }
+        catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.PermissionDenied)
+        {
+            throw CreateMissingException(exception);
+        }
     }
 
     /// <summary>Creates the table before a transaction begins.</summary>
@@ -133,7 +137,7 @@ internal sealed class FenceTable
     }
 
     private InvalidOperationException CreateMissingException(DbException? cause) => new(
-        $"The fence table {_table} is missing or not accessible, and could not be created" +
+        $"The fence table {_table} is not accessible, or is missing and could not be created" +
         (cause is null ? string.Empty : $" ({UntrustedText.Line(cause.Message)})") +
         $". Grant the user SELECT, INSERT and UPDATE on it, after an administrator has run: " +
         _dialect.CreateFenceTable(_table),

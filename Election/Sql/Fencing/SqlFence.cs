@@ -9,12 +9,13 @@ public static class SqlFence
     /// <summary>
     /// Checks that no newer term has written to this database, and keeps that true until the transaction ends by
     /// locking the election's row in the table <c>election_fence</c>. Call it before any other statement.
+    /// If it throws, the transaction has been rolled back.
     /// </summary>
     /// <param name="transaction">A transaction on SQL Server, MySQL, MariaDB, SQLite or PostgreSQL.</param>
     /// <param name="term">The term whose fencing token guards the writes.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="StaleTermException">
-    /// A newer term, or another holder of the same fencing token, has already written. The transaction was rolled back.
+    /// A newer term, or another holder of the same fencing token, has already written.
     /// </exception>
     /// <exception cref="ArgumentException">
     /// An argument is null or invalid, or the kind of database is not recognized.
@@ -30,6 +31,7 @@ public static class SqlFence
     /// <summary>
     /// Checks that no newer term has written to this database, and keeps that true until the transaction ends by
     /// locking the election's row in the fence table. Call it before the transaction's other statements.
+    /// If it throws, the transaction has been rolled back.
     /// </summary>
     /// <param name="transaction">A transaction on SQL Server, MySQL, MariaDB, SQLite or PostgreSQL.</param>
     /// <param name="term">The term whose fencing token guards the writes.</param>
@@ -51,11 +53,23 @@ public static class SqlFence
         {
             await new FenceTable(connection, options).FenceAsync(transaction, term, cancellationToken);
         }
-        catch (StaleTermException)
+        catch
         {
-            // A caller that catches the exception must not be able to commit what it has written.
-            await transaction.RollbackAsync(CancellationToken.None);
+            // A caller that catches the exception must not be able to commit without the fence.
+            await RollBackAsync(transaction);
             throw;
+        }
+    }
+
+    private static async Task RollBackAsync(DbTransaction transaction)
+    {
+        try
+        {
+            await transaction.RollbackAsync(CancellationToken.None);
+        }
+        catch (Exception exception) when (FenceTable.IsBrokenConnection(exception))
+        {
+            // The server has already ended the transaction, and the original error says why.
         }
     }
 }

@@ -76,8 +76,9 @@ public abstract class MySqlFamilyErrorTests(ServerDatabase database) : SqlTestBa
         database.Server.Freeze();
         try
         {
-            await Assert.ThrowsAsync<StoreUnavailableException>(
-                () => store.RenewAsync(term, TimeSpan.FromSeconds(3), default).AsTask().WaitAsync(WaitTimeout / 2));
+            // The server's threads stop a moment after the signal, so it may still answer a first renewal.
+            await Until(
+                async () => await TryRenewAsync(store, term).WaitAsync(WaitTimeout) is null, "a renewal times out");
         }
         finally
         {

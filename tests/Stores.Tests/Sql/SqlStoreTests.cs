@@ -62,7 +62,7 @@ public abstract class SqlStoreTests(SqlDatabase database) : SqlTestBase(database
     }
 
     [Fact]
-    public async Task A_small_pool_that_the_application_exhausts_is_named_in_the_error_within_the_renew_period()
+    public async Task A_small_pool_that_the_application_exhausts_is_named_in_the_error()
     {
         var (pool, leaseDuration) = (PoolOf(2), TimeSpan.FromSeconds(3));
         var store = Open(pool);
@@ -76,14 +76,18 @@ public abstract class SqlStoreTests(SqlDatabase database) : SqlTestBase(database
     }
 
     [Fact]
-    public async Task The_leader_renews_while_the_application_exhausts_a_normal_pool()
+    public async Task Leaders_renew_concurrently_while_the_application_exhausts_a_normal_pool()
     {
         var pool = PoolOf(10);
         var store = Open(pool);
-        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
+        List<Term> terms = [];
+        for (var election = 0; election < 20; election++)
+            terms.Add((await Acquire(store, CreateCandidacy("node-1", election: $"election-{election}"))).Term);
         await HoldConnectionsAsync(pool, 9);
 
-        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, default));
+        var answers = await Task.WhenAll(terms.Select(term => store.RenewAsync(term, LongLease, default).AsTask()));
+
+        Assert.All(answers, answer => Assert.Equal(RenewAnswer.Renewed, answer));
     }
 
     private string PoolOf(int size)

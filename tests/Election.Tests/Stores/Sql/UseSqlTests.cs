@@ -90,10 +90,33 @@ public sealed class UseSqlTests : IDisposable
         using var shared = new SqliteConnection(ConnectionString);
         Assert.Contains("a new connection on each call", GetError(_ => shared), StringComparison.Ordinal);
         Assert.Contains("is empty", GetError(_ => new MySqlConnection(null)), StringComparison.Ordinal);
-        Assert.Contains(
-            "private to one connection",
-            GetError(_ => new SqliteConnection("Data Source=:memory:")),
-            StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Data Source=:memory:")]
+    [InlineData("Data Source=shop;Mode=Memory;Cache=Shared")]
+    [InlineData("Filename=file::memory:?cache=shared")]
+    [InlineData("DataSource=file:shop?mode=memory")]
+    [InlineData("Cache=Shared")]
+    public void An_in_memory_SQLite_database_is_refused(string connectionString) =>
+        Assert.Contains("in memory", GetError(_ => new SqliteConnection(connectionString)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("Server=db;Database=shop Password=s3cret")]
+    [InlineData("Server=user:s3cret@db")]
+    public void A_password_that_ended_up_in_another_setting_is_refused_without_showing_it(string connectionString) =>
+        Assert.DoesNotContain("s3cret", GetError(_ => new MySqlConnection(connectionString)), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task SQL_Server_connections_are_opened_without_the_drivers_retries()
+    {
+        await using var connection = new SqlConnection("Server=127.0.0.1,1;Connect Retry Count=3;Password='a;b'");
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => Dialect.Of(SqlDialect.SqlServer).OpenAsync(connection, new CancellationToken(canceled: true)));
+
+        var settings = new SqlConnectionStringBuilder(connection.ConnectionString);
+        Assert.Equal((0, "a;b"), (settings.ConnectRetryCount, settings.Password));
     }
 
     [Fact]

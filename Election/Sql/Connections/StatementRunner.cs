@@ -1,0 +1,67 @@
+using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
+using AspireElection.Timing;
+
+namespace AspireElection.Stores.Sql;
+
+/// <summary>Runs the store's statements, and ends each at its timeout whatever the driver does.</summary>
+[SuppressMessage("Design", "CA2213", Justification = "The semaphore has no wait handle to free.")]
+internal sealed class StatementRunner(SqlTarget target, SqlErrors errors) : IAsyncDisposable
+{
+    private const int MaxConcurrency = 8;
+
+    // SQLite has one writer, so concurrent statements would only wait for each other's file locks.
+    private readonly SemaphoreSlim _slots = new(target.Dialect.Kind == SqlDialect.Sqlite ? 1 : MaxConcurrency);
+    private readonly SqlConnections _connections = new(target);
+
+    /// <exception cref="StoreUnavailableException">The statement failed or timed out.</exception>
+    public async Task<T> RunAsync<T>(
+        Func<DbConnection, CancellationToken, Task<T>> statement, CancellationToken timeout)
+    {
+        var (hasSlot, connection) = (false, (DbConnection?)null);
+        // Drivers cancel a statement by contacting the server synchronously, which must not delay the timeout. They
+        // get a separate token, whose source has no timer and need not be disposed.
+        var abort = new CancellationTokenSource();
+        try
+        {
+            await _slots.WaitAsync(timeout);
+            hasSlot = true;
+            connection = await _connections.RentAsync(timeout);
+            return await IsolatedTask.Start(() => RunAsync(connection, statement, abort.Token)).AbandonOn(timeout);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            _ = abort.CancelAsync().ContinueWith(static canceling => canceling.Exception, TaskScheduler.Default);
+            throw errors.TimedOut(isOpening: hasSlot ? connection is null : _connections.HasWaiters);
+        }
+        catch (Exception exception) when (exception is not StoreUnavailableException)
+        {
+            throw errors.Translate(exception);
+        }
+        finally
+        {
+            if (hasSlot)
+                _slots.Release();
+        }
+    }
+
+    public ValueTask DisposeAsync() => _connections.DisposeAsync();
+
+    private async Task<T> RunAsync<T>(
+        DbConnection connection, Func<DbConnection, CancellationToken, Task<T>> statement, CancellationToken abort)
+    {
+        try
+        {
+            var result = await statement(connection, abort);
+            // The driver's cancellation may still be on its way, and would hit the connection's next statement.
+            abort.ThrowIfCancellationRequested();
+            await _connections.ReturnAsync(connection);
+            return result;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+}
