@@ -88,6 +88,17 @@ internal sealed class RecordLease
         Schedule.Timeout,
         cancellationToken);
 
+    /// <summary>Releases the lease if it still has the stamp of an acquisition that was abandoned.</summary>
+    /// <remarks>
+    /// The token cannot identify that acquisition. If it was never applied, the candidate's next campaign may have been
+    /// granted the same token.
+    /// </remarks>
+    public Task<bool> RevokeAsync(string stamp) => UpdateAsync(
+        lease => lease.Term?.Stamp == stamp ? lease.Release(_client.CreateId()) : null,
+        UpdateMode.Owner,
+        Schedule.Timeout,
+        CancellationToken.None);
+
     public Task<bool> AddWaiterAsync(QueuedCandidate waiter, CancellationToken cancellationToken) => UpdateAsync(
         lease => lease.Admits(waiter) ? lease.Enqueue(waiter) : null,
         UpdateMode.Contended,

@@ -18,7 +18,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
     private readonly QueuedCandidate _self = new(candidacy.Id.NodeId, candidacy.Id.Incarnation, candidacy.Priority);
     private LeaseState? _seen;
     private Task? _lastWrite;
-    private Term? _requested;
+    private string? _requestedStamp;
     private long _retryAt = long.MinValue;
 
     public WakeSignal Wake { get; } = new(client.Clock, TimeSpan.FromSeconds(1));
@@ -64,11 +64,11 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
             client.Time.Now,
             candidacy.LeaseDuration.TotalMilliseconds,
             client.CreateId());
-        _requested = new Term(candidacy.Election, candidacy.Id, token);
+        _requestedStamp = term.Stamp;
         var content = new LeaseContent(term, GetRemainingQueue(seen.Lease));
         if (await WriteAsync(lease.TryReplaceAsync(seen, content, _schedule.Timeout), cancellationToken))
         {
-            return new Grant(_requested, anchor)
+            return new Grant(new Term(candidacy.Election, candidacy.Id, token), anchor)
             {
                 PreviousTermReleased = previous is null || previous.IsHeldBy(candidacy.Id) ? null : previous.Released,
             };
@@ -136,7 +136,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         await Task.WhenAny(_lastWrite ?? Task.CompletedTask);
         try
         {
-            if (_requested is null || !await lease.ReleaseAsync(_requested, CancellationToken.None))
+            if (_requestedStamp is null || !await lease.RevokeAsync(_requestedStamp))
                 await lease.RemoveWaitersAsync([candidacy.Id], CancellationToken.None);
         }
         catch (StoreUnavailableException)
