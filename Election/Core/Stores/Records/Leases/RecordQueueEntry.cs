@@ -54,7 +54,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         cancellationToken.ThrowIfCancellationRequested();
         var (seen, anchor) = (_seen!, Clock.GetTimestamp());
         var previous = seen.Lease.Term;
-        var token = FencingToken.Next(previous?.Token ?? 0, candidacy.HighestToken, client.Time.Microseconds);
+        var token = FencingToken.Next(seen.HighestToken, candidacy.HighestToken, client.Time.Microseconds);
         var term = new StoredTerm(
             token,
             previous?.FirstToken ?? token,
