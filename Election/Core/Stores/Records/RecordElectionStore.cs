@@ -92,8 +92,12 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(self);
-        return await GetRecords(self.Election).Members.HeartbeatAsync(self, cancellationToken)
-            .AbandonOn(cancellationToken);
+        var records = GetRecords(self.Election);
+        // A node that cannot read the lease must not offer itself as a candidate, nor report the store as available.
+        await records.Lease.ThrowIfUnreadableAsync(cancellationToken);
+        var members = await records.Members.HeartbeatAsync(self, cancellationToken).AbandonOn(cancellationToken);
+        await records.Lease.ThrowIfUnreadableAsync(cancellationToken);
+        return members;
     }
 
     /// <inheritdoc/>

@@ -51,6 +51,11 @@ internal sealed class RecordLease
         return Latest;
     }
 
+    /// <summary>Reads the record again if the last read could not parse it, and throws if it is still so.</summary>
+    public Task ThrowIfUnreadableAsync(CancellationToken cancellationToken) => _record.IsUnreadable
+        ? _record.ReadAsync(Schedule.Timeout).AbandonOn(cancellationToken)
+        : Task.CompletedTask;
+
     /// <summary>Returns the timestamp at which the latest state is one period old.</summary>
     public long NextPollAt(TimeSpan period) => Latest.View.ReceivedAt + period.ToTicksOf(_client.Clock);
 

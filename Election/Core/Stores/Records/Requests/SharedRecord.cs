@@ -41,6 +41,10 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     private readonly string _key = $"{election}.{T.Name}";
     private readonly Lock _gate = new();
     private volatile RecordView<T>? _latest;
+    private volatile bool _isUnreadable;
+
+    /// <summary>Whether the last read found the record damaged or in a newer format.</summary>
+    public bool IsUnreadable => _isUnreadable;
 
     public async Task<RecordView<T>> ReadAsync(TimeSpan timeout)
     {
@@ -137,11 +141,14 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
 
     private RecordView<T> Parse(StoredRecord? stored)
     {
-        if (stored is not null && RecordFormat.Parse<T>(stored.Value) is { } envelope)
-            return ToView(envelope, stored.Version);
-        if (stored is not null && FindProblem(stored.Value) is { } problem)
+        var envelope = stored is null ? null : RecordFormat.Parse<T>(stored.Value);
+        var problem = stored is not null && envelope is null ? FindProblem(stored.Value) : null;
+        _isUnreadable = problem is not null;
+        if (problem is not null)
             throw new StoreUnavailableException($"{client.Kind}: record '{_key}' {problem}") { IsUnsuitable = true };
-        return new(T.Empty, stored?.Version, 0, null, client.Clock.GetTimestamp());
+        return envelope is null
+            ? new(T.Empty, stored?.Version, 0, null, client.Clock.GetTimestamp())
+            : ToView(envelope, stored!.Version);
     }
 
     private static string? FindProblem(string unreadable) =>
