@@ -1,3 +1,4 @@
+using AspireElection.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
@@ -104,15 +105,23 @@ internal sealed class LeaderJobs(
     /// </summary>
     private async Task<IReadOnlyDictionary<string, string>> ReadAsync(string election, CancellationToken stopping)
     {
+        var hasWarned = false;
         while (true)
         {
             try
             {
                 return await ledger.ReadAsync(election, JobState.KeyPrefix, stopping);
             }
-            catch (Exception) when (!stopping.IsCancellationRequested)
+            catch (Exception exception) when (!stopping.IsCancellationRequested)
             {
-                // The candidate logs the store outage, and the term ends if the outage persists.
+                // The candidate logs a store outage, and the term ends if the outage persists. A damaged ledger is no
+                // outage, so nothing else explains why the jobs do not run.
+                if (!hasWarned && exception is StoreUnavailableException { IsUnsuitable: true })
+                {
+                    hasWarned = true;
+                    ElectionLog.LedgerUnreadable(logger, election, exception.Message);
+                }
+
                 await Task.Delay(retryPeriod, clock, stopping);
             }
         }
