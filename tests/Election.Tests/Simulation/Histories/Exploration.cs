@@ -10,7 +10,7 @@ internal static class Exploration
 
     /// <summary>
     /// The kinds of store that consecutive seeds rotate through. The file store is the slowest to simulate, because
-    /// each file operation is a request, so it occurs less often.
+    /// each file operation is a request, so it occurs less often. Record stores are explored by separate tests.
     /// </summary>
     private static readonly StoreKind[] s_kinds =
     [

@@ -11,6 +11,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 public sealed class HistoriesTests(ITestOutputHelper output)
 {
     private const int DefaultCount = 300;
+    private const int RecordStoreCount = 50;
 
     /// <remarks>
     /// In <c>./test all</c>, <c>HISTORIES</c> applies only to <see cref="LongHistoriesTests"/>, which runs with no
@@ -19,6 +20,10 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [Fact]
     public void Random_histories_satisfy_every_invariant() =>
         Explore(output, TimingBounds.Enforced ? DefaultCount : FromEnvironment("HISTORIES", DefaultCount));
+
+    [Fact]
+    public void Simulated_faults_of_a_record_store_violate_no_invariant() =>
+        Explore(output, RecordStoreCount, StoreKind.Records);
 
     [Theory]
     [InlineData(39090, StoreKind.Lease)]
@@ -48,6 +53,9 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(61227, StoreKind.Session)]
     [InlineData(93609, StoreKind.Session)]
     [InlineData(87796, StoreKind.Folder)]
+    [InlineData(200, StoreKind.Records)]
+    [InlineData(649, StoreKind.Records)]
+    [InlineData(875, StoreKind.Records)]
     public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store) =>
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 
@@ -72,23 +80,24 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         thread.Join();
         Assert.Equal(onThisThread, onOtherThread);
 
-        static ulong[] Hashes() => [.. Enumerable.Range(1, 60).Select(i =>
+        static ulong[] Hashes() => [.. Enumerable.Range(1, 68).Select(i =>
         {
             var seed = (ulong)i;
-            var history = new History(PlanGenerator.Generate(seed, Exploration.KindOf(seed), WorldMutant.None));
+            var kind = i <= 60 ? Exploration.KindOf(seed) : StoreKind.Records;
+            var history = new History(PlanGenerator.Generate(seed, kind, WorldMutant.None));
             Assert.Null(history.Run());
             return history.Log.Hash;
         })];
     }
 
-    internal static void Explore(ITestOutputHelper output, ulong count)
+    internal static void Explore(ITestOutputHelper output, ulong count, StoreKind? onlyStore = null)
     {
         // With the default number of histories, leave one CPU core to the tests that run concurrently and hold real
         // leases.
         var threads = count > DefaultCount ? 2 : 1;
-        var storeKind = Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store
+        var storeKind = onlyStore ?? (Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store
             ? Enum.Parse<StoreKind>(store)
-            : (StoreKind?)null;
+            : null);
         var result = Exploration.Explore(
             FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, storeKind);
         output.WriteLine(result.ToString());

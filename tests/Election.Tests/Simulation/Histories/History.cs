@@ -1,3 +1,5 @@
+using AspireElection.Stores.Records;
+
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
@@ -38,12 +40,16 @@ internal sealed class History
             StoreKind.Session => new SessionServer(this, plan.ServerRate),
             StoreKind.Folder => new FolderServer(this, plan.ServerRate),
             StoreKind.Queue => new SimulatedEtcd(this, plan.ServerRate),
+            StoreKind.Records => new RecordServer(this, plan.ServerRate, random.Fork(2)),
             _ => throw new ArgumentOutOfRangeException(nameof(plan), plan.Kind, null),
         };
+        Polling = plan.Kind == StoreKind.Records ? new PollingBounds(plan) : null;
         Register = new FencedRegister(this);
         Nodes =
             [.. plan.Nodes.Select((node, index) => new Node(this, plan, node, index, random.Fork((ulong)index + 10)))];
         _checkers = Checker.All(this);
+        if (Server is RecordServer records)
+            _checkers = [.. _checkers, new LeaseRecordIsRespected(this, records.Changes)];
         if (plan.SideElectionCount == 0)
             return;
         _checkers = [.. _checkers, SideChecker = new SideElectionChecker(this)];
@@ -63,6 +69,9 @@ internal sealed class History
     public HistoryLog Log { get; }
 
     public Server Server { get; }
+
+    /// <summary>The delays that polling adds to the liveness bounds, or null if the store notifies.</summary>
+    public PollingBounds? Polling { get; }
 
     public FencedRegister Register { get; }
 
@@ -193,6 +202,13 @@ internal sealed class History
         Log.Note($"released {token}");
         foreach (var checker in _checkers)
             checker.OnReleased(token);
+    }
+
+    /// <summary>Reports that a record server is about to apply a write to the lease record.</summary>
+    public void OnLeaseRecordChanging(RecordWrite write, LeaseContent before)
+    {
+        foreach (var checker in _checkers)
+            checker.OnLeaseRecordChanging(write, before);
     }
 
     /// <summary>Returns the first liveness condition that a checker is still waiting for, or null.</summary>

@@ -53,6 +53,9 @@ internal sealed class Node
     /// <summary>When an operator last forced the node to resign.</summary>
     public long ResignedAt { get; private set; } = long.MinValue;
 
+    /// <summary>When the node's priority was last set, which restarts its campaign.</summary>
+    public long PriorityChangedAt { get; private set; } = long.MinValue;
+
     /// <summary>When the node last stepped down. The cleanup after a term may take longer.</summary>
     public long LedUntil { get; private set; } = long.MinValue;
 
@@ -67,7 +70,7 @@ internal sealed class Node
         get => _priority;
         set
         {
-            _priority = value;
+            (_priority, PriorityChangedAt) = (value, _history.Time.Now);
             // The callback reads the priority field, so the latest priority wins even if callbacks are reordered.
             if (Candidate is { } candidate && Host is { } host)
                 host.Post(_ => candidate.Priority = _priority, null);
@@ -88,7 +91,12 @@ internal sealed class Node
             host,
             _history.Server,
             new NetworkConditions(
-                random.Fork(2), _plan.BaseLatency, retransmits: _plan.Kind != StoreKind.Lease));
+                random.Fork(2),
+                _plan.BaseLatency,
+                retransmits: _plan.Kind is not (StoreKind.Lease or StoreKind.Records))
+            {
+                IsPooled = _plan.Kind == StoreKind.Records,
+            });
         RegisterConnection = new Connection(
             _history,
             host,

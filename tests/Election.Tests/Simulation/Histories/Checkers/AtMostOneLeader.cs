@@ -73,6 +73,9 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
             ? RoundTrip
             : History.Plan.LeaseDuration.Ticks;
 
+    private bool IsServerImpairedSince(long since) =>
+        History.Plan.Faults.Any(f => f.AffectsStore && f.Duration > 0 && f.At <= Now && f.EndsAt >= since);
+
     /// <summary>
     /// The latest time at which the old leader must step down after the store lost acknowledged state.
     /// </summary>
@@ -88,6 +91,16 @@ internal sealed class AtMostOneLeader(History history) : Checker(history)
             (notified || connection.ConnectedSince + History.Plan.LeaseDuration.Ticks < lostAt);
         if (!isUp)
             return trustWindowEnd;
+        // A leader on a record store finds out with its next renewal, which conflicts and reads the record.
+        if (History.Polling is { } polling)
+        {
+            var from = Math.Max(lostAt, succeededAt);
+            var renewPeriod = older.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks / 3);
+            return !IsServerImpairedSince(lostAt - History.Plan.LeaseDuration.Ticks)
+                ? Math.Min(trustWindowEnd, from + renewPeriod + polling.Write)
+                : trustWindowEnd;
+        }
+
         // A leader that is not notified of the store's data loss is notified of the next leader, and then queries the
         // store.
         var notifiedAt = notified

@@ -1,3 +1,5 @@
+using AspireElection.Stores.Records;
+
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
@@ -54,6 +56,11 @@ internal abstract class Checker(History history)
 
     /// <summary>Called when the store executes a release of the lease.</summary>
     public virtual void OnReleased(long token)
+    {
+    }
+
+    /// <summary>Called before a record server applies a write to the lease record.</summary>
+    public virtual void OnLeaseRecordChanging(RecordWrite write, LeaseContent before)
     {
     }
 

@@ -28,7 +28,8 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     /// The time that a node needs to rejoin the queue of candidates: its retry backoff, requests in flight, the end of
     /// its previous leader work and the hold-off after resigning.
     /// </summary>
-    private long RejoinTime => (long)((3 * LeaseDuration + History.Plan.DrainLimit.Ticks) / MinClockRate);
+    private long RejoinTime =>
+        (long)((3 * LeaseDuration + History.Plan.DrainLimit.Ticks) / MinClockRate) + (History.Polling?.Stall ?? 0);
 
     public override void OnGranted(string candidateId, long token) => _extendedAt = Now;
 
@@ -80,12 +81,28 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
             + attemptTime + (History.Nodes.Count - 1) * (grace + attemptTime) + LeaseDuration / 5
             + (isQueue ? s_etcdExpiryDelay : 0)
             + (History.Plan.WaitsForExpiry ? (long)(LeaseDuration / MinClockRate) : 0);
+        if (History is { Polling: { } polling, Server: RecordServer records })
+            deadline = GetPollingDeadline(polling, records.Changes, ready, faultFreeSince);
         _nextCheckAt = deadline;
         if (Now > deadline)
             Fail(
                 $"there has been no leader for {(Now - _leaderlessSince) / 1e4:0} ms; the lease was last extended " +
                 $"{(Now - _extendedAt) / 1e4:0} ms ago, " +
                 $"and a healthy candidate has been waiting for {(Now - ready) / 1e4:0} ms");
+    }
+
+    /// <summary>
+    /// On a record store, a candidate sees the last change of the lease one poll late, counts the lease or the
+    /// reservation from then, and waits for those ahead of it.
+    /// </summary>
+    private long GetPollingDeadline(PollingBounds polling, RecordChanges changes, long ready, long faultFreeSince)
+    {
+        var freeAt = changes.Lease.Term is { Released: true }
+            ? changes.ReservedAt + polling.Reservation
+            : changes.ExtendedAt + (long)(LeaseDuration / MinClockRate);
+        var waitingSince = Math.Max(ready, faultFreeSince == 0 ? 0 : faultFreeSince + RejoinTime);
+        return Math.Max(Math.Max(_leaderlessSince, freeAt), waitingSince) +
+            polling.SlowPoll + polling.Slots + polling.Write;
     }
 
     /// <summary>

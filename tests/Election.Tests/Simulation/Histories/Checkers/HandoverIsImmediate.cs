@@ -14,7 +14,7 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
     private Node? _releasedBy;
     private int _acquireRequests;
 
-    private long StableCutoff => Now - 4 * History.Plan.LeaseDuration.Ticks;
+    private long StableCutoff => Now - 4 * History.Plan.LeaseDuration.Ticks - (History.Polling?.Stall ?? 0);
 
     public override void OnReleased(long token)
     {
@@ -31,8 +31,23 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
         var attemptTime = (History.Plan.Kind == StoreKind.Folder ? 60 : 20) * History.Plan.BaseLatency + s_slack;
         _releasedAt = Now;
         _acquireDeadline = Now + attemptTime + (History.Nodes.Count - 1 - _ready.Count) * (grace + attemptTime);
+        if (History is { Polling: { } polling, Server: RecordServer records })
+            _acquireDeadline = Now + GetHandoverTime(polling, records.Changes);
         _releasedBy = period.Node;
         _acquireRequests = 0;
+    }
+
+    /// <summary>
+    /// On a record store, the next candidate acquires the lease at its next poll, which is soon if it knows that it is
+    /// next. If it is not ready, the others wait for its reservation and then for their turn. Each node that is not
+    /// ready may also withdraw, which starts a new reservation.
+    /// </summary>
+    private long GetHandoverTime(PollingBounds polling, RecordChanges changes)
+    {
+        if (changes.Lease.Queue is [var next, ..] && _ready.Exists(n => n.Candidate!.Id == next.Id))
+            return (changes.NextSince + polling.SlowPoll < Now ? polling.FirstPoll : polling.SlowPoll) + polling.Write;
+        var reservations = History.Nodes.Count - _ready.Count;
+        return (reservations * (polling.SlowPoll + polling.Reservation)) + polling.Slots + polling.Write;
     }
 
     public override void OnRequestServed(int node, string operation)
@@ -87,9 +102,9 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
             connection.Conditions.HealthySince <= since);
 
     /// <summary>Whether the node is campaigning and has been free of faults since the given time.</summary>
-    private static bool IsReady(Node node, long since) =>
+    private bool IsReady(Node node, long since) =>
         node is { IsParticipating: true, Host: { IsRunning: true } host, Connection: { IsUp: true } connection } &&
         node.StartedAt <= since && node.ResignedAt <= since && node.LedUntil <= since &&
         host.RunningSince <= since && connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since &&
-        connection.ConnectedSince <= since;
+        connection.ConnectedSince <= since && (History.Polling is null || node.PriorityChangedAt <= since);
 }

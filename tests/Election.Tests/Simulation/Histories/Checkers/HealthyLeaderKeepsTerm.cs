@@ -16,9 +16,9 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
         // Allow for one renewal that was sent before the last fault ended, plus a quarter of the renew period until the
         // retry.
         var retryWindow = period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks * 5 / 12) +
-            4 * History.Plan.BaseLatency + s_slack;
+            4 * History.Plan.BaseLatency + s_slack + (History.Polling?.Write ?? 0);
         // On connections that retransmit, a lost message delays the later ones (head-of-line blocking).
-        var blockingDelay = History.Plan.Kind == StoreKind.Lease ? 0 : History.Plan.LeaseDuration.Ticks;
+        var blockingDelay = connection.Conditions.Retransmits ? History.Plan.LeaseDuration.Ticks : 0;
         var since = Now - retryWindow;
         if (connection.Conditions.IsHealthy && connection.Conditions.HealthySince <= since - blockingDelay &&
             connection.ConnectedSince <= since - blockingDelay && period.Host.RunningSince <= since &&

@@ -17,7 +17,7 @@ internal sealed class ReleasesOnStepDown(History history) : Checker(history)
             period.Leadership.EndedBecause is not (LossReason.Resigned or LossReason.Stopped or LossReason.Preempted))
             return;
         if (!_released.Contains(period.Token))
-            _due.Add((period, Now + 20 * History.Plan.BaseLatency + s_slack));
+            _due.Add((period, Now + 20 * History.Plan.BaseLatency + s_slack + (History.Polling?.Write ?? 0)));
     }
 
     public override void OnReleased(long token)

@@ -32,6 +32,9 @@ internal sealed class ResignedLeaderHoldsOff(History history) : Checker(history)
         // Nodes that are notified late of the new leader see the lease as free for longer.
         var maxVacancy =
             resigned.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks / 10) - 4 * History.Plan.BaseLatency;
+        // On a record store, the former leader must see its successor at a poll within the retry period.
+        if (History.Polling is { } polling)
+            maxVacancy = Math.Min(maxVacancy, (2 * maxVacancy) - polling.FirstPoll);
         if (period.Node != resigned.Node && Now - ended < maxVacancy && period.Node.StartedAt <= StableCutoff)
             _next = period;
         else

@@ -37,7 +37,9 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
     {
         History.Log.Note($"node {node.Node.Index} leads {node.Election} in term {held.Token}");
         var highest = _highest.GetValueOrDefault(node.Election);
-        if (held.Token <= highest && !IsExempt(node, held.Token, long.MinValue))
+        if (held.Token <= highest && !IsExempt(node, held.Token, long.MinValue) &&
+            !(_stateLosses.Count > 0 && History.Server is RecordServer records &&
+                records.MayCauseLowToken(held.Token, highest)))
             Fail(
                 $"node {node.Node.Index} leads {node.Election} with token {held.Token} after a " +
                 $"leader with token {highest}");

@@ -41,7 +41,7 @@ internal sealed class TokensIncrease(History history) : Checker(history)
         { Kind: StoreKind.Folder, WallClocksAgree: false } => true,
         { Kind: StoreKind.Queue } =>
             token > s_minClockToken && (History.TimeRequestFailed || token > _highest - 2_000_000 - Drift),
-        _ => false,
+        _ => History.Server is RecordServer records && records.MayCauseLowToken(token, _highest),
     };
 
     /// <summary>How far the fastest clock drifts from the slowest in ten minutes, in microseconds.</summary>

@@ -28,6 +28,9 @@ internal enum FaultKind
     EndSession,
     SlowSession,
     RowLock,
+    SlowWrites,
+    RepeatedWrites,
+    SpuriousConflicts,
 }
 
 /// <summary>A fault to inject, generated before the simulated history starts.</summary>
@@ -60,8 +63,8 @@ internal sealed record Fault(
     /// <summary>Whether the fault affects the store's server rather than a node or a connection.</summary>
     public bool AffectsStore =>
         Kind is FaultKind.StoreHang or FaultKind.StoreRestart or FaultKind.StoreRestartEmpty or FaultKind.StoreWipe
-            or FaultKind.EndSession or
-            FaultKind.SlowSession or FaultKind.RowLock;
+            or FaultKind.EndSession or FaultKind.SlowSession or FaultKind.RowLock
+            or FaultKind.SlowWrites or FaultKind.RepeatedWrites or FaultKind.SpuriousConflicts;
 
     public bool IsActive { get; private set; }
 

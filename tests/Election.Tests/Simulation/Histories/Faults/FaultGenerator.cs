@@ -8,8 +8,9 @@ internal static class FaultGenerator
 {
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
 
+    /// <summary>The kinds of fault that all stores share. The later ones have separate generators.</summary>
     private static readonly FaultKind[] s_kinds =
-        [.. Enum.GetValues<FaultKind>().Where(k => k is not (FaultKind.SlowSession or FaultKind.RowLock))];
+        [.. Enum.GetValues<FaultKind>().Where(k => k < FaultKind.SlowSession)];
 
     public static List<Fault> Generate(SeededRandom random, StoreKind store, long leaseTicks, int nodes, long until)
     {
@@ -110,6 +111,35 @@ internal static class FaultGenerator
                 random.Pick(FaultKind.StoreRestart, FaultKind.StoreRestartEmpty),
                 at + random.NextInt64(leaseTicks),
                 TimeSpan.TicksPerMillisecond);
+        }
+    }
+
+    /// <summary>
+    /// Generates the faults specific to record stores: writes that wait for a lock while reads pass, a driver that
+    /// repeats writes, and conflicts without a cause.
+    /// </summary>
+    public static IEnumerable<Fault> GenerateRecordFaults(SeededRandom random, long leaseTicks, int nodes, long until)
+    {
+        for (var i = random.NextBool(0.5) ? random.Next(1, 5) : 0; i > 0; i--)
+        {
+            var at = random.NextInt64(until);
+            var window = random.Pick(leaseTicks / 10, leaseTicks / 3, leaseTicks, leaseTicks * 2);
+            var kind = random.Pick(FaultKind.SlowWrites, FaultKind.RepeatedWrites, FaultKind.SpuriousConflicts);
+            yield return kind == FaultKind.SlowWrites
+                ? new Fault(kind, at, window, Amount: random.Pick(leaseTicks / 10, leaseTicks / 3, leaseTicks))
+                : new Fault(kind, at, window, Probability: random.Pick(0.1, 0.5, 1));
+            if (random.NextBool(0.5))
+                yield return new Fault(FaultKind.Resign, at + random.NextInt64(window));
+        }
+
+        // A new priority cancels a campaign, here while its request for a released lease may be in flight.
+        if (random.NextBool(0.15))
+        {
+            var at = random.NextInt64(until);
+            yield return new Fault(FaultKind.Resign, at);
+            yield return new Fault(FaultKind.SlowWrites, at + (20 * Millisecond), leaseTicks / 10, Amount: leaseTicks);
+            yield return new Fault(
+                FaultKind.Priority, at + (leaseTicks / 10), 0, (1 << nodes) - 1, Amount: random.Pick(1, 2));
         }
     }
 

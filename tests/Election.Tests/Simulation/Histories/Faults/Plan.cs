@@ -18,6 +18,9 @@ internal enum StoreKind
 
     /// <summary>etcd: keys with leases, ordered by creation.</summary>
     Queue,
+
+    /// <summary>A record store: compare-and-swap, which clients poll.</summary>
+    Records,
 }
 
 /// <summary>How the leader's work reacts to cancellation.</summary>
@@ -59,6 +62,12 @@ internal sealed record Plan(
 
     /// <summary>Whether every node sets <see cref="ElectionOptions.FailoverOnDisconnect"/> to false.</summary>
     public bool WaitsForExpiry { get; init; }
+
+    /// <summary>The poll period of a record store.</summary>
+    public TimeSpan PollPeriod { get; init; }
+
+    /// <summary>Whether a record store reports its server's time.</summary>
+    public bool HasServerTime { get; init; }
 
     /// <summary>The number of additional elections in which each process participates.</summary>
     public int SideElectionCount { get; init; }

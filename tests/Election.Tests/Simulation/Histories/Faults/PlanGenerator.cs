@@ -37,7 +37,7 @@ internal static class PlanGenerator
         var until = leases * leaseDuration.Ticks;
         var faults = FaultGenerator.Generate(random.Fork(99), kind, leaseDuration.Ticks, nodes.Count, until)
             .Where(f => !wallClocksAgree || f.Kind != FaultKind.WallStep).ToList();
-        if (kind == StoreKind.Lease)
+        if (kind is StoreKind.Lease or StoreKind.Records)
             faults =
             [
                 .. faults.Concat(
@@ -53,6 +53,18 @@ internal static class PlanGenerator
                         random.Fork(95), leaseDuration.Ticks, nodes.Count, 1 + sides, until))
                     .OrderBy(f => f.At),
             ];
+        var records = random.Fork(93);
+        if (kind == StoreKind.Records)
+        {
+            // Side elections make a process combine its reads.
+            sides = records.Pick(0, 0, 0, 0, 1, 2);
+            faults =
+            [
+                .. faults.Concat(FaultGenerator.GenerateRecordFaults(records, leaseDuration.Ticks, nodes.Count, until))
+                    .OrderBy(f => f.At),
+            ];
+        }
+
         return new Plan(
             seed,
             kind,
@@ -70,6 +82,8 @@ internal static class PlanGenerator
         {
             StoreHasNoTimeouts = random.Fork(98).NextBool(0.25),
             SideElectionCount = sides,
+            PollPeriod = leaseDuration / records.Pick(5, 10, 25, 25),
+            HasServerTime = records.NextBool(0.5),
         };
     }
 }

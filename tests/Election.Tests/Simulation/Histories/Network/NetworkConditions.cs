@@ -15,6 +15,9 @@ internal sealed class NetworkConditions(SeededRandom random, long baseLatency, b
     /// </summary>
     public bool Retransmits => retransmits;
 
+    /// <summary>Whether messages overtake each other even without a fault, as in a pool of connections.</summary>
+    public bool IsPooled { get; init; }
+
     public bool IsHealthy => _activeFaults.Count == 0;
 
     /// <summary>
@@ -33,9 +36,7 @@ internal sealed class NetworkConditions(SeededRandom random, long baseLatency, b
     public Transit NextTransit(MessageKind kind)
     {
         var delay = baseLatency / 4 + random.NextInt64(baseLatency);
-        if (_activeFaults.Count == 0)
-            return new Transit(delay);
-        var transit = new Transit(delay);
+        var transit = new Transit(delay, IsPooled);
         foreach (var fault in _activeFaults)
             transit = ApplyFault(transit, fault, kind);
         return transit;
