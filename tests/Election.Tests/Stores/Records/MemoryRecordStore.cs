@@ -40,6 +40,12 @@ internal sealed class MemoryRecordStore : IRecordStore
         }
     }
 
+    public void Delete(string key)
+    {
+        lock (_records)
+            _records.Remove(key);
+    }
+
     public Task WipeAsync()
     {
         lock (_records)
