@@ -28,6 +28,7 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
             [
                 .. CoreMutants.All, .. SharedSessionMutants.All, .. SimulatedStoreMutants.Redis,
                 .. SimulatedStoreMutants.Etcd, .. SimulatedStoreMutants.Files, .. RaftMutants.All,
+                .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
             ]));
 
     [Fact]
@@ -48,6 +49,17 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
     [Fact]
     public void Every_mutant_of_the_file_store_is_detected() =>
         AssertDetected(SimulatedStoreMutants.Files, nameof(StoreKind.Folder));
+
+    [Fact]
+    public void Every_simulated_mutant_of_record_stores_is_detected() =>
+        AssertDetected(RecordMutants.Simulated, nameof(StoreKind.Records));
+
+    [Fact]
+    public void Every_other_mutant_of_record_stores_fails_its_test() => MutantRunner.AssertAllDetected(
+        output,
+        [.. RecordMutants.Tested.Select(m => m.Mutant)],
+        (context, mutant) => RecordMutants.Tested.Where(m => mutant == Mutant.None || m.Mutant == mutant)
+            .Select(m => m.RunTest(context)).FirstOrDefault(failure => failure is not null));
 
     private void AssertDetected(IReadOnlyList<Mutant> mutants, string store) =>
         MutantRunner.AssertAllDetected(output, mutants, (context, mutant) =>

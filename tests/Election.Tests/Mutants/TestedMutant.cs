@@ -1,0 +1,22 @@
+using System.Reflection;
+
+namespace AspireElection.Tests.Mutants;
+
+/// <summary>A mutant, and the synchronous test without parameters that must detect it.</summary>
+internal sealed record TestedMutant(Mutant Mutant, Type Class, string Method)
+{
+    /// <summary>Runs the test against the context's library. Returns <c>test|-|message</c> if it fails.</summary>
+    public string? RunTest(MutantLoadContext context)
+    {
+        var type = context.Copy(Class);
+        try
+        {
+            type.GetMethod(Method)!.Invoke(Activator.CreateInstance(type), null);
+            return null;
+        }
+        catch (TargetInvocationException failure)
+        {
+            return $"{Method}|-|{failure.InnerException!.Message.ReplaceLineEndings(" ")}";
+        }
+    }
+}
