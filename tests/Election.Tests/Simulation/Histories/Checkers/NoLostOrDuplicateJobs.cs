@@ -14,6 +14,7 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
 
     private readonly HashSet<long> _attemptedInTerms = [];
     private bool _isRecordedAsDone;
+    private bool _hasState;
     private long? _doneAt;
     private long _ledgerLostAt;
     private long _lastGranted;
@@ -25,13 +26,17 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
 
     public override void OnLedgerWrite(Term term, string key, string value)
     {
+        // A data loss between the writes of one result can leave only the job's runs or versions, which also prove it.
+        if (!_hasState && key.StartsWith($"{JobState.KeyPrefix}{LeaderWork.RunOnceJob}/", StringComparison.Ordinal))
+            _isRecordedAsDone |= JobRecord.From(new Dictionary<string, string> { [key] = value }, LeaderWork.RunOnceJob)
+                .Versions.Contains(LeaderWork.Version);
         // The ledger also holds the history of job runs; those entries do not parse as a job state.
         if (JobState.FromJson(value) is not { } state)
             return;
         var isDone = state is { Job: LeaderWork.RunOnceJob, DoneVersion: LeaderWork.Version };
         // The last accepted write wins: a leader that could not have seen an earlier job state may overwrite it.
         if (state.Job == LeaderWork.RunOnceJob)
-            _isRecordedAsDone = isDone;
+            (_isRecordedAsDone, _hasState) = (isDone, true);
         // A success that is recorded after the next term was granted does not forbid that term to run the job again.
         if (isDone && term.Token >= _lastGranted)
             _doneAt ??= Now;
@@ -56,7 +61,7 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
     public override void OnLedgerLost()
     {
         _ledgerLostAt = Now;
-        _isRecordedAsDone = false;
+        _isRecordedAsDone = _hasState = false;
         _doneAt = null;
         _last = null;
     }
