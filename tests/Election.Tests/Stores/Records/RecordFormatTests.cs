@@ -73,6 +73,11 @@ public sealed class RecordFormatTests
     public void A_property_that_a_later_release_adds_is_ignored() =>
         Assert.NotNull(RecordFormat.Parse<LeaseContent>(HeldLease.Insert(1, "\"added\":[1],")));
 
+    /// <summary>Every poll of such a record would look like a data loss, and no node would ever acquire it.</summary>
+    [Fact]
+    public void A_lease_whose_token_is_below_its_first_token_is_damaged() => Assert.Null(
+        RecordFormat.Parse<LeaseContent>(HeldLease.Replace("1767225600000002", "5", StringComparison.Ordinal)));
+
     private static T RoundTrip<T>(string wrapped)
         where T : class, IRecordContent<T>
     {

@@ -61,6 +61,7 @@ internal sealed record LeaseContent(StoredTerm? Term, IReadOnlyList<QueuedCandid
 
     public bool IsValid() =>
         Term is null or { Token: > 0 and < FencingToken.Max, LeaseMilliseconds: > 0 and <= uint.MaxValue } &&
+        (Term is null || Remembers(Term.Token)) &&
         Queue.All(waiter => waiter is not null);
 
     public bool IsHeldUnder(Term term) => Term?.Token == term.Token && Term.IsHeldBy(term.Candidate);
