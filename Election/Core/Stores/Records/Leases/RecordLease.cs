@@ -51,6 +51,11 @@ internal sealed class RecordLease
         return Latest;
     }
 
+    /// <summary>Reads the record again if the last read could not parse it, and throws if it is still so.</summary>
+    public Task ThrowIfUnreadableAsync(CancellationToken cancellationToken) => _record.IsUnreadable
+        ? _record.ReadAsync(Schedule.Timeout).AbandonOn(cancellationToken)
+        : Task.CompletedTask;
+
     /// <summary>Returns the timestamp at which the latest state is one period old.</summary>
     public long NextPollAt(TimeSpan period) => Latest.View.ReceivedAt + period.ToTicksOf(_client.Clock);
 
@@ -87,6 +92,17 @@ internal sealed class RecordLease
         UpdateMode.Owner,
         Schedule.Timeout,
         cancellationToken);
+
+    /// <summary>Releases the lease if it still has the stamp of an acquisition that was abandoned.</summary>
+    /// <remarks>
+    /// The token cannot identify that acquisition. If it was never applied, the candidate's next campaign may have been
+    /// granted the same token.
+    /// </remarks>
+    public Task<bool> RevokeAsync(string stamp) => UpdateAsync(
+        lease => lease.Term?.Stamp == stamp ? lease.Release(_client.CreateId()) : null,
+        UpdateMode.Owner,
+        Schedule.Timeout,
+        CancellationToken.None);
 
     public Task<bool> AddWaiterAsync(QueuedCandidate waiter, CancellationToken cancellationToken) => UpdateAsync(
         lease => lease.Admits(waiter) ? lease.Enqueue(waiter) : null,
