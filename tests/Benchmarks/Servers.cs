@@ -1,5 +1,6 @@
 using System.Text.Json;
 using AspireElection.Stores.Tests.Servers;
+using Azure.Storage.Blobs;
 using Npgsql;
 using StackExchange.Redis;
 
@@ -14,6 +15,8 @@ internal sealed class Servers : IAsyncDisposable
     private Task<RedisServer>? _redis;
     private Task<PostgresServer>? _postgres;
     private Task<EtcdServer>? _etcd;
+    private Task<MariaDbServer>? _mariaDb;
+    private Task<AzuriteServer>? _azurite;
     private Task<KubernetesServer>? _kubernetes;
 
     public Task<RedisServer> RedisAsync() => StartOnce(ref _redis, () => new RedisServer());
@@ -25,6 +28,10 @@ internal sealed class Servers : IAsyncDisposable
     /// Returns the etcd server. It uses the default timeouts, so the minimum lease duration is two seconds.
     /// </summary>
     public Task<EtcdServer> EtcdAsync() => StartOnce(ref _etcd, EtcdServer.WithDefaultTiming);
+
+    public Task<MariaDbServer> MariaDbAsync() => StartOnce(ref _mariaDb, () => new MariaDbServer());
+
+    public Task<AzuriteServer> AzuriteAsync() => StartOnce(ref _azurite, () => new AzuriteServer());
 
     /// <summary>Returns a Kubernetes API server that runs without a cluster.</summary>
     public Task<KubernetesServer> KubernetesAsync() => _kubernetes ??= StartKubernetesAsync();
@@ -62,6 +69,15 @@ internal sealed class Servers : IAsyncDisposable
             using var response =
                 JsonDocument.Parse(await http.GetStringAsync($"{(await _etcd).ConnectionString}/version"));
             versions["etcd"] = response.RootElement.GetProperty("etcdserver").GetString()!;
+        }
+
+        if (_mariaDb is { IsCompletedSuccessfully: true })
+            versions["MariaDB"] = $"{await (await _mariaDb).QueryAsync("SELECT version()")}".Split('-')[0];
+        if (_azurite is { IsCompletedSuccessfully: true })
+        {
+            var properties = await new BlobServiceClient((await _azurite).ConnectionString).GetPropertiesAsync();
+            if (properties.GetRawResponse().Headers.TryGetValue("Server", out var product))
+                versions["Azurite"] = product.Split('/')[^1];
         }
 
         return versions;

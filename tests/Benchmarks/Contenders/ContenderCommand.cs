@@ -1,14 +1,17 @@
 using System.Globalization;
 using AspireElection.Benchmarks.Processes;
 using AspireElection.Benchmarks.Report;
+using AspireElection.Stores.AzureBlob;
 using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Files;
 using AspireElection.Stores.Kubernetes;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Redis;
+using AspireElection.Stores.Sql;
 using AspireElection.Timing;
 using Medallion.Threading.Postgres;
 using Medallion.Threading.Redis;
+using MySqlConnector;
 using Npgsql;
 using RedLockNet.SERedis;
 using StackExchange.Redis;
@@ -119,6 +122,9 @@ internal static class ContenderCommand
                         FailoverOnProcessExit = kind == "neighbour",
                         FailoverOnDisconnect = kind == "connected",
                     };
+            case ("get-lock", Names.MariaDb):
+                var session = await new MySqlDataSource(connection).OpenConnectionAsync();
+                return electionName => new GetLockContender(session, electionName);
             case ("leader-elector", Names.Kubernetes):
                 var settings = k8s.KubernetesClientConfiguration.BuildConfigFromConfigFile(connection);
                 // HTTP/2 control frames would be counted as additional requests.
@@ -171,6 +177,8 @@ internal static class ContenderCommand
         Names.Kubernetes => new KubernetesStore(KubernetesOptions.Read(connection)),
         Names.Quorum => await VotingPeer.OpenAsync(node, connection),
         Names.Files => new FileStore(connection, BootClock.Instance),
+        Names.MariaDb => SqlStore.Create(() => new MySqlConnection(connection)),
+        Names.Azurite => AzureBlobStore.Create(connection),
         _ => throw new ArgumentException($"Unknown store '{store}'."),
     };
 

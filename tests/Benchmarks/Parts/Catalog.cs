@@ -15,6 +15,8 @@ internal static class Catalog
         new IdleWorkers(),
         new KilledLeaders(),
         new KilledLeaderOfMany(),
+        new RecordStoreFailovers(),
+        new SqlStatements(),
         new Handovers(),
         new UnresponsiveLeaders(),
         new IdleFollowers(),

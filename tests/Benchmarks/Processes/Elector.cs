@@ -50,6 +50,15 @@ internal sealed record Elector(string Store, string Name, string Kind, string Co
     public static async Task<Elector> OnEtcdAsync(Servers servers) =>
         new(Names.Etcd, Names.Own, "election", (await servers.EtcdAsync()).ConnectionString);
 
+    public static async Task<(Elector Own, Elector GetLock)> OnMariaDbAsync(Servers servers)
+    {
+        var own = new Elector(Names.MariaDb, Names.Own, "election", (await servers.MariaDbAsync()).ConnectionString);
+        return (own, own with { Name = Names.GetLock, Kind = "get-lock" });
+    }
+
+    public static async Task<Elector> OnAzuriteAsync(Servers servers) =>
+        new(Names.Azurite, Names.Own, "election", (await servers.AzuriteAsync()).ConnectionString);
+
     /// <summary>Uses the file store. All nodes are on one machine, so they detect each other's process exit.</summary>
     public static Elector OnFiles(Servers servers) => new(Names.Files, Names.Own, "neighbour", servers.NewFolder());
 

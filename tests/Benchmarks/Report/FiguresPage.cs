@@ -28,6 +28,9 @@ internal static class FiguresPage
             "elections, because 1,000 would keep the API server busy."),
         (Names.BareLock, "`pg_advisory_lock` in one open Npgsql session. It is the only comparison for 2,000 " +
             "elections, because DistributedLock needs one connection per lock that it waits for."),
+        (Names.GetLock, "`GET_LOCK` in one open MySqlConnector session. It waits inside the server and has no " +
+            "fencing token. The server frees it when the connection closes, which a SIGKILL causes but a lost " +
+            "machine does not. The SQL store keeps no session, so it polls, and always waits for the lease."),
         (Names.Own, "A `Candidate` with a callback. A PostgreSQL session always warms up its own statements."),
         ("AspireElection job", "Runs in a host with `WarmUp` off, so that it is about as cold as the others. It is " +
             "due every second, whereas theirs run once, because a `Once` job backs off after three consecutive " +
@@ -46,7 +49,8 @@ internal static class FiguresPage
             # Benchmarks
 
             This page compares failover times and steady-state costs with other libraries on the same servers.
-            All figures are medians; `tests/Benchmarks/committed.json` has the number of rounds and the spread.
+            Figures are medians unless stated otherwise; `tests/Benchmarks/committed.json` has the number of rounds and
+            the spread.
 
             {table.Text}
             {string.Concat(gaps)}
@@ -57,7 +61,8 @@ internal static class FiguresPage
             ## Method
 
             - **Handover** is the time from a leader's resignation until the next leader starts. The other
-              libraries poll, except with a PostgreSQL lock; an {Names.Own} follower is notified.
+              libraries poll, except with a PostgreSQL lock; an {Names.Own} follower is notified, except on
+              MariaDB and Azurite, where it polls.
             - **Failover** is the time from a SIGKILL of the leader's process until the next leader starts.
               Followers behave as if that process ran on another machine, except in the row for the same machine
               and with the file store. PostgreSQL sees the connection close; if a whole machine is lost, it also
@@ -65,6 +70,9 @@ internal static class FiguresPage
               [costs and a weaker guarantee](how-it-works.md#failover-on-disconnect).
             - **Requests** are round trips to the server, including the client library's connection maintenance.
               Kubernetes requests are counted over HTTP/1.1.
+            - **Statements** are MariaDB's `Questions` counter over two lease durations, which includes what the
+              driver adds. Each election has an hourly job. The nodes are hosts in one process, each with a separate
+              store and connection pool.
             - **CPU time** excludes the server. It is the median of five lease durations, after at least 30 s.
             - **Wake-ups** are counted over all threads of the process.
             - **Memory** is the live heap after a garbage collection, minus that of a process with one election.
@@ -101,7 +109,7 @@ internal static class FiguresPage
 
             | command | effect |
             |---|---|
-            | `./run bench` | Measures everything, in about 20 minutes. |
+            | `./run bench` | Measures everything, in about 25 minutes. |
             | `./run bench --only PART` | Measures one part. |
             | `./run bench --quick` | Takes under two minutes, and fails if the library has become slower. |
             | `./run bench --commit-table` | Regenerates this page from the last full run. |

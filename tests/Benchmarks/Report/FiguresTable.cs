@@ -21,6 +21,10 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
         {TextTable.Of(
             ["measurement", .. s_otherStores.Select(s => $"{s}:")], s_otherStoreMeasurements.Select(OnOtherStores))}
 
+        The SQL store on MariaDB, and the Azure Blob store on Azurite, which is an emulator:
+
+        {TextTable.Of(["measurement", $"{Names.Own}:", "target:", $"{Names.GetLock}:"], Target.All.Select(WithTarget))}
+
         Reading `IsLeader` takes {Cell(rows.GetValueOrDefault(Names.IsLeader))} on every store.
         """;
 
@@ -61,16 +65,27 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
     private string[] OnOtherStores(string measurement) =>
         [measurement, .. s_otherStores.Select(store => Cell(Find(store, Names.Own, measurement)))];
 
+    private string[] WithTarget(Target target)
+    {
+        var (own, bare) =
+            (Find(target.Store, Names.Own, target.Measurement), Find(target.Store, Names.GetLock, target.Measurement));
+        return
+        [
+            target.Title,
+            own is null ? Cell(own) : Cell(target.GetValue(own), own.Unit),
+            own is not null && target.Limit is { } limit ? $"≤ {Cell(limit, own.Unit)}" : string.Empty,
+            bare is null ? string.Empty : Cell(target.GetValue(bare), bare.Unit),
+        ];
+    }
+
     private Row? Find(string store, string library, string measurement) =>
         rows.GetValueOrDefault(Names.Of(store, library, measurement));
 
     private static string[] PadRow(string[] cells) =>
         [.. cells, .. Enumerable.Repeat(string.Empty, s_headers.Length - cells.Length)];
 
-    private static string Cell(Row? row) => row switch
-    {
-        null => "not measured",
-        { Unit: "ms", Median: >= 1000 } => $"{Numbers.Text(row.Median / 1000)} s",
-        _ => $"{Numbers.Text(row.Median)} {row.Unit}".TrimEnd(),
-    };
+    private static string Cell(Row? row) => row is null ? "not measured" : Cell(row.Median, row.Unit);
+
+    private static string Cell(double value, string unit) =>
+        unit == "ms" && value >= 1000 ? $"{Numbers.Text(value / 1000)} s" : $"{Numbers.Text(value)} {unit}".TrimEnd();
 }

@@ -39,6 +39,7 @@ internal static class MachineFacts
             typeof(BackgroundJobServer),
             typeof(Hangfire.PostgreSql.PostgreSqlStorage),
             typeof(IKubernetes),
+            typeof(MySqlConnector.MySqlConnection),
         }
         let name = peer.Assembly.GetName()
         let version = peer.Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()

@@ -10,6 +10,7 @@ internal static class Names
     public const string Lock = "DistributedLock";
     public const string MonitoredLock = "DistributedLock + HandleLostToken";
     public const string BareLock = "bare advisory lock";
+    public const string GetLock = "bare GET_LOCK";
     public const string RedLock = "RedLock.net";
     public const string LeaderElector = "KubernetesClient";
     public const string Quartz = "Quartz";
@@ -25,6 +26,8 @@ internal static class Names
     public const string Etcd = "etcd";
     public const string Quorum = "quorum";
     public const string Files = "files";
+    public const string MariaDb = "MariaDB";
+    public const string Azurite = "Azurite";
 
     public const string Resigned = "handover";
     public const string Killed = "failover";
@@ -32,6 +35,11 @@ internal static class Names
     public const string KilledOnSameMachine = "failover on the same machine";
     public const string KilledWithManyElections = "failover of 2,000 elections";
     public const string Requests = "idle follower's requests per minute";
+    public const string StatementsOfOne = "statements per second, 3 nodes";
+    public const string StatementsOfMany = "statements per second, 3 nodes with 100 elections";
+    public const string StatementsPerNodeOfTen = "statements per second per node, 10 nodes";
+    public const string StatementsPerNodeOfHundred = "statements per second per node, 100 nodes";
+    public const string StatementsGrowth = "statements per node, ratio of 100 nodes to 10";
     public const string IsLeader = "reading IsLeader";
 
     /// <summary>

@@ -25,6 +25,9 @@ internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposab
     /// <summary>Whether each benchmark round uses a new election.</summary>
     public bool UsesNewElectionPerRound { get; init; }
 
+    /// <summary>The library to compare with, or null for the default. See <see cref="Figure"/>.</summary>
+    public Elector? Baseline { get; init; }
+
     public bool HasGivenUp => _failed >= MaxFailures;
 
     /// <summary>The error message of the most recent failed benchmark round.</summary>
@@ -37,9 +40,9 @@ internal sealed class Pair(Elector elector, string measurement) : IAsyncDisposab
     public Figure Figure => new(_elector.FigureName(measurement), "ms", _milliseconds)
     {
         Failed = _failed,
-        Peer = _elector.Name == Names.Own && measurement == Names.Resigned
+        Peer = Baseline?.FigureName(measurement) ?? (_elector.Name == Names.Own && measurement == Names.Resigned
             ? Names.Of(Names.Postgres, Names.Lock, measurement)
-            : null,
+            : null),
     };
 
     /// <summary>Ensures that one process leads and the other waits.</summary>
