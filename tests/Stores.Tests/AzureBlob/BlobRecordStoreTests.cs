@@ -9,6 +9,7 @@ using Azure.Core.Diagnostics;
 using Azure.Core.Pipeline;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Specialized;
+using Azure.Storage.Sas;
 
 namespace AspireElection.Stores.Tests.AzureBlob;
 
