@@ -20,11 +20,12 @@ internal sealed class BlobRecordStore(BlobContainerClient container, TimeProvide
     private static readonly TimeSpan SignInTimeout = TimeSpan.FromMinutes(1);
 
     private readonly HttpPipeline _pipeline = PipelineAccess.Get(container.GetParentBlobServiceClient());
+    private readonly string _address = BlobErrors.GetAddress(container.Uri);
     private readonly BlobErrors _errors = new(container.Uri);
 
     public async ValueTask<StoredRecord?> ReadAsync(string key, CancellationToken cancellationToken)
     {
-        using var message = CreateMessage(RequestMethod.Get, key);
+        using var message = CreateMessage(RequestMethod.Get, $"/{key}");
         var response = await SendAsync(message, cancellationToken);
         return response.Status == 404
             ? null
@@ -37,7 +38,7 @@ internal sealed class BlobRecordStore(BlobContainerClient container, TimeProvide
         var (version, code) = await PutAsync(key, value, expectedVersion, cancellationToken);
         if (code != "ContainerNotFound" || expectedVersion is not null)
             return version;
-        using var create = CreateMessage(RequestMethod.Put, blob: null);
+        using var create = CreateMessage(RequestMethod.Put, path: string.Empty);
         create.Request.Uri.AppendQuery("restype", "container");
         await SendAsync(create, cancellationToken);
         return (await PutAsync(key, value, expectedVersion, cancellationToken)).Version;
@@ -66,14 +67,14 @@ internal sealed class BlobRecordStore(BlobContainerClient container, TimeProvide
     {
         using var limit = new CancellationTokenSource(SignInTimeout, clock);
         // The blob does not exist, but reading it needs no permission that the election would not need anyway.
-        using var message = CreateMessage(RequestMethod.Get, "server-time");
+        using var message = CreateMessage(RequestMethod.Get, "/server-time");
         return (await SendAsync(message, limit.Token)).Headers.Date;
     }
 
     private async Task<(string? Version, string? ErrorCode)> PutAsync(
         string key, string value, string? expectedVersion, CancellationToken cancellationToken)
     {
-        using var message = CreateMessage(RequestMethod.Put, key);
+        using var message = CreateMessage(RequestMethod.Put, $"/{key}");
         message.Request.Headers.Add("x-ms-blob-type", "BlockBlob");
         message.Request.Headers.Add("Content-Type", "text/plain");
         message.Request.Headers.Add(expectedVersion is null ? "If-None-Match" : "If-Match", expectedVersion ?? "*");
@@ -82,14 +83,12 @@ internal sealed class BlobRecordStore(BlobContainerClient container, TimeProvide
         return (response.Status == 201 ? GetVersion(response) : null, GetErrorCode(response));
     }
 
-    private HttpMessage CreateMessage(RequestMethod method, string? blob)
+    private HttpMessage CreateMessage(RequestMethod method, string path)
     {
         var message = _pipeline.CreateMessage();
         message.ResponseClassifier = Classifier.Instance;
         message.Request.Method = method;
-        message.Request.Uri.Reset(container.Uri);
-        if (blob is not null)
-            message.Request.Uri.Path = $"{container.Uri.AbsolutePath.TrimEnd('/')}/{blob}";
+        message.Request.Uri.Reset(new Uri($"{_address}{path}{container.Uri.Query}"));
         message.Request.Headers.Add("x-ms-version", ApiVersion);
         return message;
     }
