@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Net.Sockets;
 using AspireElection.Stores;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
@@ -29,24 +30,32 @@ internal sealed class FenceTable
     private string? LimitIdleTime =>
         _idleTimeout == Timeout.InfiniteTimeSpan ? null : _dialect.LimitIdleTime(_idleTimeout);
 
+    /// <summary>Whether an exception is one of those with which drivers report a closed connection.</summary>
+    public static bool IsBrokenConnection(Exception exception) =>
+        exception is DbException or InvalidOperationException or IOException or SocketException;
+
     /// <summary>Fences a transaction that the application has begun and will end.</summary>
     /// <param name="transaction">The transaction, or null if the connection is enlisted in an ambient one.</param>
     /// <param name="term">The writer's term.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     public async Task FenceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
-        if (!await ExistsAsync(transaction, cancellationToken))
-        {
-            if (_dialect.CommitsOnCreate)
-                await CreateSeparatelyAsync(cancellationToken);
-            else
-                await CreateAsync(_connection, transaction, cancellationToken);
-        }
-
+        if (!_dialect.CommitsOnCreate && !await ExistsAsync(transaction, cancellationToken))
+            await CreateAsync(_connection, transaction, cancellationToken);
         // A limit that outlasts the transaction is not set, because nothing would reset it.
         if (_dialect.ResetIdleTime is null)
             await LimitIdleTimeAsync(transaction, cancellationToken);
-        await AdvanceAsync(transaction, term, cancellationToken);
+        try
+        {
+            await AdvanceAsync(transaction, term, cancellationToken);
+        }
+        catch (DbException exception)
+            when (_dialect.CommitsOnCreate && _dialect.Classify(exception) == SqlFailure.MissingTable)
+        {
+            // Looking the table up first would start a snapshot on MySQL, in which a newer table cannot be used.
+            await CreateSeparatelyAsync(cancellationToken);
+            await AdvanceAsync(transaction, term, cancellationToken);
+        }
     }
 
     /// <summary>Creates the table before a transaction begins.</summary>
@@ -70,7 +79,7 @@ internal sealed class FenceTable
             if (LimitIdleTime is not null && _dialect.ResetIdleTime is { } reset)
                 await ExecuteAsync(null, reset, [], CancellationToken.None);
         }
-        catch (Exception exception) when (exception is DbException or InvalidOperationException)
+        catch (Exception exception) when (IsBrokenConnection(exception))
         {
             // The connection is broken, so the setting has ended with its session.
         }
