@@ -17,11 +17,14 @@ namespace AspireElection.Benchmarks.Parts;
 /// </remarks>
 internal sealed class SqlStatements : IPart
 {
+    /// <summary>The counter of all statements, including those with which the driver resets a connection.</summary>
+    private const string Total = "Questions";
+
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(1);
 
     public string Name => "sql-statements";
 
-    public TimeSpan Estimate(Run run) => 4 * (Elector.LeaseDuration * 1.5 + GetWindow(run));
+    public TimeSpan Estimate(Run run) => 4 * (Elector.LeaseDuration * 1.7 + GetWindow(run));
 
     public async Task MeasureAsync(Run run)
     {
@@ -56,13 +59,17 @@ internal sealed class SqlStatements : IPart
             // Wait longer than one lease duration, so that every node has sent its first heartbeat and run its job.
             await Task.Delay(Elector.LeaseDuration * 1.2, run.Stop);
             var terms = ListTerms(hosts, names);
-            var (before, startedAt) = (await ReadCountAsync(counter), Stopwatch.GetTimestamp());
+            var (before, startedAt) = (await ReadCountersAsync(counter), Stopwatch.GetTimestamp());
             await Task.Delay(GetWindow(run), run.Stop);
-            // The query for the count is itself counted.
-            var rate = (await ReadCountAsync(counter) - before - 1) / Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+            var after = await ReadCountersAsync(counter);
+            var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
+            var kinds = after.Where(c => c.Key != Total && c.Value > before[c.Key])
+                .Select(c => $"{c.Key} {Numbers.Text((c.Value - before[c.Key]) / seconds)}");
+            Progress.WriteLine($"{nodes} nodes, {elections} elections, per second: {string.Join(", ", kinds)}");
             if (terms.Contains(null) || !terms.SequenceEqual(ListTerms(hosts, names)))
                 run.ReportFailure($"{nodes} nodes with {elections} elections were not at rest: a leader changed");
-            return rate;
+            // The query for the counters is itself counted.
+            return (after[Total] - before[Total] - 1) / seconds;
         }
         finally
         {
@@ -99,13 +106,16 @@ internal sealed class SqlStatements : IPart
     private static List<long?> ListTerms(IHost[] hosts, string[] elections) =>
         [.. hosts.SelectMany(host => elections.Select(election => host.GetElection(election).Leader?.Term))];
 
-    /// <summary>Reads the number of statements from all clients, including those that the driver adds.</summary>
-    private static async Task<long> ReadCountAsync(MySqlConnection connection)
+    /// <summary>Reads the number of statements from all clients, in total and by kind.</summary>
+    private static async Task<Dictionary<string, long>> ReadCountersAsync(MySqlConnection connection)
     {
         await using var command = new MySqlCommand(
-            "SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'QUESTIONS'",
-            connection);
-        return Convert.ToInt64(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture);
+            $"SHOW GLOBAL STATUS WHERE variable_name = '{Total}' OR variable_name LIKE 'Com\\_%'", connection);
+        await using var rows = await command.ExecuteReaderAsync();
+        var counters = new Dictionary<string, long>();
+        while (await rows.ReadAsync())
+            counters[rows.GetString(0)] = long.Parse(rows.GetString(1), CultureInfo.InvariantCulture);
+        return counters;
     }
 
     private static async Task StopAsync(IHost host)
