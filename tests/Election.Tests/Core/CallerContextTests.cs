@@ -4,7 +4,7 @@ using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
 using AspireElection.Testing;
 using AspireElection.Tests.Hosting;
-using static AspireElection.Tests.Core.BlockedThread;
+using static AspireElection.Conformance.BlockedThread;
 
 namespace AspireElection.Tests.Core;
 

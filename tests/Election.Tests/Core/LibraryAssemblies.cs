@@ -3,9 +3,10 @@ using AspireElection.Hosting;
 
 namespace AspireElection.Tests.Core;
 
-/// <summary>The assemblies that a reference to Election.csproj brings in.</summary>
+/// <summary>The assemblies of the packages.</summary>
 internal static class LibraryAssemblies
 {
+    /// <summary>The assemblies that a reference to Election.csproj brings in.</summary>
     public static IReadOnlyList<Assembly> All { get; } =
     [
         .. new[]
@@ -19,5 +20,12 @@ internal static class LibraryAssemblies
             typeof(QuorumElectionExtensions),
         }
             .Select(t => t.Assembly),
+    ];
+
+    /// <summary>The packages that the metapackage does not include, except for the one for an AppHost.</summary>
+    public static IReadOnlyList<Assembly> Separate { get; } =
+    [
+        .. new[] { "AspNetCore", "EntityFrameworkCore", "AzureBlob", "Conformance" }
+            .Select(name => Assembly.Load($"AspireElection.{name}")),
     ];
 }

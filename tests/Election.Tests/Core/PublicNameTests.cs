@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
-using AspireElection.Hosting;
 
 namespace AspireElection.Tests.Core;
 
@@ -11,7 +10,20 @@ namespace AspireElection.Tests.Core;
 /// </summary>
 public sealed class PublicNameTests
 {
-    private static readonly string[] s_clients = ["StackExchange.Redis", "Npgsql", "dotnet-etcd", "KubernetesClient"];
+    private static readonly string[] s_clients =
+    [
+        "StackExchange.Redis",
+        "Npgsql",
+        "dotnet-etcd",
+        "KubernetesClient",
+        "MySqlConnector",
+        "Microsoft.Data.SqlClient",
+        "Microsoft.Data.Sqlite",
+        "Microsoft.EntityFrameworkCore",
+        "Microsoft.EntityFrameworkCore.Relational",
+        "Azure.Storage.Blobs",
+        "xunit.v3.core",
+    ];
 
     /// <summary>The implicit usings of the console, worker and web SDKs.</summary>
     private static readonly string[] s_implicitUsings =
@@ -53,7 +65,7 @@ public sealed class PublicNameTests
         Assert.Subset(foreign.Select(type => type.Assembly).ToHashSet(), s_clients.ToHashSet());
         Assert.Subset(foreign.Select(type => type.Namespace).ToHashSet(), s_implicitUsings.ToHashSet());
 
-        var collisions = LibraryAssemblies.All.Append(typeof(WebElectionExtensions).Assembly)
+        var collisions = LibraryAssemblies.All.Concat(LibraryAssemblies.Separate)
             .SelectMany(assembly => assembly.GetExportedTypes())
             .Where(IsVisible)
             .Join(

@@ -8,7 +8,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace AspireElection.Tests.Library;
 
 /// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs two of them.</summary>
-public sealed partial class ReadmeTests
+public sealed class ReadmeTests
 {
     // The implicit usings of the Web SDK.
     private const string ImplicitUsings = """
@@ -74,7 +74,8 @@ public sealed partial class ReadmeTests
     public Task The_documented_example_without_a_host_becomes_leader_and_resigns() =>
         RunAsync(
             "docs/getting-started.md",
-            Programs("docs/getting-started.md").FindIndex(p => p.Contains("new Candidate(", StringComparison.Ordinal)),
+            Programs("docs/getting-started.md")
+                .FindIndex(files => files[0].Contains("new Candidate(", StringComparison.Ordinal)),
             async running =>
             {
                 Assert.Equal(0, await running.WaitForExitAsync());
@@ -111,14 +112,19 @@ public sealed partial class ReadmeTests
         }
     }
 
-    private static List<string> Programs(string page) =>
-        [.. Block().Matches(File.ReadAllText(Path.Combine(SourceFolder.Root, page))).Select(m => m.Groups[1].Value)];
+    /// <summary>Returns the source files of each program on a page. Its named files form one program.</summary>
+    private static List<string[]> Programs(string page)
+    {
+        var blocks = CodeBlocks.Read(page, "csharp").ToLookup(block => CodeBlocks.FileName(block) is not null);
+        string[][] programs = [.. blocks[false].Select(block => new[] { block }), [.. blocks[true]]];
+        return [.. programs.Where(files => files.Length > 0)];
+    }
 
-    private static List<string> Compile(string name, string program, Stream output)
+    private static List<string> Compile(string name, string[] files, Stream output)
     {
         var compilation = CSharpCompilation.Create(
             name,
-            [CSharpSyntaxTree.ParseText(ImplicitUsings), CSharpSyntaxTree.ParseText(program)],
+            files.Prepend(ImplicitUsings).Select(file => CSharpSyntaxTree.ParseText(file)),
             s_references.Value,
             new CSharpCompilationOptions(
                 OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
@@ -130,7 +136,4 @@ public sealed partial class ReadmeTests
                 .Select(d => d.ToString()),
         ];
     }
-
-    [GeneratedRegex(@"^```csharp\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex Block();
 }

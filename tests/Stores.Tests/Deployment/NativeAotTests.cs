@@ -31,6 +31,13 @@ public sealed class NativeAotTests(PackageFeed feed) : IClassFixture<PackageFeed
         await FailOverAsync("file", folder.Path);
     }
 
+    [Fact]
+    public async Task A_native_worker_fails_over_on_SQLite()
+    {
+        using var folder = new LockFolder();
+        await FailOverAsync("sqlite", $"Data Source={folder.Path}/elections.db");
+    }
+
     [Theory]
     [InlineData("redis")]
     [InlineData("postgres")]

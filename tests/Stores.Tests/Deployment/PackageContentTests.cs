@@ -7,10 +7,22 @@ namespace AspireElection.Stores.Tests.Deployment;
 [Collection(SdkCommands.Name)]
 public sealed class PackageContentTests(PackageFeed feed)
 {
+    private static readonly string[] s_drivers =
+    [
+        "Microsoft.Data.SqlClient",
+        "Microsoft.EntityFrameworkCore.Sqlite",
+        "MySqlConnector",
+        "Npgsql.EntityFrameworkCore.PostgreSQL",
+    ];
+
+    /// <summary>The projects whose packages the metapackage includes.</summary>
+    internal static IReadOnlyList<string> Included { get; } =
+        ["Core", "Redis", "Postgres", "Sql", "Etcd", "Kubernetes", "Quorum"];
+
     internal static IReadOnlyList<string> Ids { get; } =
     [
         "AspireElection",
-        .. new[] { "Core", "Redis", "Postgres", "Etcd", "Kubernetes", "Quorum", "AspNetCore", "Aspire" }
+        .. Included.Concat(["EntityFrameworkCore", "AzureBlob", "Conformance", "AspNetCore", "Aspire"])
             .Select(name => $"AspireElection.{name}"),
     ];
 
@@ -18,6 +30,15 @@ public sealed class PackageContentTests(PackageFeed feed)
     public async Task Packing_the_solution_creates_exactly_the_library_packages() => Assert.Equal(
         Ids.Select(id => $"{id}.{PackageFeed.Version}.nupkg").Order(StringComparer.Ordinal),
         (await feed.ListAsync()).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
+
+    [Fact]
+    public async Task The_metapackage_depends_on_exactly_the_included_packages() => Assert.Equal(
+        Included.Select(name => $"AspireElection.{name}").Order(StringComparer.Ordinal),
+        await DependenciesAsync("AspireElection"));
+
+    [Fact]
+    public async Task The_SQL_package_depends_on_no_driver() =>
+        Assert.Equal(["AspireElection.Core"], await DependenciesAsync("AspireElection.Sql"));
 
     [Fact]
     public async Task Each_package_has_a_short_readme_with_its_name_an_example_and_no_link() =>
@@ -32,25 +53,29 @@ public sealed class PackageContentTests(PackageFeed feed)
             Assert.InRange(readme.Split('\n').Length, 1, 50);
         });
 
-    /// <summary>The Aspire package's example is omitted, because it needs an AppHost and a second project.</summary>
+    /// <summary>
+    /// The Aspire package's example is omitted, because it needs an AppHost and a second project. The conformance
+    /// package's example is run by <see cref="CustomStoreTests"/>.
+    /// </summary>
     [Fact]
     public async Task The_example_in_each_readme_compiles()
     {
+        var ids = Ids.Except(["AspireElection.Aspire", "AspireElection.Conformance"]).ToList();
         var folder = await feed.CreateProjectAsync(
             "Readmes",
             "Microsoft.NET.Sdk.Web",
-            ["AspireElection", "AspireElection.AspNetCore"],
+            [.. ids, .. s_drivers.Select(PackageFeed.Current)],
             """
             return;
 
             internal abstract class QueueReader : BackgroundService;
 
-            internal abstract class ShopContext
+            internal abstract class ShopContext : Microsoft.EntityFrameworkCore.DbContext
             {
                 public abstract Task DeleteExpiredAsync(CancellationToken cancellationToken);
             }
             """);
-        foreach (var package in (await feed.ListAsync()).Where(p => Metadata(p, "id") != "AspireElection.Aspire"))
+        foreach (var package in (await feed.ListAsync()).Where(p => ids.Contains(Metadata(p, "id"))))
         {
             var name = Metadata(package, "id").Replace('.', '_');
             var example = Read(package, "README.md").Split("```csharp\n")[1].Split("```")[0].Split("\n\n", 2);
@@ -74,6 +99,11 @@ public sealed class PackageContentTests(PackageFeed feed)
         Assert.All(tags, list => Assert.StartsWith("leader-election ", list, StringComparison.Ordinal));
         Assert.Distinct(tags);
     }
+
+    private async Task<IEnumerable<string>> DependenciesAsync(string id) =>
+        XDocument.Parse(Read((await feed.ListAsync()).Single(package => Metadata(package, "id") == id), ".nuspec"))
+            .Descendants().Where(element => element.Name.LocalName == "dependency")
+            .Select(dependency => dependency.Attribute("id")!.Value).Order(StringComparer.Ordinal);
 
     private static string Metadata(string package, string name) =>
         XDocument.Parse(Read(package, ".nuspec")).Descendants().Single(e => e.Name.LocalName == name).Value;

@@ -1,3 +1,5 @@
+using System.Xml.Linq;
+using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Deployment;
@@ -24,6 +26,13 @@ public sealed class PackageFeed : IDisposable
 
     private string Packages => $"{_folder.Path}/packages";
 
+    /// <summary>Returns <c>ID/version</c> for the version of a third-party package that the tests use.</summary>
+    public static string Current(string id) =>
+        XDocument.Load(Path.Combine(SourceFolder.Root, "Directory.Packages.props")).Descendants("PackageVersion")
+            .Where(package => (string?)package.Attribute("Include") == id)
+            .Select(package => $"{id}/{(string?)package.Attribute("Version")}")
+            .Single();
+
     /// <summary>Returns the paths of the <c>.nupkg</c> files.</summary>
     public async Task<string[]> ListAsync()
     {
@@ -39,22 +48,16 @@ public sealed class PackageFeed : IDisposable
     /// <returns>The folder of the project.</returns>
     public async Task<string> CreateProjectAsync(string name, string sdk, IEnumerable<string> packages, string program)
     {
-        await _packing.Value;
-        var folder = Directory.CreateDirectory($"{_folder.Path}/{name}").FullName;
+        var folder = await CreateFolderAsync(name);
         var references = packages
             .Select(p => p.Split('/'))
             .Select(p => $"""<PackageReference Include="{p[0]}" Version="{p.ElementAtOrDefault(1) ?? Version}" />""");
-        // A separate packages folder keeps the test versions out of the user's global one.
         await File.WriteAllTextAsync($"{folder}/{name}.csproj", $"""
             <Project Sdk="{sdk}">
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
-                <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
-                <RestoreAdditionalProjectSources>{Packages}</RestoreAdditionalProjectSources>
-                <RestorePackagesPath>{_folder.Path}/installed</RestorePackagesPath>
-                <RestoreFallbackFolders>{GlobalPackages}</RestoreFallbackFolders>
               </PropertyGroup>
               <ItemGroup>
                 {string.Join("\n    ", references)}
@@ -62,6 +65,25 @@ public sealed class PackageFeed : IDisposable
             </Project>
             """);
         await File.WriteAllTextAsync($"{folder}/Program.cs", program);
+        return folder;
+    }
+
+    /// <summary>Creates a folder in which a project restores from this feed and treats warnings as errors.</summary>
+    public async Task<string> CreateFolderAsync(string name)
+    {
+        await _packing.Value;
+        var folder = Directory.CreateDirectory($"{_folder.Path}/{name}").FullName;
+        // A separate packages folder keeps the test versions out of the user's global one.
+        await File.WriteAllTextAsync($"{folder}/Directory.Build.props", $"""
+            <Project>
+              <PropertyGroup>
+                <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
+                <RestoreAdditionalProjectSources>{Packages}</RestoreAdditionalProjectSources>
+                <RestorePackagesPath>{_folder.Path}/installed</RestorePackagesPath>
+                <RestoreFallbackFolders>{GlobalPackages}</RestoreFallbackFolders>
+              </PropertyGroup>
+            </Project>
+            """);
         return folder;
     }
 

@@ -14,7 +14,7 @@ internal static class PackagedWorker
     public static async Task<string> CreateAsync(PackageFeed feed, string name) => await feed.CreateProjectAsync(
         name,
         "Microsoft.NET.Sdk.Worker",
-        ["AspireElection", MinimumHosting],
+        ["AspireElection", MinimumHosting, PackageFeed.Current("Microsoft.Data.Sqlite")],
         await File.ReadAllTextAsync(
             Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Deployment", "PackagedWorker.cs.txt")));
 

@@ -32,8 +32,6 @@ public sealed class WorkerPackageTests
         await host.StopAsync();
         """;
 
-    private static readonly string[] s_projects = ["Core", "Redis", "Postgres", "Etcd", "Kubernetes", "Quorum"];
-
     [Fact]
     public async Task A_console_application_with_the_metapackage_runs_without_AspNetCore()
     {
@@ -77,7 +75,7 @@ public sealed class WorkerPackageTests
 
     private static async Task PackAsync(string folder, string version)
     {
-        var projects = s_projects.Select(name => $"{name}/{name}.csproj").Append("Election.csproj")
+        var projects = PackageContentTests.Included.Select(name => $"{name}/{name}.csproj").Append("Election.csproj")
             .Select(project => $"<Project Path='{Path.Combine(SourceFolder.Root, "Election", project)}' />");
         await File.WriteAllTextAsync($"{folder}/Library.slnx", $"<Solution>{string.Concat(projects)}</Solution>");
         await Command.SucceedAsync(

@@ -14,6 +14,9 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     /// <summary>A peer immediately releases a term that it won but could not grant to its candidate.</summary>
     protected override bool ReclaimsOrphans => false;
 
+    /// <summary>Observers are notified of a release a full voting round before the next grant.</summary>
+    protected override bool ReportsReleaseInGrant => false;
+
     /// <summary>
     /// A quorum leader waits briefly for its peers to report their candidates, and then chooses a successor among those
     /// it knows.

@@ -49,7 +49,7 @@ public abstract partial class StoreConformance<TStore>
 /// <summary>
 /// Valid names (<c>A-Z a-z 0-9 . _ -</c>) that could cause problems in a path, a key or an identifier.
 /// </summary>
-public static class EdgeCaseNames
+internal static class EdgeCaseNames
 {
     public static TheoryData<string> All => new(
         ".", "..", "-", "_", "...", "a.b-c_D", "0", "--help", "CON", "nul.txt", new string('n', 128),

@@ -3,16 +3,18 @@ using AspireElection.Timing;
 namespace AspireElection.Conformance;
 
 /// <summary>
-/// The contract that every store must satisfy. A subclass connects to the store and declares its capabilities. Each
-/// test runs in a separate election.
+/// The tests that every <see cref="IElectionStore"/> must pass. A subclass connects to the store and declares its
+/// capabilities. For an <see cref="Stores.Records.IRecordStore"/>, use <see cref="RecordStoreConformance"/> instead.
 /// </summary>
-/// <typeparam name="TStore">
-/// The store under test. A convention test fails for any store that has no subclass.
-/// </typeparam>
+/// <remarks>The tests leave their data behind, so run them on a disposable server or database.</remarks>
+/// <typeparam name="TStore">The store under test.</typeparam>
 public abstract partial class StoreConformance<TStore> : StoreTestBase
     where TStore : IElectionStore
 {
-    /// <summary>Creates a new client of the same backing store. Each client simulates a separate process.</summary>
+    /// <summary>
+    /// Creates a new client of the same backing store. Each client simulates a separate process, and is disposed at the
+    /// end of the test.
+    /// </summary>
     protected abstract Task<TStore> CreateStoreAsync();
 
     /// <summary>
@@ -21,26 +23,37 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     protected abstract Task<int> CountWaitingAsync(string election);
 
     /// <summary>
-    /// Erases all data and client state, like a restart without persistence. Null if the store cannot lose its data.
+    /// Erases all data and client state, like a restart without persistence. The default is null, which skips the tests
+    /// of data loss.
     /// </summary>
     protected virtual Func<Task>? Wipe => null;
 
-    /// <summary>Whether a released lease goes to the waiter with the highest priority.</summary>
+    /// <summary>Whether a released lease goes to the waiter with the highest priority. The default is true.</summary>
     protected virtual bool OrdersByPriority => true;
 
     /// <summary>
-    /// Whether a renewal can use a longer lease duration than the original grant. The library never requests this.
+    /// Whether a renewal can use a longer lease duration than the original grant. The library never requests this. The
+    /// default is true.
     /// </summary>
     protected virtual bool SupportsLongerRenewal => true;
 
-    /// <summary>Whether waiters with equal priority are ordered by ascending node id rather than by arrival.</summary>
+    /// <summary>
+    /// Whether waiters with equal priority are ordered by ascending node id rather than by arrival. The default is
+    /// true.
+    /// </summary>
     protected virtual bool BreaksTiesByNodeId => true;
 
     /// <summary>
     /// Whether an incarnation that missed the response to its acquire request can reacquire the lease with a new
-    /// fencing token.
+    /// fencing token. The default is true.
     /// </summary>
     protected virtual bool ReclaimsOrphans => true;
+
+    /// <summary>
+    /// Whether the store sets <see cref="Grant.PreviousTermReleased"/>. A store need not if it always notifies
+    /// observers of a release before it grants the next term. The default is true.
+    /// </summary>
+    protected virtual bool ReportsReleaseInGrant => true;
 
     /// <summary>
     /// Maps a term that a test made up to a term that can write to the ledger. Most ledgers accept any term that is not
@@ -50,48 +63,50 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     protected virtual ValueTask<Term> GetWritableTermAsync(IElectionStore store, Term syntheticTerm) =>
         ValueTask.FromResult(syntheticTerm);
 
-    /// <summary>The lease duration for tests that wait for a lease to expire.</summary>
+    /// <summary>The lease duration for tests that wait for a lease to expire. The default is 1 second.</summary>
     protected virtual TimeSpan ShortLease => TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a released lease is reserved for the next candidate.</summary>
+    /// <summary>How long a released lease is reserved for the next candidate. The default is 200 ms.</summary>
     protected virtual TimeSpan ReservationDuration => TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How much earlier than its nominal expiry a lease may expire on the store's clock.</summary>
+    /// <summary>
+    /// How much earlier than its nominal expiry a lease may expire on the store's clock. The default is 2 ms.
+    /// </summary>
     protected virtual TimeSpan ClockTolerance => TimeSpan.FromMilliseconds(2);
 
     /// <summary>Creates a store client that is disposed at the end of the test.</summary>
-    protected async Task<IElectionStore> OpenStoreAsync() =>
+    private protected async Task<IElectionStore> OpenStoreAsync() =>
         DisposeAfterTest(await CreateStoreAsync().WaitAsync(WaitTimeout));
 
-    protected async Task<(IElectionStore, IElectionStore)> OpenTwoStoresAsync() =>
+    private protected async Task<(IElectionStore, IElectionStore)> OpenTwoStoresAsync() =>
         (await OpenStoreAsync(), await OpenStoreAsync());
 
-    protected async Task<RenewAnswer> Renew(IElectionStore store, Term term, TimeSpan? leaseDuration = null) =>
+    private protected async Task<RenewAnswer> Renew(IElectionStore store, Term term, TimeSpan? leaseDuration = null) =>
         await store.RenewAsync(term, leaseDuration ?? LongLease, TestCancellation).AsTask().WaitAsync(WaitTimeout);
 
-    protected async Task Release(IElectionStore store, Term term) =>
+    private protected async Task Release(IElectionStore store, Term term) =>
         await store.ReleaseAsync(term, TestCancellation).AsTask().WaitAsync(WaitTimeout);
 
-    protected Task UntilWaiting(int count, string? election = null) =>
+    private protected Task UntilWaiting(int count, string? election = null) =>
         Until(
             async () => await CountWaitingAsync(election ?? Election) == count,
             $"{count} candidates are in the wait queue");
 
-    protected long Ticks(TimeSpan duration) => duration.ToTicksOf(Clock);
+    private protected long Ticks(TimeSpan duration) => duration.ToTicksOf(Clock);
 
     /// <summary>
     /// Asserts that <paramref name="actual"/> is not earlier than <paramref name="timestamp"/>, allowing for rounding
     /// by the store's clock.
     /// </summary>
-    protected void AssertNotBefore(long timestamp, long actual) =>
+    private protected void AssertNotBefore(long timestamp, long actual) =>
         Assert.True(actual >= timestamp - Ticks(ClockTolerance),
             $"{TimeSpan.FromSeconds((double)(timestamp - actual) / Clock.TimestampFrequency).TotalMilliseconds} ms " +
             "too early");
 
     /// <summary>
     /// Runs a scenario whose outcome is undefined if the process stalls, because a lease or a reservation then expires
-    /// legitimately. A stalled run is reported as skipped. Only <c>./test all</c> repeats it, and fails if no run is
-    /// free of stalls.
+    /// legitimately. A stalled run is reported as skipped. If timing bounds are enforced, it is repeated instead,
+    /// and fails if no run is free of stalls.
     /// </summary>
     /// <param name="scenario">Takes an election name. Returns false if it measured a stall.</param>
     /// <param name="stall">Describes the process stall in the skip or failure message.</param>

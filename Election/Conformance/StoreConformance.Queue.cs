@@ -17,9 +17,8 @@ public abstract partial class StoreConformance<TStore>
         await Release(one, leader.Term);
         var grant = await waiting.WaitAsync(WaitTimeout);
         Assert.InRange(grant.AnchoredAt, released, Clock.GetTimestamp());
-        // The quorum store reports a release only to observers, which it notifies a full voting round before the grant.
-        // In other stores the grant can arrive first, so it must say whether the previous term was released.
-        Assert.Equal(two.Kind == "quorum" ? null : true, grant.PreviousTermReleased);
+        // The grant can arrive before an observer is notified, so it must say whether the previous term was released.
+        Assert.Equal(ReportsReleaseInGrant ? true : null, grant.PreviousTermReleased);
     }
 
     [Fact]

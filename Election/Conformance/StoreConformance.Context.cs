@@ -1,4 +1,4 @@
-using static AspireElection.Tests.Core.BlockedThread;
+using static AspireElection.Conformance.BlockedThread;
 
 namespace AspireElection.Conformance;
 

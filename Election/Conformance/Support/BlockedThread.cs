@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Conformance;
 
 /// <summary>Simulates a blocked UI thread: callbacks posted to this synchronization context never run.</summary>
 internal sealed class BlockedThread : SynchronizationContext

@@ -3,25 +3,26 @@ using AspireElection.Timing;
 namespace AspireElection.Conformance;
 
 /// <summary>
-/// Base class for store tests. Provides a separate election for each test, helpers that create candidacies and acquire
-/// leases, and cleanup at the end of the test.
+/// The base class of the conformance suites. It provides a separate election for each test, and cleanup at the end of
+/// the test. Derive from <see cref="RecordStoreConformance"/> or <see cref="StoreConformance{TStore}"/>.
 /// </summary>
+/// <param name="election">The name of the election, or null for a random one.</param>
 public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
 {
     /// <summary>
     /// The timeout for operations that do not wait for a lease to expire. It allows for a busy machine.
     /// </summary>
-    protected static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
+    private protected static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
     /// The lease duration for tests in which no lease may expire. It is much longer than <see cref="WaitTimeout"/>.
     /// </summary>
-    protected static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
+    private protected static readonly TimeSpan LongLease = TimeSpan.FromSeconds(60);
 
     private readonly List<IAsyncDisposable> _disposables = [];
     private readonly CancellationTokenSource _testCancellation = new();
 
-    protected static TimeProvider Clock => BootClock.Instance;
+    private protected static TimeProvider Clock => BootClock.Instance;
 
     /// <summary>The name of this test's election.</summary>
     protected string Election { get; } = election ?? $"fact-{Guid.NewGuid():N}";
@@ -32,8 +33,12 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
     /// <summary>The retry period of each candidacy, or null for one fifth of its lease duration.</summary>
     protected virtual TimeSpan? RetryPeriod => null;
 
+    /// <summary>Runs before each test. The default does nothing.</summary>
     public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
+    /// <summary>
+    /// Runs after each test, and disposes its stores. An override must call it before closing their connections.
+    /// </summary>
     public virtual async ValueTask DisposeAsync()
     {
         await _testCancellation.CancelAsync();
@@ -50,7 +55,7 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
         return disposable;
     }
 
-    protected Candidacy CreateCandidacy(
+    private protected Candidacy CreateCandidacy(
         string node,
         TimeSpan? leaseDuration = null,
         int priority = 0,
@@ -71,11 +76,11 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
     /// <summary>
     /// Starts to acquire the lease, without a timeout. The campaign is canceled at the end of the test.
     /// </summary>
-    protected Task<Grant> Campaign(IElectionStore store, Candidacy candidacy) =>
+    private protected Task<Grant> Campaign(IElectionStore store, Candidacy candidacy) =>
         store.AcquireAsync(candidacy, TestCancellation).AsTask();
 
     /// <summary>Acquires a lease that is free or about to expire, and fails on timeout.</summary>
-    protected Task<Grant> Acquire(IElectionStore store, Candidacy candidacy) =>
+    private protected Task<Grant> Acquire(IElectionStore store, Candidacy candidacy) =>
         Campaign(store, candidacy)
             .WaitAsync(candidacy.LeaseDuration < WaitTimeout ? WaitTimeout + candidacy.LeaseDuration * 2 : WaitTimeout);
 
@@ -83,7 +88,7 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
     /// Acquires the lease like a real candidate: retries with a new candidacy while the store is unavailable. Only
     /// errors whose message contains <paramref name="expectedError"/> are retried.
     /// </summary>
-    protected async Task<Grant> AcquireWhenAvailable(
+    private protected async Task<Grant> AcquireWhenAvailable(
         IElectionStore store, Func<Candidacy> createCandidacy, string expectedError = "")
     {
         Grant? grant = null;
@@ -106,7 +111,7 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
     }
 
     /// <summary>Renews a term. Returns null if the store is unavailable.</summary>
-    protected async Task<RenewAnswer?> TryRenewAsync(IElectionStore store, Term term)
+    private protected async Task<RenewAnswer?> TryRenewAsync(IElectionStore store, Term term)
     {
         try
         {
@@ -118,8 +123,9 @@ public abstract class StoreTestBase(string? election = null) : IAsyncLifetime
         }
     }
 
-    protected static Task Until(Func<Task<bool>> condition, string description) =>
+    private protected static Task Until(Func<Task<bool>> condition, string description) =>
         Wait.UntilAsync(condition, description);
 
-    protected static Task Until(Func<bool> condition, string description) => Wait.UntilAsync(condition, description);
+    private protected static Task Until(Func<bool> condition, string description) =>
+        Wait.UntilAsync(condition, description);
 }

@@ -122,7 +122,7 @@ public abstract partial class StoreConformance<TStore>
         IElectionStore[] stores = [await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync()];
         var holders = 0;
         var last = 0L;
-        await Task.WhenAll(Enumerable.Range(0, 6).Select(async n =>
+        var competing = Task.WhenAll(Enumerable.Range(0, 6).Select(async n =>
         {
             var store = stores[n % stores.Length];
             for (var cycle = 0; cycle < 10; cycle++)
@@ -136,6 +136,15 @@ public abstract partial class StoreConformance<TStore>
                 Interlocked.Decrement(ref holders);
                 await Release(store, grant.Term);
             }
-        })).WaitAsync(WaitTimeout * 2);
+        }));
+
+        // Each handover has a separate timeout, because 60 of them take long on a store that polls slowly.
+        while (!competing.IsCompleted)
+        {
+            var seen = Volatile.Read(ref last);
+            await Until(() => competing.IsCompleted || Volatile.Read(ref last) != seen, "the next term starts");
+        }
+
+        await competing;
     }
 }

@@ -1,0 +1,78 @@
+using System.Xml.Linq;
+using AspireElection.Conformance;
+using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Library;
+using AspireElection.Tests.Mutants;
+
+namespace AspireElection.Stores.Tests.Deployment;
+
+/// <summary>Follows the page on custom stores outside the repository, as the author of an adapter would.</summary>
+[Collection(SdkCommands.Name)]
+public sealed class CustomStoreTests(PackageFeed feed)
+{
+    private const string Page = "docs/custom-stores.md";
+    private const string Adapter = "RedisRecordStore.cs";
+    private const string Tests = "RedisRecordStoreTests.cs";
+
+    [Fact]
+    public void The_example_adapter_has_fewer_than_100_lines() =>
+        Assert.InRange(Source(Adapter).Count(character => character == '\n'), 1, 99);
+
+    [Fact]
+    public void The_readme_of_the_conformance_package_shows_the_test_class_of_the_page() =>
+        Assert.Equal([Source(Tests)], CodeBlocks.Read("Election/Conformance/README.md", "csharp"));
+
+    [Fact]
+    public Task The_example_adapter_passes_the_packaged_suite() => RunSuiteAsync("Adapter", ReadProject());
+
+    [Fact]
+    [FullTier]
+    public Task The_example_adapter_passes_the_packaged_suite_on_the_minimum_xUnit_version()
+    {
+        var minimum = XDocument.Load(Path.Combine(SourceFolder.Root, "Election", "Package", "MinimumVersions.props"))
+            .Descendants().Single(reference => (string?)reference.Attribute("Update") == "xunit.v3.assert");
+        var project = ReadProject();
+        var xunit = Reference(project, "xunit.v3.mtp-off");
+        xunit.SetAttributeValue("Include", "xunit.v3");
+        xunit.SetAttributeValue("Version", (string?)minimum.Attribute("VersionOverride"));
+        Reference(project, "xunit.runner.visualstudio").SetAttributeValue("Version", "3.1.5");
+        return RunSuiteAsync("AdapterOnMinimum", project);
+    }
+
+    private static string Source(string file) =>
+        CodeBlocks.Read(Page, "csharp").Single(block => CodeBlocks.FileName(block) == file);
+
+    private static XElement ReadProject() => XElement.Parse(CodeBlocks.Read(Page, "xml").Single());
+
+    private static XElement Reference(XElement project, string id) =>
+        project.Descendants("PackageReference").Single(reference => (string?)reference.Attribute("Include") == id);
+
+    private async Task RunSuiteAsync(string name, XElement project)
+    {
+        await using var redis = new RedisServer();
+        await redis.StartAsync();
+        var folder = await feed.CreateFolderAsync(name);
+        Reference(project, "AspireElection.Conformance").SetAttributeValue("Version", PackageFeed.Version);
+        project.Save($"{folder}/{name}.csproj");
+        foreach (var file in (string[])[Adapter, Tests])
+            await File.WriteAllTextAsync($"{folder}/{file}", Source(file));
+
+        await Command.SucceedAsync(
+            "dotnet",
+            ["test", folder, "--logger", $"trx;LogFileName={folder}/results.trx"],
+            ("TEST_REDIS", redis.ConnectionString),
+            ("TIMING_BOUNDS", null));
+
+        var results = XDocument.Load($"{folder}/results.trx").Descendants()
+            .Where(element => element.Name.LocalName == "UnitTestResult")
+            .Where(result => (string?)result.Attribute("outcome") == "Passed" ||
+                result.Value.Contains("Inconclusive on a busy machine", StringComparison.Ordinal))
+            .Select(result => result.Attribute("testName")!.Value.Split('(')[0].Split('.')[^1]);
+        var expected = typeof(RecordStoreConformance).GetMethods()
+            .Where(method => method.IsDefined(typeof(FactAttribute), inherit: false))
+            .Select(method => method.Name)
+            .ToList();
+        Assert.NotEmpty(expected);
+        Assert.Empty(expected.Except(results));
+    }
+}
