@@ -92,7 +92,7 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
             async () => await CountWaitingAsync(election ?? Election) == count,
             $"{count} candidates are in the wait queue");
 
-    private protected long Ticks(TimeSpan duration) => duration.ToTicksOf(Clock);
+    private protected static long Ticks(TimeSpan duration) => duration.ToTicksOf(Clock);
 
     /// <summary>
     /// Asserts that <paramref name="actual"/> is not earlier than <paramref name="timestamp"/>, allowing for rounding
