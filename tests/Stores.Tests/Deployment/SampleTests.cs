@@ -58,6 +58,19 @@ public sealed class SampleTests
     }
 
     [Fact]
+    public async Task The_EF_Core_sample_creates_its_database_and_writes_a_report()
+    {
+        using var folder = new LockFolder();
+        await using var process = new WorkerProcess(
+            new ProcessStartInfo("dotnet", [Command.AssemblyPath("EfCoreApp")]) { WorkingDirectory = folder.Path }, []);
+        await UntilAsync(
+            process,
+            "the sample writes a report",
+            () => Task.FromResult(process.Output.Any(l => l.EndsWith("Wrote report 1", StringComparison.Ordinal))));
+        await StopAsync(process);
+    }
+
+    [Fact]
     public async Task The_console_sample_runs_its_work_and_exits_on_SIGINT()
     {
         using var folder = new LockFolder();

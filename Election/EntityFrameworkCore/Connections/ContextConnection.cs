@@ -1,0 +1,80 @@
+using System.Data;
+using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace AspireElection.Stores.EntityFrameworkCore;
+
+/// <summary>The connection of a dedicated context, which lives from opening the connection to closing it.</summary>
+/// <remarks>
+/// EF Core opens the connection, so the application's data source, credentials and connection interceptors apply.
+/// Commands go directly to the driver, so EF Core neither logs nor retries them.
+/// </remarks>
+/// <param name="createContext">Creates a context whose connection no other context uses.</param>
+/// <param name="address">The database that the context had when the host started.</param>
+internal sealed class ContextConnection(Func<ContextScope> createContext, DatabaseAddress address) : DbConnection
+{
+    private ContextScope? _scope;
+    private DbConnection? _inner;
+
+    [AllowNull]
+    public override string ConnectionString
+    {
+        get => address.ConnectionString;
+        set => throw new NotSupportedException();
+    }
+
+    public override string Database => address.Database;
+
+    public override string DataSource => address.DataSource;
+
+    public override string ServerVersion => Inner.ServerVersion;
+
+    public override ConnectionState State => _inner?.State ?? ConnectionState.Closed;
+
+    private DbConnection Inner => _inner ?? throw new InvalidOperationException("The connection is closed.");
+
+    public override void ChangeDatabase(string databaseName) => throw new NotSupportedException();
+
+    public override void Open() => throw new NotSupportedException();
+
+    public override async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        await CloseAsync();
+        _scope = createContext();
+        var connection = _scope.Context.GetService<IRelationalConnection>();
+        address.ThrowIfDifferent(connection.DbConnection);
+        // The election reports an outage once, whereas EF Core would log an error for each attempt.
+        await connection.OpenAsync(cancellationToken, errorsExpected: true);
+        _inner = connection.DbConnection;
+    }
+
+    public override void Close() => TakeScope()?.Dispose();
+
+    public override Task CloseAsync() => TakeScope()?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+
+    public override async ValueTask DisposeAsync()
+    {
+        await CloseAsync();
+        await base.DisposeAsync();
+    }
+
+    protected override DbTransaction BeginDbTransaction(IsolationLevel isolationLevel) =>
+        Inner.BeginTransaction(isolationLevel);
+
+    protected override DbCommand CreateDbCommand() => Inner.CreateCommand();
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+            Close();
+        base.Dispose(disposing);
+    }
+
+    private ContextScope? TakeScope()
+    {
+        _inner = null;
+        return Interlocked.Exchange(ref _scope, null);
+    }
+}

@@ -1,0 +1,62 @@
+using System.Data.Common;
+using AspireElection.Stores.Sql;
+
+namespace AspireElection.Stores.EntityFrameworkCore;
+
+/// <summary>
+/// Locates the election's file next to an application's SQLite database. SQLite has one writer per file, so in the same
+/// file a long migration would block the renewal of its own lease.
+/// </summary>
+internal static class SqliteSibling
+{
+    private const string Suffix = "-election";
+    private const string UriScheme = "file:";
+
+    /// <summary>Returns a function that creates connections to the file, or null if the database has no file.</summary>
+    public static Func<DbConnection>? Locate(DbConnection application)
+    {
+        var factory = DbProviderFactories.GetFactory(application) ?? throw new UnusableConnectionException(
+            $"The connection is a {application.GetType().Name}, which has no provider factory; call UseSql instead.");
+        var settings = factory.CreateConnectionStringBuilder() ?? [];
+        settings.ConnectionString = application.ConnectionString;
+        var mode = Read(settings, "Mode");
+        if (mode == "Memory" || NameSibling(Read(settings, "Data Source")) is not { } sibling)
+            return null;
+        settings["Data Source"] = sibling;
+        // A shared cache reports locks instead of waiting for them.
+        settings.Remove("Cache");
+        // This mode guards the application's file against accidental creation, but the election's must be created.
+        if (mode == "ReadWrite")
+            settings.Remove("Mode");
+        var connectionString = settings.ConnectionString;
+        return () =>
+        {
+            var connection = factory.CreateConnection()!;
+            connection.ConnectionString = connectionString;
+            return connection;
+        };
+    }
+
+    private static string Read(DbConnectionStringBuilder settings, string key) =>
+        settings.TryGetValue(key, out var value) ? $"{value}" : string.Empty;
+
+    private static string? NameSibling(string source)
+    {
+        if (source is "" or ":memory:")
+            return null;
+        if (!source.StartsWith(UriScheme, StringComparison.OrdinalIgnoreCase))
+            return FollowLink(source) + Suffix;
+        var parts = source.Split('#')[0].Split('?', 2);
+        var query = parts is [_, var text] ? text.Split('&') : [];
+        if (parts[0][UriScheme.Length..] is "" or ":memory:" || query.Contains("mode=memory") ||
+            query.Contains("vfs=memdb"))
+            return null;
+        return $"{parts[0]}{Suffix}?{string.Join('&', query.Except(["cache=shared", "mode=rw"]))}".TrimEnd('?');
+    }
+
+    /// <summary>Replicas that reach one database through different links must share one election.</summary>
+    private static string FollowLink(string path) =>
+        new FileInfo(path) is { LinkTarget: not null } link
+            ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName
+            : path;
+}

@@ -1,0 +1,20 @@
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Telemetry;
+
+/// <summary>The log messages of the EF Core integration.</summary>
+internal static partial class ContextLog
+{
+    [LoggerMessage(
+        50,
+        LogLevel.Warning,
+        "Election '{Election}': the database of {Context} is in memory, so this host is the only candidate")]
+    public static partial void ElectingInProcess(ILogger logger, string election, string context);
+
+    [LoggerMessage(
+        51,
+        LogLevel.Warning,
+        "Election '{Election}': removed the lock that an interrupted migration of {Context} left in " +
+        "__EFMigrationsLock")]
+    public static partial void MigrationLockRemoved(ILogger logger, string election, string context);
+}

@@ -1,0 +1,99 @@
+using System.Data.Common;
+using AspireElection.Hosting;
+using AspireElection.Stores.InProcess;
+using AspireElection.Stores.Sql;
+using AspireElection.Telemetry;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace AspireElection.Stores.EntityFrameworkCore;
+
+/// <summary>Chooses the store of an election from the provider and the connection of a context.</summary>
+internal sealed class ContextStore<TContext>(IServiceProvider services, string election, SqlStoreOptions options)
+    where TContext : DbContext
+{
+    private static string ContextName => typeof(TContext).Name;
+
+    /// <exception cref="OptionsValidationException">The options or the context's database are unusable.</exception>
+    public IElectionStore Create()
+    {
+        StoreOptionsErrors.ThrowIfAny<SqlStoreOptions>(election, options.Validate());
+        try
+        {
+            using var scope = CreateContext();
+            return Providers.IsInMemory(scope.Context.Database) ? CreateInProcess() : Create(GetConnection(scope));
+        }
+        catch (UnusableConnectionException unusable)
+        {
+            throw new OptionsValidationException(
+                election, typeof(SqlStoreOptions), [$"Election '{election}' on {ContextName}: {unusable.Message}"]);
+        }
+    }
+
+    private static DbConnection GetConnection(ContextScope scope)
+    {
+        var database = scope.Context.Database;
+        if (!database.IsRelational())
+        {
+            throw new UnusableConnectionException(
+                $"The provider {database.ProviderName} is not relational; choose another store for the election.");
+        }
+
+        try
+        {
+            return database.GetDbConnection();
+        }
+        catch (Exception exception)
+            when (exception is ArgumentException or FormatException or OverflowException or KeyNotFoundException)
+        {
+            // The driver's message quotes the offending text, which may be part of a password.
+            throw new UnusableConnectionException(
+                $"The driver rejected the context's connection string ({exception.GetType().Name}). Check that it " +
+                "has the form keyword=value;… and that the keywords are this driver's.");
+        }
+    }
+
+    /// <summary>Clones a template, because the application may open or dispose its connection at any time.</summary>
+    private static Func<DbConnection> CloneShared(DbConnection shared)
+    {
+        var template = (shared as ICloneable)?.Clone() as ICloneable ?? throw new UnusableConnectionException(
+            $"All contexts share one {shared.GetType().Name}, which cannot be cloned; give the context a connection " +
+            "string, or call UseSql instead.");
+        return () => (DbConnection)template.Clone();
+    }
+
+    private IElectionStore Create(DbConnection connection)
+    {
+        var dialect = Dialect.Of(connection, options.Dialect, nameof(SqlStoreOptions));
+        // A missing setting must not look like an in-memory database, in which every replica would lead.
+        if (string.IsNullOrWhiteSpace(connection.ConnectionString))
+            throw new UnusableConnectionException("The connection string is empty; check the configuration.");
+        options.Dialect = dialect.Kind;
+        var stores = services.GetRequiredService<SharedSqlStores>();
+        if (dialect.Kind == SqlDialect.Sqlite)
+        {
+            return SqliteSibling.Locate(connection) is { } sibling
+                ? stores.Get(election, sibling, options, database: null)
+                : CreateInProcess();
+        }
+
+        var address = new DatabaseAddress(connection);
+        using var another = CreateContext();
+        return stores.Get(
+            election,
+            GetConnection(another) == connection
+                ? CloneShared(connection)
+                : () => new ContextConnection(CreateContext, address),
+            options,
+            new ContextDatabase<TContext>(CreateContext, dialect, address.Database));
+    }
+
+    private InProcessStore CreateInProcess()
+    {
+        ContextLog.ElectingInProcess(CandidateFactory.CreateLogger(services), election, ContextName);
+        return new InProcessStore();
+    }
+
+    private ContextScope CreateContext() => ContextScope.Create<TContext>(services, election);
+}

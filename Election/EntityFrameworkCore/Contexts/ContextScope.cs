@@ -1,0 +1,59 @@
+using AspireElection.Timing;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Stores.EntityFrameworkCore;
+
+/// <summary>One of the application's contexts in a separate scope, however the context is registered.</summary>
+internal sealed class ContextScope : IDisposable, IAsyncDisposable
+{
+    private readonly AsyncServiceScope _scope;
+    private DbContext? _resolved;
+    private DbContext? _created;
+
+    private ContextScope(AsyncServiceScope scope) => _scope = scope;
+
+    public DbContext Context => _resolved ?? _created!;
+
+    /// <exception cref="InvalidOperationException">Neither the context nor a factory for it is registered.</exception>
+    public static ContextScope Create<TContext>(IServiceProvider services, string election)
+        where TContext : DbContext
+    {
+        var result = new ContextScope(services.CreateAsyncScope());
+        try
+        {
+            var scoped = result._scope.ServiceProvider;
+            result._resolved = scoped.GetService<TContext>();
+            if (result._resolved is null)
+            {
+                result._created = scoped.GetService<IDbContextFactory<TContext>>()?.CreateDbContext()
+                    ?? throw new InvalidOperationException(
+                        $"Election '{election}': the host has no {typeof(TContext).Name}; register it with " +
+                        "AddDbContext, AddDbContextPool or AddDbContextFactory.");
+            }
+
+            return result;
+        }
+        catch
+        {
+            result.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Blocks, because a scope refuses synchronous disposal if a service is only asynchronous.</summary>
+    public void Dispose()
+    {
+        using var detached = CallerContext.Leave();
+        DisposeAsync().AsTask().GetAwaiter().GetResult();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await using (_scope)
+        {
+            if (_created is not null)
+                await _created.DisposeAsync();
+        }
+    }
+}

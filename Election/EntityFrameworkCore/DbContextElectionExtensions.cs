@@ -1,0 +1,68 @@
+using AspireElection.Migrations;
+using AspireElection.Stores.EntityFrameworkCore;
+using AspireElection.Stores.Sql;
+using AspireElection.Timing;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
+
+namespace AspireElection.Hosting;
+
+/// <summary>Extension methods that elect on the database of an EF Core context, and apply its migrations.</summary>
+public static class DbContextElectionExtensions
+{
+    /// <summary>
+    /// Uses the database of a context as the store: SQL Server, MySQL, MariaDB, SQLite or PostgreSQL. The context's
+    /// model is not changed. If the election has migrations, a missing database is created.
+    /// </summary>
+    /// <typeparam name="TContext">
+    /// The context. The host must provide it or an <see cref="IDbContextFactory{TContext}"/>.
+    /// </typeparam>
+    /// <param name="election">The election builder.</param>
+    /// <param name="configure">Sets the SQL store options. It is called immediately.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <remarks>
+    /// On SQLite the election uses a second file, whose name ends with <c>-election</c>. With an in-memory database,
+    /// the host is the only candidate. The host fails to start with an <see cref="InvalidOperationException"/> if the
+    /// context is not registered, and with an <see cref="OptionsValidationException"/> if the options, the provider or
+    /// the connection string are unusable.
+    /// </remarks>
+    /// <exception cref="ArgumentNullException"><paramref name="election"/> is null.</exception>
+    public static ElectionBuilder UseDbContext<TContext>(
+        this ElectionBuilder election, Action<SqlStoreOptions>? configure = null)
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(election);
+        var options = new SqlStoreOptions();
+        configure?.Invoke(options);
+        election.Services.TryAddSingleton<SharedSqlStores>();
+        return election.UseStore(services => new ContextStore<TContext>(services, election.Election, options).Create());
+    }
+
+    /// <summary>
+    /// Adds a step to the <c>migrations</c> job that applies the pending migrations of a context, whichever store the
+    /// election uses. Steps run in the order in which they were added, on one node at a time, and before the
+    /// application's other leader work.
+    /// </summary>
+    /// <typeparam name="TContext">
+    /// The context. The host must provide it or an <see cref="IDbContextFactory{TContext}"/>.
+    /// </typeparam>
+    /// <param name="election">The election builder.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <remarks>
+    /// A node migrates when it calls <see cref="Candidate.WaitForJobAsync"/>, or otherwise when it first becomes the
+    /// leader. If the context is not registered or has no migrations, the host fails to start with an
+    /// <see cref="InvalidOperationException"/>. With EF Core's in-memory provider, the step does nothing.
+    /// </remarks>
+    /// <exception cref="ArgumentNullException"><paramref name="election"/> is null.</exception>
+    public static ElectionBuilder AddMigrations<TContext>(this ElectionBuilder election)
+        where TContext : DbContext
+    {
+        ArgumentNullException.ThrowIfNull(election);
+        return election.AddMigrationStep(services => new ContextMigrationStep(
+            election.Election,
+            () => ContextScope.Create<TContext>(services, election.Election),
+            BootClock.Instance,
+            CandidateFactory.CreateLogger(services)));
+    }
+}

@@ -1,0 +1,70 @@
+using System.Transactions;
+using AspireElection.Stores.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace AspireElection.Fencing;
+
+/// <summary>Fences the transaction that a context already has: its own, an enlisted one or an ambient one.</summary>
+internal static class ContextFence
+{
+    /// <summary>Returns false for the in-memory provider, which has no transactions and no other process.</summary>
+    /// <exception cref="InvalidOperationException">The provider is another one that is not relational.</exception>
+    public static bool IsRequired(DatabaseFacade database) =>
+        !Providers.IsInMemory(database) && (database.IsRelational() ? true : throw new InvalidOperationException(
+            $"The provider {database.ProviderName} is not relational, so its writes cannot be fenced."));
+
+    public static bool HasTransaction(DatabaseFacade database) =>
+        database.CurrentTransaction is not null || GetSystemTransaction(database) is not null;
+
+    /// <summary>A stale term rolls the transaction back, so that a caller cannot catch the error and commit.</summary>
+    public static async Task FenceAsync(
+        DatabaseFacade database, Term term, SqlFenceOptions options, CancellationToken cancellationToken)
+    {
+        var table = new FenceTable(database.GetDbConnection(), options);
+        if (database.CurrentTransaction is { } transaction)
+        {
+            try
+            {
+                await table.FenceAsync(transaction.GetDbTransaction(), term, cancellationToken);
+                return;
+            }
+            catch (StaleTermException)
+            {
+                await transaction.RollbackAsync(CancellationToken.None);
+                throw;
+            }
+        }
+
+        var system = GetSystemTransaction(database) ?? throw new InvalidOperationException(
+            "The context has no transaction to fence. Begin one first, or call BeginFencedTransactionAsync, " +
+            "ExecuteFencedAsync or SaveChangesFencedAsync.");
+        if (Providers.IsSqlite(database))
+        {
+            throw new InvalidOperationException(
+                "SQLite ignores a TransactionScope, so the fence would not cover the writes. Remove the scope, and " +
+                "call BeginFencedTransactionAsync or ExecuteFencedAsync.");
+        }
+
+        await database.OpenConnectionAsync(cancellationToken);
+        try
+        {
+            await table.FenceAsync(null, term, cancellationToken);
+        }
+        catch (StaleTermException stale)
+        {
+            system.Rollback(stale);
+            throw;
+        }
+        finally
+        {
+            await database.CloseConnectionAsync();
+        }
+    }
+
+    private static Transaction? GetSystemTransaction(DatabaseFacade database) =>
+        database.GetService<IRelationalConnection>() is ITransactionEnlistmentManager connection
+            ? connection.EnlistedTransaction ?? connection.CurrentAmbientTransaction
+            : null;
+}

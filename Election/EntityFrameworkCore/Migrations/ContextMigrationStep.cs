@@ -1,0 +1,85 @@
+using System.Security.Cryptography;
+using System.Text;
+using AspireElection.Jobs;
+using AspireElection.Stores.EntityFrameworkCore;
+using AspireElection.Stores.Sql;
+using AspireElection.Telemetry;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Migrations;
+
+/// <summary>Applies the pending migrations of a context.</summary>
+internal sealed class ContextMigrationStep : IMigrationStep
+{
+    private readonly string _election;
+    private readonly Func<ContextScope> _createContext;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _logger;
+    private readonly bool _hasSchema;
+    private readonly bool _hasSeeding;
+
+    /// <exception cref="InvalidOperationException">The context has no migrations.</exception>
+    public ContextMigrationStep(string election, Func<ContextScope> createContext, TimeProvider clock, ILogger logger)
+    {
+        (_election, _createContext, _clock, _logger) = (election, createContext, clock, logger);
+        using var scope = createContext();
+        var context = scope.Context;
+        _hasSchema = !Providers.IsInMemory(context.Database);
+        _hasSeeding = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()
+            is { Seeder: not null } or { AsyncSeeder: not null };
+        string[] migrations = context.Database.IsRelational() ? [.. context.Database.GetMigrations()] : [];
+        if (_hasSchema && migrations.Length == 0)
+        {
+            throw new InvalidOperationException(
+                $"Election '{election}': {context.GetType().Name} has no migrations. Add one with 'dotnet ef " +
+                "migrations add', set MigrationsAssembly if they are in another project, or remove AddMigrations.");
+        }
+
+        var identity = string.Join('\n', migrations.Prepend(context.GetType().ToString()));
+        Version = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 16);
+    }
+
+    public string Version { get; }
+
+    public string? VersionedName => null;
+
+    public string? SkipReason => null;
+
+    public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
+    {
+        if (!_hasSchema)
+            return true;
+        try
+        {
+            if (await IsolatedTask.Start(() => HasPendingAsync(cancellationToken)))
+                return false;
+            // EF Core seeds on each call of Migrate, also when no migration is pending.
+            return _hasSeeding ? null : true;
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The migration run will hit the same database error and record it.
+            return false;
+        }
+    }
+
+    public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
+    {
+        if (!_hasSchema)
+            return;
+        await using var scope = _createContext();
+        var database = scope.Context.Database;
+        if (Providers.IsSqlite(database) &&
+            await SqliteMigrationLock.RemoveAbandonedAsync(database, _clock, cancellationToken))
+            ContextLog.MigrationLockRemoved(_logger, _election, scope.Context.GetType().Name);
+        await database.MigrateAsync(cancellationToken);
+    }
+
+    private async Task<bool> HasPendingAsync(CancellationToken cancellationToken)
+    {
+        await using var scope = _createContext();
+        return (await scope.Context.Database.GetPendingMigrationsAsync(cancellationToken)).Any();
+    }
+}

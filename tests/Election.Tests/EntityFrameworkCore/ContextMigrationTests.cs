@@ -1,0 +1,83 @@
+using AspireElection.Hosting;
+using AspireElection.Workers;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Tests.EntityFrameworkCore;
+
+/// <summary><c>AddMigrations</c> without a function, on SQLite.</summary>
+public sealed class ContextMigrationTests : IDisposable
+{
+    private const string Migrating = "Acquiring an exclusive lock for migration";
+
+    private readonly LockFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_replica_migrates_only_if_the_database_has_pending_migrations()
+    {
+        Assert.Contains(Migrating, await MigrateAsync(), StringComparison.Ordinal);
+        Assert.DoesNotContain(Migrating, await MigrateAsync(), StringComparison.Ordinal);
+        File.Delete(Path.Combine(_folder.Path, "shop.db"));
+        Assert.Contains(Migrating, await MigrateAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Seeding_runs_on_each_start()
+    {
+        var seeded = 0;
+        for (var start = 0; start < 2; start++)
+            await MigrateAsync(options => options.UseAsyncSeeding((_, _, _) => Task.FromResult(++seeded)));
+        Assert.Equal(2, seeded);
+    }
+
+    [Fact]
+    public async Task Migrations_run_with_another_store_in_order_with_a_function_and_keep_WAL()
+    {
+        var orders = -1;
+        await using var host = new ShopHost(UseFile, election => election.UseInProcess()
+            .AddMigrations<ShopContext>()
+            .AddMigrations<ShopContext>(async (db, stopping) => orders = await db.Orders.CountAsync(stopping)));
+
+        await host.MigrateAsync();
+
+        Assert.Equal(0, orders);
+        Assert.Equal(
+            ["wal"], await host.WithContextAsync(db => db.Database.SqlQuery<string>($"PRAGMA journal_mode").ToListAsync()));
+    }
+
+    [Fact]
+    public async Task A_lock_row_that_a_killed_migrator_left_is_removed()
+    {
+        await using var host = new ShopHost(UseFile, election => election.AddMigrations<ShopContext>());
+        await host.WithContextAsync(db => db.Database.ExecuteSqlRawAsync("""
+            CREATE TABLE __EFMigrationsLock (Id INTEGER PRIMARY KEY, Timestamp TEXT NOT NULL);
+            INSERT INTO __EFMigrationsLock VALUES (1, '2026-01-01 00:00:00+00:00');
+            """));
+
+        await host.MigrateAsync();
+
+        Assert.Contains("removed the lock", host.Log, StringComparison.Ordinal);
+        Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
+    }
+
+    [Fact]
+    public async Task A_context_without_migrations_fails_the_start()
+    {
+        await using var host = new ShopHost(election => election.UseInProcess()
+            .AddMigrations<ContextWithoutMigrations>().Services.AddDbContext<ContextWithoutMigrations>(UseFile));
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(host.StartAsync);
+        Assert.Contains("ContextWithoutMigrations has no migrations", error.Message, StringComparison.Ordinal);
+    }
+
+    private void UseFile(DbContextOptionsBuilder options) => ShopHost.AllowManyProviders(options)
+        .UseSqlite($"Data Source={Path.Combine(_folder.Path, "shop.db")};Pooling=False");
+
+    private async Task<string> MigrateAsync(Action<DbContextOptionsBuilder>? configure = null)
+    {
+        await using var host = new ShopHost(UseFile + configure, election => election.AddMigrations<ShopContext>());
+        await host.MigrateAsync();
+        return host.Log;
+    }
+}

@@ -1,0 +1,80 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace AspireElection.Tests.EntityFrameworkCore;
+
+public enum FaultPoint
+{
+    None,
+    AfterStatement,
+    BeforeCommit,
+    AfterCommit,
+}
+
+/// <summary>Fails once at a point of a transaction, with an error that <see cref="Strategy"/> retries.</summary>
+internal sealed class TransientFaults : DbTransactionInterceptor, IDbCommandInterceptor
+{
+    public FaultPoint Next { get; set; }
+
+    /// <summary>Runs when the next attempt begins, before its transaction.</summary>
+    public Func<Task>? BeforeRetry { get; set; }
+
+    public int Transactions { get; private set; }
+
+    public override async ValueTask<InterceptionResult<DbTransaction>> TransactionStartingAsync(
+        DbConnection connection,
+        TransactionStartingEventData eventData,
+        InterceptionResult<DbTransaction> result,
+        CancellationToken cancellationToken = default)
+    {
+        if (++Transactions == 2 && BeforeRetry is not null)
+            await BeforeRetry();
+        return result;
+    }
+
+    public override ValueTask<InterceptionResult> TransactionCommittingAsync(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        InterceptionResult result,
+        CancellationToken cancellationToken = default)
+    {
+        FailAt(FaultPoint.BeforeCommit);
+        return new(result);
+    }
+
+    public override Task TransactionCommittedAsync(
+        DbTransaction transaction, TransactionEndEventData eventData, CancellationToken cancellationToken = default)
+    {
+        FailAt(FaultPoint.AfterCommit);
+        return Task.CompletedTask;
+    }
+
+    public async ValueTask<DbDataReader> ReaderExecutedAsync(
+        DbCommand command,
+        CommandExecutedEventData eventData,
+        DbDataReader result,
+        CancellationToken cancellationToken = default)
+    {
+        if (Next == FaultPoint.AfterStatement)
+            await result.DisposeAsync();
+        FailAt(FaultPoint.AfterStatement);
+        return result;
+    }
+
+    private void FailAt(FaultPoint point)
+    {
+        if (Next != point)
+            return;
+        Next = FaultPoint.None;
+        throw new TimeoutException("The connection was lost.");
+    }
+
+    /// <summary>Retries every error, so that a test notices one that should not have reached it.</summary>
+    public sealed class Strategy(ExecutionStrategyDependencies dependencies)
+        : ExecutionStrategy(dependencies, maxRetryCount: 2, TimeSpan.Zero)
+    {
+        protected override bool ShouldRetryOn(Exception exception) => true;
+    }
+}

@@ -1,0 +1,186 @@
+using System.Data;
+using System.Data.Common;
+using AspireElection.Hosting;
+using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace AspireElection.Stores.Tests.EntityFrameworkCore;
+
+/// <summary>Elections on the PostgreSQL database of a context. Each test starts without that database.</summary>
+public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixture<PostgresServer>
+{
+    private readonly string _database = $"shop_{Guid.NewGuid():N}";
+
+    private string ConnectionString => $"{postgres.ConnectionString};Database={_database}";
+
+    [Theory]
+    [InlineData("pool with retries")]
+    [InlineData("data source")]
+    [InlineData("registered data source")]
+    [InlineData("configured data source")]
+    [InlineData("named connection string")]
+    public async Task Three_replicas_create_the_database_migrate_once_and_elect_one_leader(string registration)
+    {
+        await using var source = NpgsqlDataSource.Create(ConnectionString);
+        await using ShopHost a = Create(), b = Create(), c = Create();
+        ShopHost[] hosts = [a, b, c];
+
+        await Task.WhenAll(hosts.Select(host => host.MigrateAsync()));
+        await Task.WhenAll(hosts.Select(host => host.StartAsync()));
+
+        await a.UntilAsync(() => hosts.All(host => host.Node.Leader is not null), "all know the leader");
+        await a.UntilAsync(() => hosts.Count(host => host.Node.IsLeader) == 1, "one leads");
+        Assert.Single(hosts, host => host.Log.Contains("Applying migration", StringComparison.Ordinal));
+        Assert.DoesNotContain("election_records", a.Log + b.Log + c.Log, StringComparison.Ordinal);
+
+        ShopHost Create() => new(election =>
+        {
+            var services = election.AddMigrations<ShopContext>().Services;
+            _ = registration switch
+            {
+                "pool with retries" => services.AddDbContextPool<ShopContext>(options =>
+                    options.UseNpgsql(ConnectionString, npgsql => npgsql.EnableRetryOnFailure())),
+                "data source" => services.AddDbContextFactory<ShopContext>(options => options.UseNpgsql(source)),
+                "registered data source" => services.AddSingleton(_ => NpgsqlDataSource.Create(ConnectionString))
+                    .AddDbContext<ShopContext>(options => options.UseNpgsql()),
+                "configured data source" => services.AddDbContext<ShopContext>(options => options.UseNpgsql(
+                    $"{ConnectionString};Password=",
+                    npgsql => npgsql.ConfigureDataSource(
+                        builder => builder.ConnectionStringBuilder.Password = postgres.Password))),
+                _ => services.AddDbContext<ShopContext>((provider, options) =>
+                {
+                    provider.GetRequiredService<Microsoft.Extensions.Configuration.IConfiguration>()["shop"] =
+                        ConnectionString;
+                    options.UseNpgsql("Name=shop");
+                }),
+            };
+        });
+    }
+
+    [Fact]
+    public async Task Without_migrations_a_missing_database_is_reported_until_the_application_creates_it()
+    {
+        await using var host = new ShopHost(database: options => options.UseNpgsql(ConnectionString));
+        await host.StartAsync();
+
+        await host.UntilAsync(() => host.Node.StoreError is not null, "the store reports an error");
+        Assert.Contains("does not exist; create the database", host.Node.StoreError, StringComparison.Ordinal);
+        Assert.DoesNotContain("An error occurred using the connection", host.Log, StringComparison.Ordinal);
+
+        Assert.True(await host.WithContextAsync(db => db.Database.EnsureCreatedAsync()));
+        await host.UntilLeaderAsync();
+        Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task EnsureCreated_fills_an_empty_database_only_before_the_host_starts(bool isBeforeStart)
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await using var host = new ShopHost(database: options => options.UseNpgsql(ConnectionString));
+        _ = host.Node;
+        if (!isBeforeStart)
+            await host.LeadAsync();
+        Assert.Equal(isBeforeStart, await host.WithContextAsync(db => db.Database.EnsureCreatedAsync()));
+    }
+
+    [Fact]
+    public async Task A_user_that_cannot_create_the_database_is_told_so_and_continues_when_it_exists()
+    {
+        await postgres.QueryAsync("CREATE ROLE limited LOGIN PASSWORD 'hunter2'");
+        await using var host = new ShopHost(
+            options => options.UseNpgsql($"{ConnectionString};Username=limited;Password=hunter2"),
+            election => election.AddMigrations<ShopContext>());
+        var migrated = host.MigrateAsync();
+
+        await host.UntilAsync(
+            () => host.Log.Contains("allow the user to create databases", StringComparison.Ordinal), "it is logged");
+        await postgres.QueryAsync($"CREATE DATABASE {_database} OWNER limited");
+
+        await migrated;
+        Assert.DoesNotContain("hunter2", host.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_connection_that_all_contexts_share_is_not_used()
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await using var shared = new NpgsqlConnection(ConnectionString);
+        await shared.OpenAsync();
+        await using var transaction = await shared.BeginTransactionAsync();
+
+        await using (var host = new ShopHost(database: options => options.UseNpgsql(shared)))
+            await host.LeadAsync();
+
+        Assert.Equal(ConnectionState.Open, shared.State);
+        await transaction.RollbackAsync();
+        Assert.Equal(true, await postgres.QueryAsync("SELECT count(*) > 0 FROM election_records", _database));
+    }
+
+    [Fact]
+    public async Task Connection_interceptors_apply_and_every_context_is_disposed()
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        var interceptor = new PasswordInterceptor(ConnectionString);
+        // A small pool makes the store open a connection for each statement.
+        var host = new ShopHost(database: options =>
+            options.UseNpgsql($"{ConnectionString};Password=;Maximum Pool Size=5").AddInterceptors(interceptor));
+
+        await using (host)
+        {
+            await host.LeadAsync();
+            await host.StopAsync();
+        }
+
+        await host.UntilAsync(() => interceptor.Undisposed == 0, "all connections are disposed");
+    }
+
+    [Fact]
+    public async Task An_election_does_not_follow_its_context_to_another_database()
+    {
+        var connectionString = ConnectionString;
+        await using var host = new ShopHost(database: options => options.UseNpgsql(connectionString));
+        _ = host.Node;
+        connectionString = postgres.ConnectionString;
+
+        await host.StartAsync();
+
+        await host.UntilAsync(() => host.Node.StoreError is not null, "the store reports an error");
+        Assert.Contains("an election needs one database", host.Node.StoreError, StringComparison.Ordinal);
+        Assert.False(host.Node.IsLeader);
+    }
+
+    private sealed class PasswordInterceptor(string connectionString) : DbConnectionInterceptor
+    {
+        private int _undisposed;
+
+        public int Undisposed => Volatile.Read(ref _undisposed);
+
+        public override DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
+        {
+            Interlocked.Increment(ref _undisposed);
+            return result;
+        }
+
+        public override ValueTask<InterceptionResult> ConnectionOpeningAsync(
+            DbConnection connection,
+            ConnectionEventData eventData,
+            InterceptionResult result,
+            CancellationToken cancellationToken = default)
+        {
+            connection.ConnectionString = connectionString;
+            return new(result);
+        }
+
+        public override Task ConnectionDisposedAsync(DbConnection connection, ConnectionEndEventData eventData)
+        {
+            Interlocked.Decrement(ref _undisposed);
+            return Task.CompletedTask;
+        }
+    }
+}
