@@ -1,11 +1,12 @@
 using System.IO.Compression;
+using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Checks what a feed shows of each package.</summary>
 [Collection(SdkCommands.Name)]
-public sealed class PackageContentTests(PackageFeed feed)
+public sealed partial class PackageContentTests(PackageFeed feed)
 {
     private static readonly string[] s_drivers =
     [
@@ -70,21 +71,24 @@ public sealed class PackageContentTests(PackageFeed feed)
 
             internal abstract class QueueReader : BackgroundService;
 
-            internal abstract class ShopContext : Microsoft.EntityFrameworkCore.DbContext
+            internal abstract class ShopContext
             {
                 public abstract Task DeleteExpiredAsync(CancellationToken cancellationToken);
             }
             """);
         foreach (var package in (await feed.ListAsync()).Where(p => ids.Contains(Metadata(p, "id"))))
         {
-            var name = Metadata(package, "id").Replace('.', '_');
+            var name = Metadata(package, "id").Replace('.', '_') + "_Example";
             var example = Read(package, "README.md").Split("```csharp\n")[1].Split("```")[0].Split("\n\n", 2);
+            var types = TypeDeclaration().Match(example[1]) is { Success: true } type ? type.Index : example[1].Length;
             await File.WriteAllTextAsync($"{folder}/{name}.cs", $$"""
                 {{example[0]}}
-                internal static class {{name}}_Readme
+                namespace {{name}};
+                internal static class Readme
                 {
-                    public static async Task RunAsync(string[] args) { {{example[1]}} }
+                    public static async Task RunAsync(string[] args) { {{example[1][..types]}} }
                 }
+                {{example[1][types..]}}
                 """);
         }
 
@@ -115,4 +119,7 @@ public sealed class PackageContentTests(PackageFeed feed)
             new StreamReader(archive.Entries.Single(e => e.FullName.EndsWith(suffix, StringComparison.Ordinal)).Open());
         return reader.ReadToEnd();
     }
+
+    [GeneratedRegex(@"^(\w+ )*class ", RegexOptions.Multiline)]
+    private static partial Regex TypeDeclaration();
 }

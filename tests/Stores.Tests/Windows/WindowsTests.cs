@@ -6,7 +6,7 @@ using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using AspireElection.Platforms;
 using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Library;
 
 namespace AspireElection.Stores.Tests.Windows;
 
@@ -47,11 +47,13 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
             nameof(SharedFileTests.Windows_accepts_the_memory_layout_of_the_file_rename_structure), results["Pass"]);
     }
 
-    [Fact]
-    public async Task The_readme_example_elects_one_leader_and_fails_over_when_it_is_killed()
+    [Theory]
+    [InlineData("FileShop", ".UseFile()")]
+    [InlineData("SqliteShop", ".UseSql(_ => new Microsoft.Data.Sqlite.SqliteConnection(\"Data Source=shop.db\"))")]
+    public async Task The_readme_example_elects_one_leader_and_fails_over_when_it_is_killed(string name, string store)
     {
         await wine.RequireAsync();
-        var program = await BuildReadmeProgramAsync();
+        var program = await BuildReadmeProgramAsync(name, store);
         using WindowsProcess first =
             wine.Start(program, []), second = wine.Start(program, []), third = wine.Start(program, []);
         WindowsProcess[] nodes = [first, second, third];
@@ -111,9 +113,6 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     [GeneratedRegex(@"fencing token is (\d+)")]
     private static partial Regex FencingToken();
 
-    [GeneratedRegex("```csharp\n(.*?)```", RegexOptions.Singleline)]
-    private static partial Regex CodeBlock();
-
     /// <summary>
     /// Starts the NightlyJob sample. It needs no response from its database to start, so a plain TCP listener can
     /// replace PostgreSQL.
@@ -128,12 +127,15 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     /// <summary>
     /// Builds the README example against the existing assemblies, so the checkout's build output stays untouched.
     /// </summary>
-    private async Task<string> BuildReadmeProgramAsync()
+    private async Task<string> BuildReadmeProgramAsync(string name, string store)
     {
-        var directory = Directory.CreateDirectory(Path.Combine(wine.Scratch, "readme")).FullName;
-        var readme = await File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "README.md"));
-        await File.WriteAllTextAsync(Path.Combine(directory, "Program.cs"), CodeBlock().Match(readme).Groups[1].Value);
-        await File.WriteAllTextAsync(Path.Combine(directory, "Shop.csproj"), $"""
+        var directory = Directory.CreateDirectory(Path.Combine(wine.Scratch, name)).FullName;
+        var source = CodeBlocks.Read("README.md", "csharp").First();
+        Assert.Contains(".UseFile()", source, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(
+            Path.Combine(directory, "Program.cs"), source.Replace(".UseFile()", store, StringComparison.Ordinal));
+        var driver = PackageFeed.Current("Microsoft.Data.Sqlite").Split('/');
+        await File.WriteAllTextAsync(Path.Combine(directory, $"{name}.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>
@@ -146,11 +148,13 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
               <ItemGroup>
                 <Reference Include="{AppContext.BaseDirectory}AspireElection.Core.dll" />
                 <Reference Include="{AppContext.BaseDirectory}Cronos.dll" />
+                <Reference Include="{AppContext.BaseDirectory}AspireElection.Sql.dll" />
+                <PackageReference Include="{driver[0]}" Version="{driver[1]}" />
               </ItemGroup>
             </Project>
             """);
         var output = Path.Combine(directory, "out");
         await Command.SucceedAsync("dotnet", ["build", directory, "--output", output, "--disable-build-servers"]);
-        return Path.Combine(output, "Shop.dll");
+        return Path.Combine(output, $"{name}.dll");
     }
 }
