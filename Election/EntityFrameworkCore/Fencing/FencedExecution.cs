@@ -97,7 +97,7 @@ internal sealed class FencedExecution<TResult>(
 
     private bool HasCommitted(CommitLog? log) =>
         _countBeforeCommit is { } count && (log!.HasCommitted(_id, count) ?? throw new InvalidOperationException(
-            $"Election '{term.Election}': the commit of a fenced transaction failed, and more than " +
+            $"Election '{term.Election}': the commit of a fenced transaction failed, and at least " +
             $"{CommitLog.Capacity} others have committed since, so its outcome is unknown and it was not retried. " +
             "Read the data before writing it again.",
             _failure));

@@ -1,4 +1,6 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Update;
 
 namespace AspireElection.Fencing;
 
@@ -28,13 +30,31 @@ internal sealed class SaveChangesWork(DbContext context) : IFencedWork<int>
         }
     }
 
-    /// <summary>An override or an interceptor that has added entities would add them again.</summary>
-    public bool TryPrepareRetry() => !_hasAccepted && context.ChangeTracker.Entries().Count() == _entities;
+    public bool TryPrepareRetry()
+    {
+        // An override or an interceptor that has added entities would add them again.
+        if (_hasAccepted || context.ChangeTracker.Entries().Count() != _entities)
+            return false;
+        ForgetGeneratedKeys();
+        return true;
+    }
 
     public void Accept()
     {
         if (!_isOverridden && !_hasAccepted)
             context.ChangeTracker.AcceptAllChanges();
+    }
+
+    /// <summary>
+    /// SQLite generates the same keys again after a rollback. EF Core would see no change in them, and would write the
+    /// temporary keys into the rows that refer to them.
+    /// </summary>
+    private void ForgetGeneratedKeys()
+    {
+        // Listing the entries discards their generated values.
+        var entries = context.GetService<IUpdateAdapterFactory>().Create().GetEntriesToSave();
+        foreach (var added in entries.Where(entry => entry.EntityState == EntityState.Added))
+            added.ToEntityEntry().DetectChanges();
     }
 
     private void OnSaved(object? sender, SavedChangesEventArgs saved) =>

@@ -198,7 +198,7 @@ public abstract class ContextFenceTests : IAsyncLifetime
     [Theory]
     [InlineData(FaultPoint.BeforeCommit, "2")]
     [InlineData(FaultPoint.AfterCommit, "1 2")]
-    public async Task A_retry_after_a_failover_is_stale_only_if_the_commit_was_not_applied(FaultPoint fault, string rows)
+    public async Task A_retry_after_a_failover_is_stale_only_if_the_commit_failed(FaultPoint fault, string rows)
     {
         await using var db = CreateContext(retries: true);
         db.Add(new Order { Quantity = 1 });

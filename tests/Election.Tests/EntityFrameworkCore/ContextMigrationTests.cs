@@ -44,7 +44,8 @@ public sealed class ContextMigrationTests : IDisposable
 
         Assert.Equal(0, orders);
         Assert.Equal(
-            ["wal"], await host.WithContextAsync(db => db.Database.SqlQuery<string>($"PRAGMA journal_mode").ToListAsync()));
+            ["wal"],
+            await host.WithContextAsync(db => db.Database.SqlQuery<string>($"PRAGMA journal_mode").ToListAsync()));
     }
 
     [Fact]

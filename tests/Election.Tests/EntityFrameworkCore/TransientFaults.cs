@@ -1,5 +1,5 @@
 using System.Data.Common;
-using Microsoft.EntityFrameworkCore;
+using AspireElection.Stores.Sql;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -18,7 +18,7 @@ internal sealed class TransientFaults : DbTransactionInterceptor, IDbCommandInte
 {
     public FaultPoint Next { get; set; }
 
-    /// <summary>Runs when the next attempt begins, before its transaction.</summary>
+    /// <summary>Runs before the transaction of the second attempt, and outside its strategy.</summary>
     public Func<Task>? BeforeRetry { get; set; }
 
     public int Transactions { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class TransientFaults : DbTransactionInterceptor, IDbCommandInte
         CancellationToken cancellationToken = default)
     {
         if (++Transactions == 2 && BeforeRetry is not null)
-            await BeforeRetry();
+            await IsolatedTask.Start(() => Task.WhenAny(BeforeRetry())).Unwrap();
         return result;
     }
 

@@ -75,7 +75,8 @@ public sealed class UseDbContextTests : IDisposable
         Assert.True(File.Exists($"{DatabaseFile}-election"));
         Assert.True(await second.WithContextAsync(db => db.Database.EnsureCreatedAsync()));
         await second.WithContextAsync(db => db.SaveChangesFencedAsync(term));
-        await Assert.ThrowsAsync<StaleTermException>(() => first.WithContextAsync(db => db.SaveChangesFencedAsync(old)));
+        await Assert.ThrowsAsync<StaleTermException>(
+            () => first.WithContextAsync(db => db.SaveChangesFencedAsync(old)));
     }
 
     [Fact]

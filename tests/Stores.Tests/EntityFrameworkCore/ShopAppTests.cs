@@ -38,7 +38,8 @@ public sealed class ShopAppTests
         await shop.UntilAsync($"SELECT count(*) > {orders} FROM orders");
         Assert.Equal(0, await shop.QueryAsync("SELECT count(*) FROM orders WHERE note = 'late'"));
         Assert.Equal(
-            0, await shop.QueryAsync("SELECT count(*) FROM orders a, orders b WHERE a.id < b.id AND a.token > b.token"));
+            0,
+            await shop.QueryAsync("SELECT count(*) FROM orders a, orders b WHERE a.id < b.id AND a.token > b.token"));
         if (provider != "MariaDb")
             Assert.Equal(2, await shop.QueryAsync(CountMigrations));
     }

@@ -49,7 +49,7 @@ internal sealed class ShopReplicas(string provider) : IAsyncDisposable
             .. variables,
         ]));
 
-    /// <summary>Waits until a process has printed the text, and returns that process and the rest of its line.</summary>
+    /// <summary>Waits until a process prints the text, and returns that process and the rest of its line.</summary>
     public async Task<(WorkerProcess Process, string Remainder)> UntilPrintedAsync(
         string text, WorkerProcess? only = null)
     {
