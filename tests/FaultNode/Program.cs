@@ -28,14 +28,18 @@ internal static class Program
             return exitCode;
         await using var output = Console.OpenStandardOutput();
         using var lines = new LineWriter(output);
-        var app = Workers.Program.Build(settings, lines, AddJobs);
+        var app = Workers.Program.Build(settings, lines, Extend);
         Starvation.Map(app);
         WritingJob.MapDrain(app);
         return await app.RunUntilShutdownAsync(settings);
     }
 
-    private static void AddJobs(ElectionBuilder election)
+    private static void Extend(ElectionBuilder election)
     {
+        if (Environment.GetEnvironmentVariable(Variables.SqlStore) is { } database)
+            election.UseSql(_ => SqlLocation.Parse(database).CreateConnection(), SqlLocation.Configure);
+        if (Environment.GetEnvironmentVariable(Variables.BlobStore) is { } account)
+            election.UseAzureBlob(options => options.ConnectionString = account);
         if (Environment.GetEnvironmentVariable(Variables.Migrations) is { } folder)
             election.Services.AddSingleton(SqlMigration.InFolder(folder));
         election.Services.AddSingleton(services => IRegister.Open(

@@ -15,8 +15,10 @@ namespace AspireElection.FaultNodes;
 internal sealed class WritingJob(WorkerSettings settings, IRegister register, LineWriter lines, TimeProvider clock)
     : ILeaderJob
 {
-    private static readonly TimeSpan WriteInterval =
-        TimeSpan.FromMilliseconds(Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1" ? 5 : 20);
+    private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(
+        int.TryParse(Environment.GetEnvironmentVariable(Variables.WriteInterval), out var interval) ? interval
+        : Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1" ? 5
+        : 20);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromMilliseconds(500);
 

@@ -9,42 +9,42 @@ internal static class ConnectionFaults
     [
         new(
             "leader's connection reset",
-            Fault.ServerStores,
+            Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             ResetAsync) { Weight = 3 },
         new(
             "leader cut off",
-            Fault.ServerStores,
+            Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             PartitionLeaderAsync),
         new(
             "all followers cut off",
-            Fault.ServerStores,
+            Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             PartitionFollowersAsync),
         new(
             "everyone cut off",
-            Fault.ServerStores,
+            Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.ServerRecovery(lease),
             PartitionAllAsync),
         new(
             "leader's connection half-open, the server forgot it",
-            Fault.ServerStores,
+            Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             NodeHalfOpenAsync),
         new(
             "leader's connection half-open, the leader forgot it",
-            Fault.ServerStores,
+            Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             ServerHalfOpenAsync),
         new(
             "server slower than the renew period",
-            Fault.ServerStores,
+            Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.ServerRecovery(lease),
             SlowAsync),
         new(
             "reply of an acquire lost",
-            Fault.ServerStores,
+            [.. Fault.ProxiedStores.Except(Fault.RecordStores)],
             (_, lease) => RecoveryBounds.LeaseExpiry(lease) + lease,
             AcquireReplyLostAsync) { KillsLeader = true },
     ];

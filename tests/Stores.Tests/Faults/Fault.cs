@@ -16,9 +16,22 @@ namespace AspireElection.Faults;
 internal sealed record Fault(
     string Name, IReadOnlyList<string> Stores, Func<string, TimeSpan, TimeSpan> Bound, Func<FaultInjection, Task> Run)
 {
-    public static readonly string[] ServerStores = ["redis", "postgres", "etcd", "kubernetes"];
+    /// <summary>The stores that the demo worker supports.</summary>
+    public static readonly string[] WorkerStores = ["redis", "postgres", "file", "etcd", "kubernetes", "quorum"];
 
-    public static readonly string[] AllStores = ["redis", "postgres", "file", "etcd", "kubernetes", "quorum"];
+    /// <summary>The servers of the SQL and blob stores that the tests start, and so can stop and freeze.</summary>
+    public static readonly string[] RecordServers = ["mariadb", "mysql", "pgbouncer", "azurite"];
+
+    /// <summary>Everything on which the SQL and blob stores run.</summary>
+    public static readonly string[] RecordStores = [.. RecordServers, "sqlite", "sqlserver"];
+
+    /// <summary>The stores whose server the tests start.</summary>
+    public static readonly string[] ServerStores = ["redis", "postgres", "etcd", "kubernetes", .. RecordServers];
+
+    /// <summary>The stores that the nodes reach through a proxy.</summary>
+    public static readonly string[] ProxiedStores = [.. ServerStores, "sqlserver"];
+
+    public static readonly string[] AllStores = [.. WorkerStores, .. RecordStores];
 
     public string MostAffectedStore => Stores[0];
 

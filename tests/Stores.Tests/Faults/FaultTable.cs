@@ -7,6 +7,7 @@ internal static class FaultTable
         [
             .. ProcessFaults.All, .. ConnectionFaults.All, .. ServerFaults.All, .. RedisFaults.All,
             .. PostgresFaults.All, .. EtcdFaults.All, .. KubernetesFaults.All, .. FileFaults.All, .. QuorumFaults.All,
+            .. RecordFaults.All,
         ];
 
     public static Fault Find(string name) => All.Single(f => f.Name == name);

@@ -80,7 +80,7 @@ internal static class ProcessFaults
     private static async Task FrozenAsync(FaultInjection injection)
     {
         await injection.WaitRandomPhaseAsync();
-        var at = injection.Leader.Process.Freeze();
+        var at = await injection.Cluster.Testbed.FreezeAsync(injection.Leader.Process);
         await injection.ExpectNewTermAsync(at);
         await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration * 3);
         injection.Leader.Process.Resume();

@@ -10,7 +10,7 @@ internal static class ServerFaults
         new("server restarted", Fault.ServerStores, (_, lease) => RecoveryBounds.ServerRecovery(lease), RestartedAsync),
         new(
             "server killed and started again",
-            Fault.ServerStores,
+            [.. Fault.ServerStores.Except(["azurite"])], // Azurite loses data when it is killed: see RecordFaults.
             (_, lease) => RecoveryBounds.ServerRecovery(lease),
             KilledAsync),
         new(
@@ -20,7 +20,7 @@ internal static class ServerFaults
             UnavailableAsync),
         new(
             "server frozen for less than the trust window",
-            ["postgres", "redis", "etcd", "kubernetes"],
+            ["postgres", "redis", "etcd", "kubernetes", .. Fault.RecordServers],
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             FrozenBrieflyAsync),
         new(

@@ -39,6 +39,8 @@ public sealed class StoreCluster : IAsyncDisposable
             var injection = await FaultInjection.CreateAsync(cluster, fault, new Random(1), timed: timed);
             injection = await injection.RunAndRestoreAsync();
             await cluster.CheckJobsAsync(fault.LosesData);
+            if (cluster.Testbed is IRecordTestbed)
+                await cluster.WaitForRegisterWriteAsync();
             cluster.CheckGrowth();
             TestContext.Current.TestOutputHelper?.WriteLine($"{store}: {faultName}: {injection}");
             Assert.True(

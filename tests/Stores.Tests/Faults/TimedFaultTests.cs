@@ -11,6 +11,7 @@ public sealed class TimedFaultTests(StoreCluster cluster) : IClassFixture<StoreC
     public static TheoryData<string, string> Faults =>
     [
         .. from store in Fault.AllStores.Append(Testbed.RedisWithFailoverOnDisconnect).Append(Testbed.Sentinel)
+           where store != "sqlserver" // FaultsOnSqlServer runs these faults, without time limits.
            from fault in FaultTable.All
            where fault.Stores.Contains(store == Testbed.RedisWithFailoverOnDisconnect ? "redis" : store)
            select (store, fault.Name),

@@ -12,9 +12,12 @@ public sealed class AzuriteServer() : RealServer(Locate)
     public const string Account = "election";
 
     /// <summary>The connection string for Azure.Storage.Blobs. The account key is the server's password.</summary>
-    public override string ConnectionString =>
+    public override string ConnectionString => ConnectionStringFor(Port);
+
+    /// <summary>Returns the connection string for a proxy on the given port.</summary>
+    public string ConnectionStringFor(int port) =>
         $"DefaultEndpointsProtocol=http;AccountName={Account};AccountKey={Password};" +
-        $"BlobEndpoint=http://127.0.0.1:{Port}/{Account}";
+        $"BlobEndpoint=http://127.0.0.1:{port}/{Account}";
 
     internal override Task ProbeAsync(CancellationToken cancellation) =>
         new BlobServiceClient(ConnectionString, new BlobClientOptions { Retry = { MaxRetries = 0 } })

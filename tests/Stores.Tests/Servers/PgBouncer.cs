@@ -40,6 +40,8 @@ public sealed class PgBouncer : IAsyncDisposable
 
     private PgBouncer(PostgresServer server, bool roundRobin) => (_server, _roundRobin) = (server, roundRobin);
 
+    public int Port => _port;
+
     /// <summary>An Npgsql connection string that goes through the pooler.</summary>
     public string ConnectionString =>
         new NpgsqlConnectionStringBuilder(_server.ConnectionString)
@@ -149,6 +151,8 @@ public sealed class PgBouncer : IAsyncDisposable
             pool_mode = {mode}
             server_round_robin = {(_roundRobin ? 1 : 0)}
             default_pool_size = 50
+            ; By default, the pooler refuses clients for 15 s after it has failed to reach a restarting server.
+            server_login_retry = 1
 
             """);
     }

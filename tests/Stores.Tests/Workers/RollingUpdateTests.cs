@@ -27,9 +27,9 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
     private Testbed? _environment;
 
-    public static TheoryData<string> LatestStores => [.. Fault.AllStores];
+    public static TheoryData<string> LatestStores => [.. Fault.WorkerStores];
 
-    public static TheoryData<string> FirstStores => [.. Fault.AllStores.Except(["kubernetes"])];
+    public static TheoryData<string> FirstStores => [.. Fault.WorkerStores.Except(["kubernetes"])];
 
     [Theory, MemberData(nameof(LatestStores))]
     public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) =>

@@ -148,6 +148,14 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>
+    /// Waits until the leader has written to the register. A register that accepts no write would pass every check.
+    /// </summary>
+    public Task WaitForRegisterWriteAsync() => RunClock.UntilAsync(
+        () => Leader?.Process.LastStatus?.Term == Recording.HighestWrittenToken,
+        ConvergenceTimeout,
+        () => $"the leader to write to the register, which holds {Recording.HighestWrittenToken}: {Describe()}");
+
+    /// <summary>
     /// Records the resource usage of each process that has no baseline yet. Call it while no fault is active.
     /// </summary>
     public void RecordBaselineSizes()
@@ -196,14 +204,14 @@ internal sealed class Cluster : IAsyncDisposable
 
     private void Add(string nodeId, string label)
     {
-        var proxy = Testbed.Server is { } server ? new TcpProxy(server.Port) : null;
+        var proxy = Testbed.Port is { } port ? new TcpProxy(port) : null;
         _nodes.Add(new Node(nodeId, label, proxy, CreateStartInfo, Recording));
     }
 
     private (ProcessStartInfo Info, string[] Variables) CreateStartInfo(Node node)
     {
         var assembly = Path.Combine(AppContext.BaseDirectory, "FaultNode.dll");
-        var flags = $"--store {Testbed.Store} --lock-name {Testbed.Election} " +
+        var flags = $"--store {Testbed.WorkerStore} --lock-name {Testbed.Election} " +
             $"--node-id {node.NodeId} --status-line false " +
             $"--lease-duration {LeaseDuration.TotalMilliseconds}ms {Testbed.Flags}";
         return (

@@ -21,11 +21,13 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
     private readonly List<string> _overdue = [];
     private readonly List<(TimeSpan From, TimeSpan To, TimeSpan MaxOverlap)> _allowed = [];
     private readonly JobRuns _jobs = new();
-    private long _highestWrittenToken;
 
     public int Samples { get; private set; }
 
     public int Writes { get; private set; }
+
+    /// <summary>The highest fencing token that has been read from the register.</summary>
+    public long HighestWrittenToken { get; private set; }
 
     /// <summary>The number of times the term changed.</summary>
     public int LeaderChanges => Math.Max(0, Periods.Count - 1);
@@ -137,12 +139,12 @@ internal sealed class Recording(Func<TimeSpan, TimeSpan, TimeSpan>? allowance = 
         lock (_gate)
         {
             Writes++;
-            if (token < _highestWrittenToken)
+            if (token < HighestWrittenToken)
                 AddViolationLocked(
                     at,
-                    $"the register went back from token {_highestWrittenToken} to {token}: " +
+                    $"the register went back from token {HighestWrittenToken} to {token}: " +
                     "a write of an older term was accepted");
-            _highestWrittenToken = Math.Max(_highestWrittenToken, token);
+            HighestWrittenToken = Math.Max(HighestWrittenToken, token);
         }
     }
 

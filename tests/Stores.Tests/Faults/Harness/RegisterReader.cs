@@ -6,7 +6,6 @@ namespace AspireElection.Faults.Harness;
 /// </summary>
 internal sealed class RegisterReader : IAsyncDisposable
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 20);
     private static readonly TimeSpan PollIntervalAfterError = TimeSpan.FromMilliseconds(100);
 
     private readonly Testbed _testbed;
@@ -35,7 +34,7 @@ internal sealed class RegisterReader : IAsyncDisposable
         var isLog = _testbed.Store is "file" or "quorum";
         while (!_stopping.IsCancellationRequested)
         {
-            var pause = isLog ? PollInterval * 5 : PollInterval;
+            var pause = _testbed.RegisterPollInterval * (isLog ? 5 : 1);
             try
             {
                 var tokens = await _testbed.ReadRegisterAsync();

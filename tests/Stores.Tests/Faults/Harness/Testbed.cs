@@ -16,11 +16,20 @@ internal abstract class Testbed : IAsyncDisposable
     /// <summary>The name of the testbed with a Redis primary and a replica that Sentinel monitors.</summary>
     public const string Sentinel = "redis with Sentinel";
 
-    /// <summary>The name of the store, as passed to <c>--store</c>.</summary>
+    /// <summary>The name of the store in the fault table.</summary>
     public abstract string Store { get; }
+
+    /// <summary>The value of <c>--store</c>.</summary>
+    public virtual string WorkerStore => Store;
 
     /// <summary>The store's server, or null if it has none.</summary>
     public virtual IFaultableServer? Server => null;
+
+    /// <summary>The loopback port to which the nodes' proxies connect, or null if the store has no server.</summary>
+    public virtual int? Port => Server?.Port;
+
+    /// <summary>How often the register is read.</summary>
+    public virtual TimeSpan RegisterPollInterval => TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 20);
 
     /// <summary>Whether failover starts as soon as the server sees the leader's connection close.</summary>
     public virtual bool FailsOverOnDisconnect => false;
@@ -46,6 +55,12 @@ internal abstract class Testbed : IAsyncDisposable
         "kubernetes" => new KubernetesTestbed(),
         "file" => new FileTestbed(),
         "quorum" => new QuorumTestbed(nodes),
+        "mariadb" => new MySqlTestbed(store, new MariaDbServer()),
+        "mysql" => new MySqlTestbed(store, new MySqlServer()),
+        "pgbouncer" => new PgBouncerTestbed(),
+        "sqlite" => new SqliteTestbed(),
+        "sqlserver" => new SqlServerTestbed(),
+        "azurite" => new AzuriteTestbed(),
         _ => throw new ArgumentException($"There is no testbed for the store '{store}'.", nameof(store)),
     };
 
@@ -67,6 +82,9 @@ internal abstract class Testbed : IAsyncDisposable
     /// Whether an exception from reading the fenced test resource means that its server is unavailable.
     /// </summary>
     public abstract bool IsUnavailable(Exception exception);
+
+    /// <summary>Freezes a node's process, and returns the time at which it did so.</summary>
+    public virtual Task<TimeSpan> FreezeAsync(NodeProcess process) => Task.FromResult(process.Freeze());
 
     /// <summary>Opens a store client for the test's own reads.</summary>
     public abstract Task<IElectionStore> OpenStoreAsync();

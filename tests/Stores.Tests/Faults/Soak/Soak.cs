@@ -23,7 +23,7 @@ internal sealed class Soak(IReadOnlyList<string> stores, TimeSpan duration, int 
 
     /// <summary>All stores, except Kubernetes if no API server can be started.</summary>
     public static string[] AvailableStores =>
-        [.. Fault.AllStores.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
+        [.. Fault.WorkerStores.Where(store => store != "kubernetes" || KubernetesServer.IsAvailable)];
 
     public IReadOnlyList<string> Stores => stores;
 
