@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using AspireElection.Stores;
 using AspireElection.Stores.AzureBlob;
 using AspireElection.Stores.Records;
@@ -115,7 +114,7 @@ public static class AzureBlobElectionExtensions
         ArgumentNullException.ThrowIfNull(election);
         var options = new AzureBlobStoreOptions();
         configure?.Invoke(options);
-        election.Services.TryAddSingleton<SharedStores>();
+        election.Services.TryAddSingleton<SharedRecordStores>();
         return election.UseStore(services =>
         {
             var name = election.Election;
@@ -124,7 +123,9 @@ public static class AzureBlobElectionExtensions
             {
                 var container = getContainer(services, options);
                 AzureBlobStore.CheckContainer(container, options);
-                return services.GetRequiredService<SharedStores>().Get(container, options.PollPeriod);
+                return services.GetRequiredService<SharedRecordStores>().Get(
+                    (AzureBlobStore.Kind, BlobErrors.GetAddress(container.Uri), options.PollPeriod),
+                    () => AzureBlobStore.Create(container, new() { PollPeriod = options.PollPeriod }));
             }
             catch (ArgumentException invalid)
             {
@@ -132,15 +133,5 @@ public static class AzureBlobElectionExtensions
                     name, typeof(AzureBlobStoreOptions), [$"Election '{name}': {invalid.Message}"]);
             }
         });
-    }
-
-    /// <summary>The blob stores of a host. The host disposes each of them as the store of its elections.</summary>
-    private sealed class SharedStores
-    {
-        private readonly ConcurrentDictionary<(string Address, TimeSpan PollPeriod), RecordElectionStore> _stores = [];
-
-        public RecordElectionStore Get(BlobContainerClient container, TimeSpan pollPeriod) => _stores.GetOrAdd(
-            (BlobErrors.GetAddress(container.Uri), pollPeriod),
-            _ => AzureBlobStore.Create(container, new() { PollPeriod = pollPeriod }));
     }
 }

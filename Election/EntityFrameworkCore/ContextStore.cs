@@ -70,17 +70,17 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
         if (string.IsNullOrWhiteSpace(connection.ConnectionString))
             throw new UnusableConnectionException("The connection string is empty; check the configuration.");
         options.Dialect = dialect.Kind;
-        var stores = services.GetRequiredService<SharedSqlStores>();
         if (dialect.Kind == SqlDialect.Sqlite)
         {
             return SqliteSibling.Locate(connection) is { } sibling
-                ? stores.Get(election, sibling, options, database: null)
+                ? SharedSqlStores.Get(services, election, sibling, options, database: null)
                 : CreateInProcess();
         }
 
         var address = new DatabaseAddress(connection);
         using var another = CreateContext();
-        return stores.Get(
+        return SharedSqlStores.Get(
+            services,
             election,
             GetConnection(another) == connection
                 ? CloneShared(connection)

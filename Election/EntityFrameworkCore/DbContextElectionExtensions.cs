@@ -1,5 +1,6 @@
 using AspireElection.Migrations;
 using AspireElection.Stores.EntityFrameworkCore;
+using AspireElection.Stores.Records;
 using AspireElection.Stores.Sql;
 using AspireElection.Timing;
 using Microsoft.EntityFrameworkCore;
@@ -35,7 +36,7 @@ public static class DbContextElectionExtensions
         ArgumentNullException.ThrowIfNull(election);
         var options = new SqlStoreOptions();
         configure?.Invoke(options);
-        election.Services.TryAddSingleton<SharedSqlStores>();
+        election.Services.TryAddSingleton<SharedRecordStores>();
         return election.UseStore(services => new ContextStore<TContext>(services, election.Election, options).Create());
     }
 

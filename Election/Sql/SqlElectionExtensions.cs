@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.Data.Common;
-using AspireElection.Stores;
 using AspireElection.Stores.Records;
 using AspireElection.Stores.Sql;
 using Microsoft.Extensions.DependencyInjection;
@@ -65,33 +63,8 @@ public static class SqlElectionExtensions
         ArgumentNullException.ThrowIfNull(createConnection);
         var options = new SqlStoreOptions();
         configure?.Invoke(options);
-        election.Services.TryAddSingleton<SharedSqlStores>();
-        return election.UseStore(services => services.GetRequiredService<SharedSqlStores>()
-            .Get(election.Election, () => createConnection(services), options, database: null));
-    }
-}
-
-/// <summary>The SQL stores of a host. The host disposes each of them as the store of its elections.</summary>
-internal sealed class SharedSqlStores
-{
-    private readonly ConcurrentDictionary<object, RecordElectionStore> _stores = new();
-
-    /// <exception cref="OptionsValidationException">The options or the connection are invalid.</exception>
-    public RecordElectionStore Get(
-        string election, Func<DbConnection> createConnection, SqlStoreOptions options, IDatabaseStore? database)
-    {
-        StoreOptionsErrors.ThrowIfAny<SqlStoreOptions>(election, options.Validate());
-        try
-        {
-            var target = SqlTarget.Inspect(createConnection, options.Dialect);
-            return _stores.GetOrAdd(
-                (target.Identity, options.Schema, options.Table, options.PollPeriod, database?.GetType()),
-                _ => SqlStore.Create(target, options, database));
-        }
-        catch (ArgumentException invalid)
-        {
-            throw new OptionsValidationException(
-                election, typeof(SqlStoreOptions), [$"Election '{election}': {invalid.Message}"]);
-        }
+        election.Services.TryAddSingleton<SharedRecordStores>();
+        return election.UseStore(services =>
+            SharedSqlStores.Get(services, election.Election, () => createConnection(services), options, null));
     }
 }

@@ -1,8 +1,8 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// Estimates a server's time from the <c>Date</c> header of its responses. The header has a resolution of one second,
-/// and the local clock supplies the fraction, so the error stays below a second even if the local clock is wrong.
+/// Estimates a server's time from readings that are accurate to a second, such as the <c>Date</c> header. The local
+/// clock supplies the fraction, so the error stays below a second even if the local clock is wrong.
 /// </summary>
 internal sealed class ServerTime(TimeProvider clock)
 {

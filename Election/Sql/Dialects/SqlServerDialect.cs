@@ -65,7 +65,9 @@ internal sealed class SqlServerDialect : Dialect
     /// </summary>
     public override Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
     {
-        ChangeSetting(connection, "ConnectRetryCount", 0);
+        // A wrapper may not allow its connection string to be changed.
+        if (connection.GetType().Name == ConnectionType)
+            ChangeSetting(connection, "ConnectRetryCount", 0);
         return connection.OpenAsync(cancellationToken);
     }
 

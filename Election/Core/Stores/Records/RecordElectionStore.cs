@@ -52,6 +52,9 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     /// <summary>Creates the database that holds the records, or null if it cannot be created.</summary>
     internal IDatabaseStore? Database { get; init; }
 
+    /// <summary>Whether disposal is left to <see cref="SharedRecordStores"/>.</summary>
+    internal bool IsShared { get; set; }
+
     StoreCapabilities IStoreCapabilities.Capabilities => field ??= new() { Clock = _client.Clock };
 
     /// <inheritdoc/>
@@ -167,7 +170,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     public async ValueTask DisposeAsync()
     {
         using var detached = CallerContext.Leave();
-        if (Interlocked.Exchange(ref _isDisposed, 1) == 1)
+        if (IsShared || Interlocked.Exchange(ref _isDisposed, 1) == 1)
             return;
         _observations.Close(new ObjectDisposedException(nameof(RecordElectionStore)));
         _client.Close();

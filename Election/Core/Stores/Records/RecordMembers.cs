@@ -85,6 +85,12 @@ internal sealed record MemberEntry(
 
 internal sealed record MembersContent(IReadOnlyList<MemberEntry> Members) : IRecordContent<MembersContent>
 {
+    /// <summary>
+    /// When a full list drops a member by its timestamp. An election with only brief terms, such as that of the
+    /// migrations, has no leader that could watch a member time out.
+    /// </summary>
+    private static readonly TimeSpan Abandoned = TimeSpan.FromMinutes(10);
+
     public static string Name => "members";
 
     public static JsonTypeInfo<Envelope<MembersContent>> TypeInfo => RecordJson.Default.EnvelopeMembersContent;
@@ -101,12 +107,14 @@ internal sealed record MembersContent(IReadOnlyList<MemberEntry> Members) : IRec
     public MembersContent? With(Member self, DateTimeOffset now)
     {
         var previous = Members.FirstOrDefault(member => member.Id == self.Id);
+        var isFull = previous is null && Members.Count >= RecordMembers.MaxEntries;
+        var others = Members.Where(m => m.Id != self.Id && !(isFull && now - m.LastHeartbeat > Abandoned)).ToList();
         // The leader is always admitted, because only its heartbeats remove stale members.
-        if (previous is null && Members.Count >= RecordMembers.MaxEntries && self.Role != Role.Leader)
+        if (isFull && others.Count >= RecordMembers.MaxEntries && self.Role != Role.Leader)
             return null;
         var (nodeId, incarnation) = self.Id;
         return new([
-            .. Members.Where(member => member.Id != self.Id),
+            .. others,
             new(nodeId, incarnation, self.Role, self.Priority, self.Address, self.Term, previous?.Joined ?? now, now),
         ]);
     }

@@ -15,6 +15,15 @@ public sealed class RecordMembersTests
         Assert.Equal(201, (await world.Start("leader").HeartbeatAsync(Role.Leader)).Count);
     });
 
+    [Fact]
+    public void A_full_member_list_drops_members_that_crashed_long_ago() => RecordWorld.Run(async world =>
+    {
+        for (var i = 0; i < 200; i++)
+            await world.Start($"n{i}").HeartbeatAsync();
+        await world.DelayAsync(601);
+        Assert.Single(await world.Start("late").HeartbeatAsync());
+    });
+
     [Theory]
     [InlineData("")]
     [InlineData("not JSON")]

@@ -84,6 +84,17 @@ public sealed class RecordRequestTests
         });
 
     [Fact]
+    public void A_renewal_that_hangs_fails_within_the_renew_period() => RecordWorld.Run(async world =>
+    {
+        var a = world.Start("a");
+        var term = await a.AcquireAsync();
+        var startedAt = world.Seconds;
+        a.Adapter.BeforeRequest = token => Task.Delay(Timeout.Infinite, token);
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => a.RenewAsync(term));
+        Assert.InRange(world.Seconds - startedAt, 2.9, 3.15);
+    });
+
+    [Fact]
     public void Writes_that_wait_behind_a_hanging_one_fail_with_it() => RecordWorld.Run(async world =>
     {
         var a = world.Start("a");

@@ -43,6 +43,22 @@ public sealed class UseSqlTests : IDisposable
     }
 
     [Fact]
+    public async Task Disposing_a_running_host_releases_the_leases_of_all_elections_on_a_shared_store()
+    {
+        string[] elections = ["first", "second"];
+        var host = Build(builder => Array.ForEach(
+            elections, name => builder.AddElection(name).UseSql(_ => new SqliteConnection(ConnectionString))));
+        await host.StartAsync();
+        await Wait.UntilAsync(() => elections.All(name => host.GetElection(name).IsLeader), "both have a leader");
+
+        await ((IAsyncDisposable)host).DisposeAsync();
+
+        await using var store = SqlStore.Create(() => new SqliteConnection(ConnectionString));
+        foreach (var name in elections)
+            Assert.True((await store.ObserveAsync(name, default).FirstAsync()).Released, name);
+    }
+
+    [Fact]
     public void The_dialect_is_recognized_from_each_drivers_connection()
     {
         DbConnection[] connections =

@@ -83,7 +83,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
     public async ValueTask LeaveAsync(WaitOutcome outcome)
     {
         lease.RemoveListener(Wake);
-        // After a failure the candidate campaigns again, so it keeps its place.
+        // After a failure the store is probably unavailable, and the candidate usually campaigns again.
         if (outcome == WaitOutcome.Canceled && (_lastWrite is not null || _seen?.Lease.Queue.Contains(_self) == true))
             await WithdrawAsync().CompletesWithinAsync(RequestTimeout.Cleanup, Clock);
     }

@@ -29,7 +29,9 @@ internal enum UpdateMode
 /// <summary>Reads and conditionally writes one record, and caches its latest known version.</summary>
 /// <param name="client">Sends the requests.</param>
 /// <param name="election">The name of the election.</param>
-/// <param name="onLatest">Called under a lock with each view that replaces the cached one.</param>
+/// <param name="onLatest">
+/// Called under a lock with each view that replaces the cached one. If it is null, nothing is cached.
+/// </param>
 internal sealed class SharedRecord<T>(RecordClient client, string election, Action<RecordView<T>>? onLatest = null)
     where T : class, IRecordContent<T>
 {
@@ -53,9 +55,18 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     }
 
     /// <summary>Writes the content if the record is still at the given version.</summary>
+    /// <param name="basis">The version to replace.</param>
+    /// <param name="content">The new content.</param>
+    /// <param name="timeout">The timeout of each request.</param>
+    /// <param name="readsAfterTimeout">
+    /// Whether to spend a second timeout on finding out the outcome. The leader has given up on a renewal by then, and
+    /// would log its own timeout instead of the adapter's error.
+    /// </param>
     /// <exception cref="StoreUnavailableException">The outcome is unknown.</exception>
-    public async Task<WriteResult<T>> TryWriteAsync(RecordView<T> basis, T content, TimeSpan timeout)
+    public async Task<WriteResult<T>> TryWriteAsync(
+        RecordView<T> basis, T content, TimeSpan timeout, bool readsAfterTimeout = true)
     {
+        var sentAt = client.Clock.GetTimestamp();
         var envelope = new Envelope<T>(RecordFormat.Current, basis.Sequence + 1, client.CreateId(), content);
         var (value, before) = (RecordFormat.Serialize(envelope), _latest);
         try
@@ -63,7 +74,7 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
             if (await client.WriteAsync(_key, value, basis.Version, timeout) is { } version)
                 return new(true, Cache(before, ToView(envelope, version)));
         }
-        catch (StoreUnavailableException)
+        catch (StoreUnavailableException) when (readsAfterTimeout || client.Clock.GetElapsedTime(sentAt) < timeout / 2)
         {
             // Only the response may have been lost. If the write is not found, it can still be in flight.
             if (await TryReadAsync(timeout) is { } found && found.WriteId == envelope.WriteId)
@@ -94,7 +105,7 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
             cancellationToken.ThrowIfCancellationRequested();
             if (change(view.Content) is not { } content)
                 return new(false, view);
-            (var isWritten, view) = await TryWriteAsync(view, content, timeout);
+            (var isWritten, view) = await TryWriteAsync(view, content, timeout, mode != UpdateMode.Owner);
             if (isWritten)
                 return new(true, view);
             if (mode == UpdateMode.Owner)
@@ -129,10 +140,10 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     {
         lock (_gate)
         {
-            if (ReferenceEquals(_latest, beforeRequest) || view.Sequence >= _latest!.Sequence)
+            if (onLatest is not null && (ReferenceEquals(_latest, beforeRequest) || view.Sequence >= _latest!.Sequence))
             {
                 _latest = view;
-                onLatest?.Invoke(view);
+                onLatest(view);
             }
         }
 
