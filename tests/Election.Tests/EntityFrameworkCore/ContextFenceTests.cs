@@ -1,6 +1,5 @@
 using System.Data;
 using AspireElection.Fencing;
-using AspireElection.Stores;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;

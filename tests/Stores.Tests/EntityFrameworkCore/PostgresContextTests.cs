@@ -90,7 +90,7 @@ public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_user_that_cannot_create_the_database_is_told_so_and_continues_when_it_exists()
+    public async Task A_user_that_cannot_create_the_database_gets_an_error_and_continues_when_it_exists()
     {
         await postgres.QueryAsync("CREATE ROLE limited LOGIN PASSWORD 'hunter2'");
         await using var host = new ShopHost(
