@@ -5,7 +5,7 @@ namespace AspireElection.Stores.EntityFrameworkCore;
 
 /// <summary>
 /// Locates the election's file next to an application's SQLite database. SQLite has one writer per file, so in the same
-/// file a long migration would block the renewal of its own lease.
+/// file a long migration would block the renewal of the migration lease.
 /// </summary>
 internal static class SqliteSibling
 {

@@ -11,6 +11,7 @@ internal sealed class FencedExecution<TResult>(
 {
     private readonly string _id = CommitLog.CreateId();
     private bool _mayRetry;
+    private bool _isOutcomeUnknown;
     private TResult _result = default!;
 
     /// <summary>The rejection of the term, or the error of the work's last run or of its commit.</summary>
@@ -41,9 +42,9 @@ internal sealed class FencedExecution<TResult>(
             await using var transaction = await context.Database.BeginTransactionAsync(cancellationToken);
             return await AttemptAsync(fence, transaction, cancellationToken);
         }
-        catch (StaleTermException stale)
+        catch (Exception final) when (final is StaleTermException || _isOutcomeUnknown)
         {
-            _failure = stale;
+            _failure = final;
             return false;
         }
         finally
@@ -95,10 +96,17 @@ internal sealed class FencedExecution<TResult>(
     private Task<CommitLog> ReadLogAsync(DbTransaction transaction, CancellationToken cancellationToken) =>
         CommitLog.ReadAsync(transaction, term.Election, options, cancellationToken);
 
-    private bool HasCommitted(CommitLog? log) =>
-        _countBeforeCommit is { } count && (log!.HasCommitted(_id, count) ?? throw new InvalidOperationException(
+    private bool HasCommitted(CommitLog? log)
+    {
+        if (_countBeforeCommit is not { } count)
+            return false;
+        if (log!.HasCommitted(_id, count) is { } hasCommitted)
+            return hasCommitted;
+        _isOutcomeUnknown = true;
+        throw new InvalidOperationException(
             $"Election '{term.Election}': the commit of a fenced transaction failed, and at least " +
             $"{CommitLog.Capacity} others have committed since, so its outcome is unknown and it was not retried. " +
             "Read the data before writing it again.",
-            _failure));
+            _failure);
+    }
 }
