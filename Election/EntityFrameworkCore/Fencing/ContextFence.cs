@@ -30,9 +30,9 @@ internal static class ContextFence
                 await table.FenceAsync(transaction.GetDbTransaction(), term, cancellationToken);
                 return;
             }
-            catch (StaleTermException)
+            catch
             {
-                await transaction.RollbackAsync(CancellationToken.None);
+                await SqlFence.RollBackAsync(transaction.RollbackAsync);
                 throw;
             }
         }
@@ -52,9 +52,9 @@ internal static class ContextFence
         {
             await table.FenceAsync(null, term, cancellationToken);
         }
-        catch (StaleTermException stale)
+        catch (Exception exception)
         {
-            system.Rollback(stale);
+            system.Rollback(exception);
             throw;
         }
         finally

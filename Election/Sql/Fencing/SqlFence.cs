@@ -55,17 +55,17 @@ public static class SqlFence
         }
         catch
         {
-            // A caller that catches the exception must not be able to commit without the fence.
-            await RollBackAsync(transaction);
+            await RollBackAsync(transaction.RollbackAsync);
             throw;
         }
     }
 
-    private static async Task RollBackAsync(DbTransaction transaction)
+    /// <summary>Ensures that a caller that catches a fencing error cannot commit without the fence.</summary>
+    internal static async Task RollBackAsync(Func<CancellationToken, Task> rollBack)
     {
         try
         {
-            await transaction.RollbackAsync(CancellationToken.None);
+            await rollBack(CancellationToken.None);
         }
         catch (Exception exception) when (FenceTable.IsBrokenConnection(exception))
         {

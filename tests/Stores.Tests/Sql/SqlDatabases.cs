@@ -57,7 +57,11 @@ public abstract class ServerDatabase(SqlDialect dialect, RealServer server) : Sq
 
     public override ValueTask InitializeAsync() => server.InitializeAsync();
 
-    public override ValueTask DisposeAsync() => server.DisposeAsync();
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync();
+        await server.DisposeAsync();
+    }
 }
 
 public sealed class MariaDbDatabase() : ServerDatabase(SqlDialect.MySql, new MariaDbServer());
