@@ -18,17 +18,16 @@ internal static class MutantRunner
         Assert.True(control is null, $"The unchanged library failed: {control}");
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"none | - | - | {controlSeconds:0.0} s"));
         var rows = new (string? Failure, double Seconds)[mutants.Count];
-        Parallel.For(0, mutants.Count, new ParallelOptions { MaxDegreeOfParallelism = 2 }, i =>
-            rows[i] = Run(mutants[i], search));
         output.WriteLine("mutant | detected by | seed | seconds | message");
-        for (var i = 0; i < rows.Length; i++)
+        Parallel.For(0, mutants.Count, new ParallelOptions { MaxDegreeOfParallelism = 2 }, i =>
         {
+            rows[i] = Run(mutants[i], search);
             var parts = rows[i].Failure?.Split('|', 3) ?? ["nothing", "-", string.Empty];
             output.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"{mutants[i].Name} | {parts[0]} | {parts[1]} | {rows[i].Seconds:0.0} | {parts[2]}"));
-        }
+        });
 
         Assert.Empty(mutants.Where((_, i) => rows[i].Failure is null).Select(m => m.Name));
     }
