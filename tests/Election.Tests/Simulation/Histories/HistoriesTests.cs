@@ -58,6 +58,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(875, StoreKind.Records)]
     [InlineData(1003, StoreKind.Records)]
     [InlineData(1270, StoreKind.Records)]
+    [InlineData(2357, StoreKind.Records)]
     public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store) =>
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 

@@ -51,7 +51,7 @@ internal sealed class RecordChanges(History history)
         var (before, now) = (Lease, history.Time.Now);
         history.OnLeaseRecordChanging(write, before);
         Lease = lease;
-        if (before.Queue.FirstOrDefault() != lease.Queue.FirstOrDefault())
+        if (!before.Queue.Take(1).SequenceEqual(lease.Queue.Take(1)))
             NextSince = now;
         if (lease.Term is not { } term)
             return;
