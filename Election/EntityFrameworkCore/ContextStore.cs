@@ -4,7 +4,6 @@ using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
