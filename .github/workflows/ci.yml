@@ -60,4 +60,4 @@ jobs:
           done
           docker logs sql-server
           exit 1
-      - run: dotnet test tests/Stores.Tests --filter SqlServer
+      - run: dotnet test tests/Stores.Tests --filter 'FullyQualifiedName~SqlServer&(Run=all|Run!=all)'

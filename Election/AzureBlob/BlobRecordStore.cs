@@ -1,5 +1,6 @@
 using System.Text;
 using AspireElection.Stores.Records;
+using AspireElection.Timing;
 using Azure;
 using Azure.Core;
 using Azure.Core.Pipeline;
@@ -48,7 +49,7 @@ internal sealed class BlobRecordStore(BlobContainerClient container, TimeProvide
     {
         try
         {
-            return await ReadDateAsync().WaitAsync(cancellationToken);
+            return await ReadDateAsync().AbandonOn(cancellationToken);
         }
         catch (OperationCanceledException)
         {

@@ -39,18 +39,7 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
                 $"The provider {database.ProviderName} is not relational; choose another store for the election.");
         }
 
-        try
-        {
-            return database.GetDbConnection();
-        }
-        catch (Exception exception)
-            when (exception is ArgumentException or FormatException or OverflowException or KeyNotFoundException)
-        {
-            // The driver's message quotes the offending text, which may be part of a password.
-            throw new UnusableConnectionException(
-                $"The driver rejected the context's connection string ({exception.GetType().Name}). Check that it " +
-                "has the form keyword=value;… and that the keywords are this driver's.");
-        }
+        return Providers.GetConnection(database);
     }
 
     /// <summary>Clones a template, because the application may open or dispose its connection at any time.</summary>

@@ -16,7 +16,7 @@ namespace AspireElection.Stores.EntityFrameworkCore;
 internal sealed class ContextConnection(Func<ContextScope> createContext, DatabaseAddress address) : DbConnection
 {
     private ContextScope? _scope;
-    private DbConnection? _inner;
+    private IRelationalConnection? _opened;
 
     [AllowNull]
     public override string ConnectionString
@@ -31,9 +31,10 @@ internal sealed class ContextConnection(Func<ContextScope> createContext, Databa
 
     public override string ServerVersion => Inner.ServerVersion;
 
-    public override ConnectionState State => _inner?.State ?? ConnectionState.Closed;
+    public override ConnectionState State => _opened?.DbConnection.State ?? ConnectionState.Closed;
 
-    private DbConnection Inner => _inner ?? throw new InvalidOperationException("The connection is closed.");
+    private DbConnection Inner =>
+        _opened?.DbConnection ?? throw new InvalidOperationException("The connection is closed.");
 
     public override void ChangeDatabase(string databaseName) => throw new NotSupportedException();
 
@@ -47,12 +48,25 @@ internal sealed class ContextConnection(Func<ContextScope> createContext, Databa
         address.ThrowIfDifferent(connection.DbConnection);
         // The election reports an outage once, whereas EF Core would log an error for each attempt.
         await connection.OpenAsync(cancellationToken, errorsExpected: true);
-        _inner = connection.DbConnection;
+        _opened = connection;
     }
 
-    public override void Close() => TakeScope()?.Dispose();
+    public override void Close()
+    {
+        using var scope = Interlocked.Exchange(ref _scope, null);
+        Interlocked.Exchange(ref _opened, null)?.Close();
+    }
 
-    public override Task CloseAsync() => TakeScope()?.DisposeAsync().AsTask() ?? Task.CompletedTask;
+    /// <summary>
+    /// Disposing the context is not enough. It leaves a connection open that the application created, and a pooled
+    /// context would count the connection as open for its next user.
+    /// </summary>
+    public override async Task CloseAsync()
+    {
+        await using var scope = Interlocked.Exchange(ref _scope, null);
+        if (Interlocked.Exchange(ref _opened, null) is { } opened)
+            await opened.CloseAsync();
+    }
 
     public override async ValueTask DisposeAsync()
     {
@@ -70,11 +84,5 @@ internal sealed class ContextConnection(Func<ContextScope> createContext, Databa
         if (disposing)
             Close();
         base.Dispose(disposing);
-    }
-
-    private ContextScope? TakeScope()
-    {
-        _inner = null;
-        return Interlocked.Exchange(ref _scope, null);
     }
 }

@@ -1,3 +1,6 @@
+using System.Data.Common;
+using AspireElection.Stores.Sql;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
@@ -10,4 +13,21 @@ internal static class Providers
 
     public static bool IsSqlite(DatabaseFacade database) =>
         database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
+
+    /// <exception cref="UnusableConnectionException">The connection string is invalid.</exception>
+    public static DbConnection GetConnection(DatabaseFacade database)
+    {
+        try
+        {
+            return database.GetDbConnection();
+        }
+        catch (Exception exception)
+            when (exception is ArgumentException or FormatException or OverflowException or KeyNotFoundException)
+        {
+            // The driver's message quotes the offending text, which may be part of a password.
+            throw new UnusableConnectionException(
+                $"The driver rejected the context's connection string ({exception.GetType().Name}). Check that it " +
+                "has the form keyword=value;… and that the keywords are this driver's.");
+        }
+    }
 }

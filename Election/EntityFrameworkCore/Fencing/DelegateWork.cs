@@ -6,8 +6,10 @@ namespace AspireElection.Fencing;
 internal sealed class DelegateWork<TResult>(DbContext context, Func<CancellationToken, Task<TResult>> operation)
     : IFencedWork<TResult>
 {
-    private readonly bool _wasTracking = context.ChangeTracker.Entries().Any();
+    private readonly int _tracked = context.ChangeTracker.Entries().Count();
     private bool _hasSaved;
+
+    private bool HasLoadedNothing => context.ChangeTracker.Entries().Count() == _tracked;
 
     public async Task<TResult> RunAsync(CancellationToken cancellationToken)
     {
@@ -25,8 +27,9 @@ internal sealed class DelegateWork<TResult>(DbContext context, Func<Cancellation
     /// <summary>Clearing the tracker would detach entities that the caller loaded before the transaction.</summary>
     public bool TryPrepareRetry()
     {
-        if (_wasTracking)
-            return !_hasSaved && !context.ChangeTracker.HasChanges();
+        // An entity that the failed attempt loaded would keep its old values in the next one.
+        if (_tracked > 0)
+            return !_hasSaved && !context.ChangeTracker.HasChanges() && HasLoadedNothing;
         context.ChangeTracker.Clear();
         return true;
     }

@@ -6,6 +6,7 @@ using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Migrations;
@@ -21,12 +22,16 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private readonly bool _hasSeeding;
 
     /// <exception cref="InvalidOperationException">The context has no migrations.</exception>
+    /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     public ContextMigrationStep(string election, Func<ContextScope> createContext, TimeProvider clock, ILogger logger)
     {
         (_election, _createContext, _clock, _logger) = (election, createContext, clock, logger);
         using var scope = createContext();
         var context = scope.Context;
         _hasSchema = !Providers.IsInMemory(context.Database);
+        // A migration run would log and record the driver's message, which may quote a password.
+        if (context.Database.IsRelational())
+            Providers.GetConnection(context.Database);
         _hasSeeding = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()
             is { Seeder: not null } or { AsyncSeeder: not null };
         string[] migrations = context.Database.IsRelational() ? [.. context.Database.GetMigrations()] : [];
@@ -71,11 +76,25 @@ internal sealed class ContextMigrationStep : IMigrationStep
             return;
         await using var scope = _createContext();
         var database = scope.Context.Database;
+        if (IsTestSubstitute(database))
+        {
+            await database.EnsureCreatedAsync(cancellationToken);
+            return;
+        }
+
         if (Providers.IsSqlite(database) &&
             await SqliteMigrationLock.RemoveAbandonedAsync(database, _clock, cancellationToken))
             ContextLog.MigrationLockRemoved(_logger, _election, scope.Context.GetType().Name);
         await database.MigrateAsync(cancellationToken);
     }
+
+    /// <summary>
+    /// Whether a test has replaced another provider with in-memory SQLite. EF Core refuses to apply that provider's
+    /// migrations, because their snapshot does not match the model.
+    /// </summary>
+    private static bool IsTestSubstitute(DatabaseFacade database) =>
+        Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is null &&
+        database.GetService<IMigrationsAssembly>().ModelSnapshot is not null && database.HasPendingModelChanges();
 
     private async Task<bool> HasPendingAsync(CancellationToken cancellationToken)
     {

@@ -15,9 +15,16 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     /// <summary>A smaller pool cannot spare a connection permanently.</summary>
     private const int MinPoolSizeToKeepOne = 10;
 
+    /// <summary>
+    /// How long a statement waits for the kept connection before it opens another. Opening costs extra statements,
+    /// because drivers reset a pooled session.
+    /// </summary>
+    private static readonly TimeSpan KeptConnectionWait = TimeSpan.FromMilliseconds(25);
+
     private readonly Lock _gate = new();
     private readonly List<TaskCompletionSource<DbConnection>> _waiters = [];
     private DbConnection? _kept;
+    private volatile bool _hasKeptOne;
     private bool _isDisposed;
 
     /// <summary>Whether a statement is waiting for a connection.</summary>
@@ -38,7 +45,7 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         {
             if (_kept is { } kept)
             {
-                _kept = null;
+                (_kept, _hasKeptOne) = (null, true);
                 return kept;
             }
 
@@ -47,8 +54,11 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
 
         try
         {
-            _ = IsolatedTask.Start(() => OpenForAsync(waiter));
             using var registration = cancellationToken.Register(() => waiter.TrySetCanceled(cancellationToken));
+            if (_hasKeptOne)
+                await Task.WhenAny(waiter.Task, Task.Delay(KeptConnectionWait, BootClock.Instance, cancellationToken));
+            if (!waiter.Task.IsCompleted)
+                _ = IsolatedTask.Start(() => OpenForAsync(waiter));
             return await waiter.Task;
         }
         finally

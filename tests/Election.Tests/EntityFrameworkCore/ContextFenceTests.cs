@@ -1,6 +1,7 @@
 using System.Data;
 using AspireElection.Fencing;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -13,6 +14,8 @@ public abstract class ContextFenceTests : IAsyncLifetime
     private protected static readonly Term New = new("shop", new CandidateId("new", "2"), 2);
 
     private readonly TransientFaults _faults = new();
+
+    private DbContextOptions Options => CreateOptions(retries: true);
 
     public async ValueTask InitializeAsync()
     {
@@ -182,6 +185,44 @@ public abstract class ContextFenceTests : IAsyncLifetime
         Assert.Equal(expected == "" ? typeof(TimeoutException) : null, error?.GetType());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_hook_that_saves_again_does_not_insert_the_rows_twice(bool isInterceptor)
+    {
+        await using var db = isInterceptor ? CreateContext(new AfterSave(AuditAsync)) : new AuditingContext(Options);
+        db.Add(new Order { Quantity = 1 });
+
+        await db.SaveChangesFencedAsync(Old);
+
+        Assert.Equal("1 9", await ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_save_whose_interceptor_fails_after_the_changes_were_accepted_reports_the_error()
+    {
+        var calls = 0;
+        await using var db =
+            CreateContext(new AfterSave(_ => ++calls == 1 ? throw new TimeoutException() : Task.CompletedTask));
+        db.Add(new Order());
+
+        await Assert.ThrowsAsync<TimeoutException>(() => db.SaveChangesFencedAsync(Old));
+
+        Assert.Empty(await ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_function_is_not_retried_with_stale_entities_that_it_loaded_into_a_used_context()
+    {
+        await SaveAsync(Old, 1);
+        await using var db = CreateContext(retries: true);
+        db.Attach(new Order { Id = 99 });
+        _faults.Next = FaultPoint.BeforeCommit;
+
+        await Assert.ThrowsAsync<TimeoutException>(
+            () => db.Database.ExecuteFencedAsync(Old, token => db.Orders.SingleAsync(token)));
+    }
+
     [Fact]
     public async Task A_save_that_adds_entities_itself_is_not_retried()
     {
@@ -281,6 +322,17 @@ public abstract class ContextFenceTests : IAsyncLifetime
         return string.Join(' ', await db.Orders.Select(order => order.Quantity).OrderBy(value => value).ToListAsync());
     }
 
+    private static async Task AuditAsync(DbContext db)
+    {
+        if (db.Set<Order>().Local.Count > 1)
+            return;
+        db.Add(new Order { Quantity = 9 });
+        await db.SaveChangesAsync();
+    }
+
+    private ShopContext CreateContext(AfterSave interceptor) =>
+        new(new DbContextOptionsBuilder(Options).AddInterceptors(interceptor).Options);
+
     private DbContextOptions<ShopContext> CreateOptions(bool retries)
     {
         var options = new DbContextOptionsBuilder<ShopContext>();
@@ -290,6 +342,27 @@ public abstract class ContextFenceTests : IAsyncLifetime
                 ? new TransientFaults.Strategy(dependencies)
                 : new NonRetryingExecutionStrategy(dependencies));
         return options.Options;
+    }
+
+    private sealed class AfterSave(Func<DbContext, Task> run) : SaveChangesInterceptor
+    {
+        public override async ValueTask<int> SavedChangesAsync(
+            SaveChangesCompletedEventData eventData, int result, CancellationToken cancellationToken = default)
+        {
+            await run(eventData.Context!);
+            return result;
+        }
+    }
+
+    private sealed class AuditingContext(DbContextOptions options) : ShopContext(options)
+    {
+        public override async Task<int> SaveChangesAsync(
+            bool acceptAllChangesOnSuccess, CancellationToken cancellationToken = default)
+        {
+            var written = await base.SaveChangesAsync(acceptAllChangesOnSuccess, cancellationToken);
+            await AuditAsync(this);
+            return written;
+        }
     }
 
     private sealed class StampingContext(DbContextOptions options) : ShopContext(options)

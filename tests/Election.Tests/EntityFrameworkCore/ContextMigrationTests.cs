@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Workers;
+using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -70,6 +71,34 @@ public sealed class ContextMigrationTests : IDisposable
             .AddMigrations<ContextWithoutMigrations>().Services.AddDbContext<ContextWithoutMigrations>(UseFile));
         var error = await Assert.ThrowsAsync<InvalidOperationException>(host.StartAsync);
         Assert.Contains("ContextWithoutMigrations has no migrations", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_malformed_connection_string_fails_the_start_without_its_password_on_another_store()
+    {
+        await using var host = new ShopHost(
+            options => options.UseNpgsql("postgresql://shop:s3cret@db/shop?sslmode=require"),
+            election => election.UseInProcess().AddMigrations<ShopContext>());
+
+        var error = await Assert.ThrowsAnyAsync<ArgumentException>(host.StartAsync);
+
+        Assert.DoesNotContain("s3cret", error + host.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task In_memory_SQLite_gets_its_tables_from_the_model_if_the_migrations_are_for_another_provider()
+    {
+        await using var connection = new SqliteConnection("Data Source=:memory:");
+        await connection.OpenAsync();
+        await using var host = new ShopHost(election => election.UseDbContext<ForeignContext>()
+            .AddMigrations<ForeignContext>()
+            .Services.AddDbContext<ForeignContext>(
+                options => ShopHost.AllowManyProviders(options).UseSqlite(connection)));
+
+        await host.MigrateAsync();
+
+        await using var scope = host.Services.CreateAsyncScope();
+        Assert.Equal(0, await scope.ServiceProvider.GetRequiredService<ForeignContext>().Orders.CountAsync());
     }
 
     private void UseFile(DbContextOptionsBuilder options) => ShopHost.AllowManyProviders(options)

@@ -37,3 +37,23 @@ internal sealed class CreateOrders : Migration
         },
         constraints: table => table.PrimaryKey("PK_Orders", order => order.Id));
 }
+
+/// <summary>A context whose migration and snapshot do not fit SQLite.</summary>
+internal sealed class ForeignContext(DbContextOptions options) : ShopContext(options);
+
+[DbContext(typeof(ForeignContext)), Migration("20260101000000_Foreign")]
+internal sealed class ForeignMigration : Migration
+{
+    protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql("CREATE EXTENSION citext");
+}
+
+[DbContext(typeof(ForeignContext))]
+internal sealed class ForeignSnapshot : ModelSnapshot
+{
+    protected override void BuildModel(ModelBuilder modelBuilder) => modelBuilder.Entity("Order", order =>
+    {
+        order.Property<int>("Id").HasColumnType("serial");
+        order.HasKey("Id");
+        order.ToTable("Orders");
+    });
+}

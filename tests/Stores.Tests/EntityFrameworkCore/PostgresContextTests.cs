@@ -62,6 +62,19 @@ public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixtur
     }
 
     [Fact]
+    public async Task Connections_that_the_application_creates_for_each_context_are_returned_to_the_pool()
+    {
+        await using var source = NpgsqlDataSource.Create($"{postgres.ConnectionString};Maximum Pool Size=2");
+        await using var host = new ShopHost(database: options => options.UseNpgsql(source.CreateConnection()));
+        var term = await host.LeadAsync();
+
+        for (var write = 0; write < 5; write++)
+            await host.Node.Store.WriteAsync(term, "key", "value", default);
+
+        Assert.Null(host.Node.StoreError);
+    }
+
+    [Fact]
     public async Task Without_migrations_a_missing_database_is_reported_until_the_application_creates_it()
     {
         await using var host = new ShopHost(database: options => options.UseNpgsql(ConnectionString));
