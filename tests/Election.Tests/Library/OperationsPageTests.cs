@@ -64,7 +64,7 @@ public sealed partial class OperationsPageTests
     [Fact]
     public void Every_log_event_is_documented_with_its_id_level_and_message()
     {
-        var events = LibraryAssemblies.All.Concat(LibraryAssemblies.Separate).Append(typeof(Alerts).Assembly)
+        var events = LibraryAssemblies.All.Concat([typeof(ContextLog).Assembly, typeof(Alerts).Assembly])
             .SelectMany(assembly => assembly.GetTypes())
             .SelectMany(type =>
                 type.GetMethods(

@@ -1,3 +1,5 @@
+using AspireElection.Stores.Records;
+
 namespace AspireElection.Tests.Stores.Records;
 
 /// <summary>The limit and the repair of the member list on a record store.</summary>
@@ -16,13 +18,16 @@ public sealed class RecordMembersTests
     });
 
     [Fact]
-    public void A_full_member_list_drops_members_that_crashed_long_ago() => RecordWorld.Run(async world =>
+    public void A_full_member_list_drops_members_that_crashed_long_ago()
     {
-        for (var i = 0; i < 200; i++)
-            await world.Start($"n{i}").HeartbeatAsync();
-        await world.DelayAsync(601);
-        Assert.Single(await world.Start("late").HeartbeatAsync());
-    });
+        var start = DateTimeOffset.UnixEpoch;
+        var full = Enumerable.Range(0, 200).Aggregate(MembersContent.Empty, (list, n) => list.With(Node(n), start)!);
+
+        Assert.Null(full.With(Node(200), start.AddMinutes(10)));
+        Assert.Single(full.With(Node(200), start.AddMinutes(11))!.Members);
+
+        static Member Node(int n) => new("shop", new CandidateId($"n{n}", "x"), Role.Follower, 0, null, 0);
+    }
 
     [Theory]
     [InlineData("")]
