@@ -61,8 +61,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         // The leader's exit is recorded even if another follower releases the lease, because this node may be the
         // successor.
         observer.RecordFailure(leader.Term, "died");
-        if (TryStartFailover())
-            _ = DetachedTask.Start(() => ReleaseTermOfAsync(leader));
+        _ = DetachedTask.Start(() => ReleaseTermOfAsync(leader));
     }
 
     /// <summary>Describes how the previous term ended, for the history and for telemetry.</summary>
@@ -117,8 +116,13 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     {
         try
         {
-            using var timeout = new CancellationTokenSource(context.Times.LeaseDuration, context.Clock);
             var term = new Term(context.Election, new CandidateId(exited.NodeId, exited.Incarnation), exited.Term);
+            // A leader may hand over and exit between two polls. That is no crash, so it must not delay the next one.
+            if (StoreCapabilities.Of(context.Store).IsHeldAsync is { } isHeldAsync && !await isHeldAsync(term))
+                return;
+            if (!TryStartFailover())
+                return;
+            using var timeout = new CancellationTokenSource(context.Times.LeaseDuration, context.Clock);
             await context.Store.ReleaseAsync(term, timeout.Token);
             ElectionLog.FailoverOnProcessExit(context.Logger, context.Labels.Of(exited), context.Election, exited.Term);
         }

@@ -40,6 +40,12 @@ internal sealed record StoreCapabilities
     /// <summary>Whether a lease ends with its holder's process, so that followers need not watch the process.</summary>
     public bool LeaseEndsWithProcess { get; init; }
 
+    /// <summary>
+    /// Reads whether a term still holds the lease. Null unless the store polls, in which case the last observation can
+    /// be seconds old.
+    /// </summary>
+    public Func<Term, Task<bool>>? IsHeldAsync { get; init; }
+
     public DisconnectFailover DisconnectFailover { get; init; }
 
     /// <summary>Whether the store cannot elect until this node's host accepts connections from its peers.</summary>

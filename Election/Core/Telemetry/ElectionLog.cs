@@ -73,7 +73,10 @@ internal static partial class ElectionLog
     [LoggerMessage(16, LogLevel.Warning, "Election '{Election}': the state of job '{Job}' could not be written")]
     public static partial void JobStateNotWritten(ILogger logger, string job, string election, Exception? exception);
 
-    [LoggerMessage(38, LogLevel.Error, "Election '{Election}': no job runs until the ledger can be read: {Reason}")]
+    [LoggerMessage(
+        38,
+        LogLevel.Error,
+        "Election '{Election}': no job or hosted service starts until the ledger can be read: {Reason}")]
     public static partial void LedgerUnreadable(ILogger logger, string election, string reason);
 
     [LoggerMessage(17, LogLevel.Debug, "Election '{Election}': job '{Job}' ended in term {Term}: {Outcome}")]

@@ -72,7 +72,8 @@ internal sealed class ContextMigrationStep : IMigrationStep
 
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
     {
-        if (!_hasSchema)
+        // Even with nothing pending, EF Core would need the permission to create its history table.
+        if (await IsUpToDateAsync(cancellationToken) == true)
             return;
         await using var scope = _createContext();
         var database = scope.Context.Database;

@@ -11,6 +11,10 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
 
     private bool IsSqlite => target.Dialect.Kind == SqlDialect.Sqlite;
 
+    private string GrantCaveat => target.Dialect.Kind == SqlDialect.MySql
+        ? " (after a grant on the whole database, restart the application)"
+        : string.Empty;
+
     private string LockAdvice => IsSqlite
         ? "SQLite has one writer at a time, so give the election a separate database file"
         : $"check the server's load, the network, and whether a transaction has locked {table}";
@@ -36,11 +40,11 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
             SqlFailure.ReadOnly when IsSqlite => "the election needs write access to the file and its folder",
             SqlFailure.ReadOnly => "the database is read-only, and an election needs to write; connect to the primary",
             SqlFailure.PermissionDenied or SqlFailure.MissingTable =>
-                $"grant the user SELECT, INSERT and UPDATE on {table}, and if that table does not exist, have an " +
-                $"administrator run: {target.Dialect.CreateRecordsTable(table)}",
+                $"grant the user SELECT, INSERT and UPDATE on {table}{GrantCaveat}, and if that table does not " +
+                $"exist, have an administrator run: {target.Dialect.CreateRecordsTable(table)}",
             SqlFailure.Locked => LockAdvice,
             _ when found.Contains("pool", StringComparison.OrdinalIgnoreCase) => PoolAdvice,
-            _ => "check the connection string and the server",
+            _ => "check the server, the network and the connection string",
         };
         return Create($"{found}; {remedy}", exception);
     }

@@ -20,6 +20,8 @@ public sealed class ContextMigrationTests : IDisposable
     {
         Assert.Contains(Migrating, await MigrateAsync(), StringComparison.Ordinal);
         Assert.DoesNotContain(Migrating, await MigrateAsync(), StringComparison.Ordinal);
+        File.Delete(Path.Combine(_folder.Path, "shop.db-election"));
+        Assert.DoesNotContain(Migrating, await MigrateAsync(), StringComparison.Ordinal);
         File.Delete(Path.Combine(_folder.Path, "shop.db"));
         Assert.Contains(Migrating, await MigrateAsync(), StringComparison.Ordinal);
     }

@@ -23,6 +23,7 @@ public sealed class CustomStoreTests(PackageFeed feed)
         Assert.Equal([Source(Tests)], CodeBlocks.Read("Election/Conformance/README.md", "csharp"));
 
     [Fact]
+    [FullTier]
     public Task The_example_adapter_passes_the_packaged_suite() => RunSuiteAsync("Adapter", ReadProject());
 
     [Fact]

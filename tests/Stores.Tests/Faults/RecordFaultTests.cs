@@ -46,6 +46,10 @@ public sealed class FaultsOnSqlite(StoreCluster cluster) : RecordFaultTests("sql
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
+/// <remarks>
+/// The emulator has one thread. On saturated cores it responds too slowly for any leader to keep a two-second lease.
+/// </remarks>
+[Collection(ExclusiveMachine.Name)]
 public sealed class FaultsOnAzurite(StoreCluster cluster) : RecordFaultTests("azurite", cluster)
 {
     public static TheoryData<string> Faults => MainFaultsOn("azurite");

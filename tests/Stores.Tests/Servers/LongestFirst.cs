@@ -33,7 +33,6 @@ public sealed class LongestFirst : ITestCollectionOrderer
         nameof(UnresponsiveLeaderTests),
         nameof(RestartTests),
         nameof(FaultsOnPostgres),
-        nameof(FaultsOnAzurite),
         nameof(FaultsOnPgBouncer),
         nameof(FaultsOnMariaDb),
         nameof(FaultsOnQuorum),

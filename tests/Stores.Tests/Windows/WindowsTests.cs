@@ -49,7 +49,10 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 
     [Theory]
     [InlineData("FileShop", ".UseFile()")]
-    [InlineData("SqliteShop", ".UseSql(_ => new Microsoft.Data.Sqlite.SqliteConnection(\"Data Source=shop.db\"))")]
+    [InlineData(
+        "SqliteShop",
+        ".UseSql(_ => new Microsoft.Data.Sqlite.SqliteConnection(\"Data Source=shop.db\"))",
+        Traits = ["Run", "all"])]
     public async Task The_readme_example_elects_one_leader_and_fails_over_when_it_is_killed(string name, string store)
     {
         await wine.RequireAsync();

@@ -55,7 +55,8 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     /// <summary>Whether disposal is left to <see cref="SharedRecordStores"/>.</summary>
     internal bool IsShared { get; set; }
 
-    StoreCapabilities IStoreCapabilities.Capabilities => field ??= new() { Clock = _client.Clock };
+    StoreCapabilities IStoreCapabilities.Capabilities =>
+        field ??= new() { Clock = _client.Clock, IsHeldAsync = IsHeldAsync };
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -189,6 +190,9 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         (await GetRecords(election).Lease.ReadAsync(RequestTimeout.Max)).Lease.Queue.Count;
 
     private static long NextSecureRandom() => BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+
+    private async Task<bool> IsHeldAsync(Term term) =>
+        (await GetRecords(term.Election).Lease.ReadAsync(RequestTimeout.Max)).Lease.IsHeldUnder(term);
 
     private async Task WriteLedgerAsync(Term term, Action<LedgerDocument> change, CancellationToken cancellationToken)
     {

@@ -3,6 +3,9 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using AspireElection.Stores.Files;
+using AspireElection.Stores.Records;
+using AspireElection.Tests.Core;
+using AspireElection.Tests.Stores.Records;
 using AspireElection.Timing;
 using AspireElection.Workers;
 
@@ -95,6 +98,37 @@ public sealed class ProcessExitWatchTests : IDisposable
         await Wait.UntilAsync(() => next.IsLeader, "the next node leads");
         var seen = next.Leadership!.Succession;
         Assert.Equal((endReason, "node-1"), (seen.EndReason, seen.Previous?.NodeId));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_exit_between_two_polls_is_a_failover_only_if_the_lease_was_not_released(bool isReleased)
+    {
+        var (process, records, log) = (StartSleepProcess(), new MemoryRecordStore(), new CapturingLogger());
+        var (rarely, lease) = (TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5));
+        WriteProcessFile(ProcessIdentity.Of(process.Id));
+        _socket.Listen();
+        await using RecordElectionStore one = new(records), two = new(records, new() { PollPeriod = rarely });
+        var held = await one.AcquireAsync(new Candidacy("jobs", new("n1", _socketName + _socketName), lease), default);
+        await using var next = new Candidate(
+            "jobs", two, new ElectionOptions { NodeId = "n2", LeaseDuration = lease, RetryPeriod = rarely }, log);
+        next.AddWork(_ => Task.CompletedTask);
+        await next.StartAsync();
+        using (await _socket.AcceptAsync().WaitAsync(TimeSpan.FromSeconds(20)))
+        {
+            await Wait.UntilAsync(async () => await one.CountWaitingAsync("jobs") == 1, "the next node waits");
+            if (isReleased)
+                await one.ReleaseAsync(held.Term, default);
+            process.Kill();
+            await process.WaitForExitAsync();
+            _socket.Dispose();
+        }
+
+        await Wait.UntilAsync(() => next.IsLeader && (isReleased || IsFailoverLogged()), "the next node leads");
+        Assert.Equal(!isReleased, IsFailoverLogged());
+
+        bool IsFailoverLogged() => log.Lines.Any(line => line.Contains("has exited", StringComparison.Ordinal));
     }
 
     [Fact]

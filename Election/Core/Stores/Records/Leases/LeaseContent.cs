@@ -57,7 +57,9 @@ internal sealed record LeaseContent(StoredTerm? Term, IReadOnlyList<QueuedCandid
 
     public static LeaseContent Empty { get; } = new(null, []);
 
-    public static string Remedy => "wait for one lease duration, so that no node still leads, and then delete it";
+    public static string Remedy =>
+        "a running leader may repair it with its next renewal, so delete it only if it is still damaged after one " +
+        "lease duration";
 
     public bool IsValid() =>
         Term is null or { Token: > 0 and < FencingToken.Max, LeaseMilliseconds: > 0 and <= uint.MaxValue } &&
