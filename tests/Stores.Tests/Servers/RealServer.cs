@@ -116,9 +116,14 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     {
         GC.SuppressFinalize(this);
         await StopAsync();
-        if (_inUse is not null) await _inUse.DisposeAsync();
-        if (_settings.IsValueCreated &&
-            Directory.Exists(Settings.Folder)) Directory.Delete(Settings.Folder, recursive: true);
+        await using (_inUse)
+        {
+            if (!_settings.IsValueCreated || !Directory.Exists(Settings.Folder)) return;
+            // A starting server deletes unlocked folders of its kind, so this one is renamed while it is still locked.
+            string doomed = Path.Combine(Path.GetDirectoryName(Folder)!, $"deleted-{Path.GetFileName(Folder)}");
+            Directory.Move(Folder, doomed);
+            Directory.Delete(doomed, recursive: true);
+        }
     }
 
     /// <summary>Contacts the server once. An exception from its client means that it is not ready yet.</summary>
