@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using AspireElection.Jobs;
+using AspireElection.Partitions;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
@@ -45,12 +46,13 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         TimeProvider clock,
         ElectionThreads threads,
         Random random,
-        CandidatePurpose purpose = CandidatePurpose.Application)
+        CandidatePurpose purpose = CandidatePurpose.Application,
+        CandidateId? sharedId = null)
     {
         ThrowIfInvalid(election, options);
         var times = ElectionDurations.From(options);
         var mode = FailoverMode.Of(options, store, threads, purpose);
-        var id = CandidateId.Create(options.NodeId, options.InstanceId, random, mode.LivenessSocketName);
+        var id = sharedId ?? CandidateId.Create(options.NodeId, options.InstanceId, random, mode.LivenessSocketName);
         var isMuted = purpose != CandidatePurpose.Application;
         var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted);
         var node = new LocalNode(id, options, purpose);
@@ -201,6 +203,10 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     /// <inheritdoc/>
     public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>
         JobClient.Operator.RunAsync(job, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<PartitionMap> GetPartitionsAsync(string service, CancellationToken cancellationToken = default) =>
+        PartitionClient.GetMapAsync(this, service, cancellationToken);
 
     /// <summary>
     /// Resigns if this node leads, leaves the member list and stops for good. Takes at most the drain limit, one lease

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Partitions;
 
 namespace AspireElection;
 
@@ -185,4 +186,16 @@ public interface ILeaderElection
     /// The store is unavailable. The command may still have been stored.
     /// </exception>
     Task RunJobAsync(string job, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Returns which node owns each partition of a service or job. A node that runs it responds from memory, and any
+    /// other node reads the store.
+    /// </summary>
+    /// <param name="service">The name of the partitioned service or job.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <exception cref="ArgumentException">Neither this node nor the store knows that name.</exception>
+    /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
+    /// <exception cref="NotSupportedException">Another implementation of this interface lacks this method.</exception>
+    Task<PartitionMap> GetPartitionsAsync(string service, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetPartitionsAsync)}.");
 }

@@ -37,5 +37,7 @@ public sealed record Member(
     public bool IsStandby => Role == Role.Observer && Priority == StandbyPriority;
 
     /// <summary>Gets the node's absolute URL, or null if it has none.</summary>
-    public string? Address { get; init; } = UntrustedText.Line(Address);
+    public string? Address { get; init; } = PartitionElections.IsPlan(Election)
+        ? UntrustedText.Line(Address, PartitionElections.MaxReportLength)
+        : UntrustedText.Line(Address);
 }

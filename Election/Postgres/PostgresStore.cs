@@ -33,7 +33,13 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
 
     static PostgresStore() =>
         StoreCapabilities.Declare(
-            "postgres", new() { LeaseEndsWithProcess = true, DisconnectFailover = DisconnectFailover.OptOut });
+            "postgres",
+            new()
+            {
+                LeaseEndsWithProcess = true,
+                DisconnectFailover = DisconnectFailover.OptOut,
+                MaxPartitions = PartitionElections.MaxPartitions,
+            });
 
     /// <summary>
     /// Creates a store in the database of an existing data source. The store does not dispose the data source.

@@ -37,8 +37,11 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     private readonly HeldTerms<HeldLease> _held = new();
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisQueueEntry> _queueEntries = new();
 
-    static RedisStore() =>
-        StoreCapabilities.Declare("redis", new() { DisconnectFailover = DisconnectFailover.OptIn });
+    static RedisStore() => StoreCapabilities.Declare("redis", CommonCapabilities);
+
+    /// <summary>The capabilities of every Redis store, including one that has not connected yet.</summary>
+    internal static StoreCapabilities CommonCapabilities =>
+        new() { DisconnectFailover = DisconnectFailover.OptIn, MaxPartitions = PartitionElections.MaxPartitions };
 
     /// <summary>
     /// Creates a store in the default database of an existing client. The store does not dispose the client.

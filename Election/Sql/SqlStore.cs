@@ -8,6 +8,8 @@ public static class SqlStore
 {
     internal const string Kind = "sql";
 
+    static SqlStore() => StoreCapabilities.Declare(Kind, new() { MaxPartitions = 512 });
+
     /// <summary>Creates a store in a SQL database. No connection is opened until it is first used.</summary>
     /// <param name="createConnection">
     /// Returns a new connection on each call. The store opens and disposes it.

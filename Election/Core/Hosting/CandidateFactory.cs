@@ -52,10 +52,13 @@ internal static class CandidateFactory
     {
         var election = candidate.Election;
         var jobs = services.GetKeyedServices<ILeaderJob>(election).ToList();
-        JobValidation.ThrowIfInvalid(election, jobs);
+        var partitioned = new PartitionedWork(services, candidate, store);
+        List<ILeaderJob> all = [.. jobs, .. partitioned.Jobs];
+        JobValidation.ThrowIfInvalid(election, all);
         var overrides = JobConfiguration.Read(
-            services.GetService<IConfiguration>(), election, jobs.Select(job => (job, job.Schedule)));
-        if (jobs.Count > 0)
+            services.GetService<IConfiguration>(), election, all.Select(job => (job, job.Schedule)));
+        partitioned.AddToCandidate(overrides);
+        if (all.Count > 0)
             services.GetRequiredService<CandidateDisposal>().Candidate = candidate;
         // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
         if (jobs.OfType<MigrationJob>().SingleOrDefault() is { SkipReason: null } migrations)

@@ -64,10 +64,7 @@ public sealed class ElectionBuilder
     {
         Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) =>
             new ServiceGraph(Services, services).NeedsScope(typeof(TJob))
-                ? new ScopedJob<TJob>(
-                    services.GetRequiredService<IServiceScopeFactory>(),
-                    static scope => ActivatorUtilities.CreateInstance<TJob>(scope),
-                    isSingleton: static _ => false)
+                ? CreateScopedJob<TJob>(services)
                 : ActivatorUtilities.CreateInstance<TJob>(services));
         return this;
     }
@@ -253,20 +250,31 @@ public sealed class ElectionBuilder
     /// <summary>
     /// Returns the class name, replacing the backtick of a generic class, which is invalid in a job name.
     /// </summary>
-    private static string NameOf<TService>() => typeof(TService).Name.Replace('`', '-');
+    internal static string NameOf<TService>() => typeof(TService).Name.Replace('`', '-');
+
+    internal static ScopedJob<TJob> CreateScopedJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
+        IServiceProvider services)
+        where TJob : class, ILeaderJob => new(
+        services.GetRequiredService<IServiceScopeFactory>(),
+        static scope => ActivatorUtilities.CreateInstance<TJob>(scope),
+        isSingleton: static _ => false);
+
+    internal HostedServices CreateHostedServices(
+        IServiceProvider services, IReadOnlyList<ServiceRegistration> registrations) => new(
+        registrations,
+        new ServiceGraph(Services, services),
+        services.GetRequiredService<IServiceScopeFactory>(),
+        services.GetRequiredService<IOptions<HostOptions>>().Value,
+        CandidateFactory.GetOptions(services, Election).DrainLimit,
+        BootClock.Instance,
+        CandidateFactory.CreateLogger(services));
 
     private ElectionBuilder AddService(ServiceRegistration registration)
     {
         var position = Registered<ServiceRegistration>().Count();
         Services.AddKeyedSingleton(Election, registration);
-        Services.TryAddKeyedSingleton(Election, (services, _) => new HostedServices(
-            [.. Registered<ServiceRegistration>()],
-            new ServiceGraph(Services, services),
-            services.GetRequiredService<IServiceScopeFactory>(),
-            services.GetRequiredService<IOptions<HostOptions>>().Value,
-            CandidateFactory.GetOptions(services, Election).DrainLimit,
-            BootClock.Instance,
-            CandidateFactory.CreateLogger(services)));
+        Services.TryAddKeyedSingleton(
+            Election, (services, _) => CreateHostedServices(services, [.. Registered<ServiceRegistration>()]));
         Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) =>
             new ServiceJob(services.GetRequiredKeyedService<HostedServices>(Election), position));
         return this;

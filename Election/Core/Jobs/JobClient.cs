@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Migrations;
+using AspireElection.Partitions;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -25,6 +26,13 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
 
     /// <summary>The election's leader jobs, or null if it has none.</summary>
     public LeaderJobs? Jobs { get; set; }
+
+    /// <summary>The election's partitioned services and jobs, or null if it has none.</summary>
+    public PartitionClient? Partitions { get; set; }
+
+    /// <summary>The leader jobs and the partitioned work that the <c>Jobs</c> section configures.</summary>
+    public IReadOnlyList<JobRun> Configurable =>
+        [.. Jobs?.All ?? [], .. Partitions?.Definitions.Select(definition => definition.Job) ?? []];
 
     /// <summary>Runs the election's migrations. Null if there are none to run.</summary>
     public Migrator? Migrator { get; set; }
@@ -108,14 +116,20 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
         };
     }
 
-    void ICandidateWorkload.AdmitAll() => _admission?.AdmitAll();
+    void ICandidateWorkload.AdmitAll()
+    {
+        _admission?.AdmitAll();
+        Partitions?.Start();
+    }
 
     void ICandidateWorkload.OnStarted() => Migrator?.Prepare();
 
-    Task ICandidateWorkload.StopAsync() => Migrator?.StopAsync() ?? Task.CompletedTask;
+    Task ICandidateWorkload.StopAsync() =>
+        Task.WhenAll(Partitions?.StopAsync() ?? Task.CompletedTask, Migrator?.StopAsync() ?? Task.CompletedTask);
 
     string ICandidateWorkload.DescribeRunningWork() =>
-        Jobs?.All.Where(job => job.IsRunning).Select(job => $"'{job.Name}'").ToList() is { Count: > 0 } running
+        candidate.Context.Node.Purpose == CandidatePurpose.Partition ? "the work of this partition"
+        : Jobs?.All.Where(job => job.IsRunning).Select(job => $"'{job.Name}'").ToList() is { Count: > 0 } running
             ? string.Join(", ", running)
             : $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
 

@@ -44,6 +44,12 @@ public sealed class JobContext
     [AllowNull]
     public IServiceProvider Services { get => field ?? NoServices.Instance; init; }
 
+    /// <summary>Gets the partition that this run is for, or null if the job is not partitioned.</summary>
+    public PartitionContext? Partition { get; init; }
+
+    /// <summary>Called when a hosted service has completed its start.</summary>
+    internal Action? OnServiceStarted { get; init; }
+
     /// <summary>
     /// Reports the job's progress for display. Progress is written to the store at most once per second.
     /// </summary>
@@ -55,7 +61,7 @@ public sealed class JobContext
     }
 
     internal JobContext WithServices(IServiceProvider services) =>
-        new(Leadership, Ledger, _report) { Services = services };
+        new(Leadership, Ledger, _report) { Services = services, Partition = Partition };
 
     private sealed class NoServices : IServiceProvider
     {

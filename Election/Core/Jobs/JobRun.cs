@@ -33,6 +33,12 @@ internal sealed class JobRun(
     /// <summary>Creates the scope of each run. Null if the job does not belong to a host.</summary>
     public IServiceScopeFactory? Scopes { get; init; }
 
+    /// <summary>Returns the partition of the current term. Null if the job is not partitioned.</summary>
+    public Func<PartitionContext?>? GetPartition { get; init; }
+
+    /// <inheritdoc cref="JobContext.OnServiceStarted"/>
+    public Action? OnServiceStarted { get; init; }
+
     public bool IsService => Settings.Schedule.IsWhileLeading;
 
     public bool IsRunning => _runLock.CurrentCount == 0;
@@ -65,9 +71,10 @@ internal sealed class JobRun(
     public async Task<JobResult> RunAsync(Leadership leadership, Func<double, Task> report, CancellationToken stopping)
     {
         var startedAt = clock.GetTimestamp();
+        var partition = GetPartition?.Invoke();
         telemetry.JobStarted(Name);
         // A hosted service gets no span, because all of its work would end up in one trace that lasts for days.
-        using var span = IsService ? null : telemetry.StartJob(Name, leadership.Token);
+        using var span = IsService ? null : telemetry.StartJob(Name, leadership.Token, partition?.Key);
         var limit = Settings.Retry.TimeLimit;
         using var timeout = limit is { } timeLimit ? new CancellationTokenSource(timeLimit.ForTimer(), clock) : null;
         using var linked = timeout is null
@@ -84,8 +91,14 @@ internal sealed class JobRun(
                 if (stopping.IsCancellationRequested || !leadership.IsTrusted)
                     throw new OperationCanceledException(stopping);
                 await using var scope = Scopes?.CreateAsyncScope();
-                outcome = await job.RunAsync(
-                    new JobContext(leadership, ledger, report) { Services = scope?.ServiceProvider }, runToken);
+                PartitionScope.Enter(scope?.ServiceProvider, partition);
+                var context = new JobContext(leadership, ledger, report)
+                {
+                    Services = scope?.ServiceProvider,
+                    Partition = partition,
+                    OnServiceStarted = OnServiceStarted,
+                };
+                outcome = await job.RunAsync(context, runToken);
             });
             return outcome.SkippedBecause is { } reason ? Finish(Skipped, reason) : Finish(Done, null);
         }

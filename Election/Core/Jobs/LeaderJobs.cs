@@ -23,6 +23,9 @@ internal sealed class LeaderJobs(
     /// <summary>Creates the poller of a term from its stopping token. If null, the jobs ignore commands.</summary>
     public Func<CancellationToken, JobCommandPoller>? CreatePoller { get; init; }
 
+    /// <summary>Called for each job at the start of a term, before it is planned.</summary>
+    public Action<JobRecord, JobControl>? OnRecordRead { get; init; }
+
     /// <summary>The poller of the current or last term.</summary>
     public JobCommandPoller? Poller => _poller;
 
@@ -59,6 +62,7 @@ internal sealed class LeaderJobs(
             (Job: job, Control: new JobControl(JobControlRecord.From(entries, job.Name), job.IsService))).ToList();
         await (poller?.InitializeAsync(controls, commands!) ?? Task.CompletedTask);
         _controls = controls;
+        controls.ForEach(c => OnRecordRead?.Invoke(JobRecord.From(entries, c.Job.Name), c.Control));
         var plans = controls.ConvertAll(c => CreatePlan(c.Job, c.Control, leadership, entries));
         var once = new JobLane([.. plans.Where(p => p.RunsOnce)], clock, retryPeriod, Admission);
         var waiting =

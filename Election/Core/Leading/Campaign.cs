@@ -171,7 +171,7 @@ internal sealed class Campaign
             RetryPeriod = times.RetryPeriod,
             FailoverOnDisconnect = _failover.Mode.OnDisconnect == true,
             WaitsForExpiry = _failover.Mode.OnDisconnect == false,
-            IsForSideElection = node.Purpose == CandidatePurpose.Migrations,
+            IsForSideElection = node.Purpose is CandidatePurpose.Migrations or CandidatePurpose.Partition,
         };
         var before = Interlocked.Exchange(ref _candidacy, candidacy);
         // The observed terms are copied after the candidacy is published, so that no observation of the lease is missed

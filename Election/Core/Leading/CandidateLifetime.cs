@@ -133,7 +133,8 @@ internal sealed class CandidateLifetime(
             events.StartCallbacks(callbacks, () => loop.IsContending);
         _options = null;
         _observing = DetachedTask.Start(() => loop.Observer.RunAsync(Stopping));
-        _heartbeats = DetachedTask.Start(loop.Heartbeat.RunAsync);
+        if (context.Node.SendsHeartbeats)
+            _heartbeats = DetachedTask.Start(loop.Heartbeat.RunAsync);
         if (!context.Node.IsObserver)
             _campaigning = DetachedTask.Start(() => loop.RunAsync(work, workload));
         _monitoring = events.MonitorLocalLeaderAsync(Stopping);
@@ -155,7 +156,8 @@ internal sealed class CandidateLifetime(
             if (loop.IsStarted)
             {
                 await WaitForLoopsAsync();
-                await loop.Heartbeat.LeaveAsync();
+                if (context.Node.SendsHeartbeats)
+                    await loop.Heartbeat.LeaveAsync();
             }
 
             await workloadStopped;

@@ -172,6 +172,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             Failover.WatchProcessOf(leader);
         _events.LeaderChanged(sighting.Leader, isSameTerm: change == LeaseChange.LeaderAgain);
         Heartbeat.RefreshSoon();
+        _context.OnLeaseChanged?.Invoke();
     }
 
     Member IHeartbeatSource.Describe() =>
@@ -232,7 +233,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     {
         Node.SetLeaderLoop(null);
         Heartbeat.RefreshSoon();
-        if (leadership.EndedBecause is LossReason.Resigned)
+        if (leadership.EndedBecause is LossReason.Resigned && Node.SendsHeartbeats)
             await Yielding.HoldOffAsync(_campaign);
     }
 

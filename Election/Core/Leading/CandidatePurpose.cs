@@ -6,4 +6,7 @@ internal enum CandidatePurpose
     Application,
     WarmUp,
     Migrations,
+
+    /// <summary>A partition or its planning election. The candidate does not join the member list.</summary>
+    Partition,
 }

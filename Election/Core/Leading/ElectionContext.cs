@@ -60,4 +60,10 @@ internal sealed class ElectionContext
     /// the lease. Must be set before the candidate starts, and must not throw.
     /// </summary>
     public Action<Exception?>? OnCampaignEnded { get; set; }
+
+    /// <summary>
+    /// Called when the lease is first observed, and when its holder changes. Must be set before the candidate starts,
+    /// and must neither block nor throw.
+    /// </summary>
+    public Action? OnLeaseChanged { get; set; }
 }

@@ -14,6 +14,8 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
 
     public CandidatePurpose Purpose => purpose;
 
+    public bool SendsHeartbeats => purpose != CandidatePurpose.Partition;
+
     public bool IsObserver { get; } = options.Observer;
 
     public bool IsStandby => Volatile.Read(ref _isStandby);
@@ -66,7 +68,7 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
     /// Returns null if the application's address function throws, because reading the status must not fail. The next
     /// heartbeat reports the exception.
     /// </summary>
-    private string? AddressOrNull()
+    public string? AddressOrNull()
     {
         try
         {

@@ -106,7 +106,7 @@ internal sealed class StoreHealth(ElectionContext context)
 
     private string Store => context.Store.Kind;
 
-    private string Describe(Exception exception) => exception switch
+    public string Describe(Exception exception) => exception switch
     {
         StoreUnavailableException => exception.Message,
         TimeoutException or OperationCanceledException => $"{Store} did not respond in time.",

@@ -56,6 +56,12 @@ internal sealed record StoreCapabilities
     /// </summary>
     public bool LedgerReadsNeedLeader { get; init; }
 
+    /// <summary>The most partitions of all services of one election. Zero if the store does not run any.</summary>
+    public int MaxPartitions { get; init; }
+
+    /// <summary>Whether a test writes the plans of partitioned services, so that no node may.</summary>
+    public bool PlansPartitions { get; init; }
+
     /// <summary>Returns the capabilities of a store, or of a part of one such as its ledger.</summary>
     public static StoreCapabilities Of(object store) => store switch
     {

@@ -4,6 +4,7 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.History;
+using AspireElection.Stores;
 
 namespace AspireElection.Telemetry;
 
@@ -16,7 +17,7 @@ public sealed class ElectionTelemetry
     /// <summary>The name of the meter and of the activity source.</summary>
     public const string Name = "AspireElection";
 
-    private static readonly Meter Meter = new(Name);
+    internal static readonly Meter Meter = new(Name);
     private static readonly ActivitySource Source = new(Name);
     private static readonly HashSet<ElectionTelemetry> Instances = [];
 
@@ -155,11 +156,11 @@ public sealed class ElectionTelemetry
     /// <summary>
     /// Starts the span of a job run. The first job of a term is the last span in the trace of the preceding failover.
     /// </summary>
-    internal Activity? StartJob(string job, long term)
+    internal Activity? StartJob(string job, long term, string? partition = null)
     {
-        var previousTerm = Interlocked.Exchange(ref _previousTerm, 0);
+        var previousTerm = partition is null ? Interlocked.Exchange(ref _previousTerm, 0) : 0;
         return Start($"job {job}", term, previousTerm > 0 ? GetFailoverContext(previousTerm) : default)
-            ?.SetTag("election.job", job);
+            ?.SetTag("election.job", job).SetTag("election.partition", partition);
     }
 
     internal void CampaignEnded(TimeSpan duration, Exception? error)
@@ -223,7 +224,9 @@ public sealed class ElectionTelemetry
     /// Counts a notification of the lease's state that was dropped because its reader was too slow.
     /// </summary>
     internal static void SightingDropped(string election, string store) => FanOutDropped.Add(
-        1, new("election.name", election), new KeyValuePair<string, object?>("election.store", store));
+        1,
+        new("election.name", PartitionElections.WithoutPartition(election)),
+        new KeyValuePair<string, object?>("election.store", store));
 
     /// <summary>
     /// Counts a change in the number of reachable voting peers. A majority is more than half of the eligible peers.
@@ -238,7 +241,7 @@ public sealed class ElectionTelemetry
     internal static void StaleWriteRefused(Term term, string sink)
     {
         TagList tags = default;
-        tags.Add("election.name", term.Election);
+        tags.Add("election.name", PartitionElections.WithoutPartition(term.Election));
         tags.Add("election.node.id", term.Candidate.NodeId);
         tags.Add("election.sink", sink);
         // A term does not identify its store, so the store tag comes from the term's candidate and is omitted once that
@@ -391,7 +394,7 @@ public sealed class ElectionTelemetry
         return tags;
     }
 
-    private TagList CreateTags(string key, string value)
+    internal TagList CreateTags(string key, string value)
     {
         var tags = Tags(_tagsElectionName);
         tags.Add(key, value);

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using AspireElection.Jobs;
+using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
 using AspireElection.Timing;
@@ -7,7 +9,7 @@ namespace AspireElection.Testing;
 
 /// <summary>
 /// An in-memory election store for testing code that runs on the leader. No node leads until the test calls
-/// <see cref="LeadAsync"/>.
+/// <see cref="LeadAsync"/>, and no partition runs until the test assigns it.
 /// </summary>
 /// <remarks>
 /// Register it in place of the real store with <c>builder.AddElection("shop").UseStore(test)</c>, or override the store
@@ -22,15 +24,23 @@ namespace AspireElection.Testing;
 public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memory")
 {
     private readonly InProcessStore _store = new(BootClock.Instance);
+    private readonly ConcurrentDictionary<string, Term> _revokedTerms = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private TaskCompletionSource _leaderChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Candidate? _leader;
-    private Term? _revokedTerm;
 
     /// <inheritdoc/>
     public override string Promise => "the test chooses the leader";
 
-    internal override StoreCapabilities Capabilities { get; } = new() { JobClock = clock, LeaseEndsWithProcess = true };
+    internal override StoreCapabilities Capabilities { get; } = new()
+    {
+        JobClock = clock,
+        LeaseEndsWithProcess = true,
+        MaxPartitions = PartitionElections.MaxPartitions,
+        PlansPartitions = true,
+    };
+
+    private TestPlans Plans => LazyInitializer.EnsureInitialized(ref field, () => new TestPlans(_store, LoseAsync));
 
     /// <summary>
     /// Makes a node the leader and waits until it leads. The previous leader, if any, loses its lease first.
@@ -73,11 +83,48 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
             return;
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = leadership.Lost.Register(lost.SetResult);
-        Volatile.Write(ref _revokedTerm, leadership.Term);
+        _revokedTerms[leadership.Term.Election] = leadership.Term;
         // Trigger an immediate renewal, which reports the lease as lost.
         node.Context.Node.Doubt();
         await lost.Task.WaitAsync(cancellationToken);
         await _store.ReleaseAsync(leadership.Term, cancellationToken);
+    }
+
+    /// <summary>
+    /// Makes a node the owner of a partition, and waits until its service has started or failed. The previous owner,
+    /// if any, loses the partition first.
+    /// </summary>
+    /// <param name="node">The node. It is started if it is not running.</param>
+    /// <param name="service">The name of the partitioned service or job.</param>
+    /// <param name="key">
+    /// Any key, because the key source is not called. With a fixed count, the index, such as <c>"3"</c>.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <exception cref="ArgumentException">The node has no such service, or the index is out of range.</exception>
+    /// <exception cref="InvalidOperationException">The node is on standby, or has reached its maximum.</exception>
+    public async Task AssignPartitionAsync(
+        Candidate node, string service, string key, CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        var partitions = FindPartitions(node, service, key);
+        node.Lifetime.TryStart();
+        await Plans.SetOwnerAsync(partitions, key, owns: true, cancellationToken);
+    }
+
+    /// <summary>
+    /// Makes a node lose a partition, as if the store had revoked its lease, and waits until its service is stopped and
+    /// disposed. Has no effect if the node does not own the partition.
+    /// </summary>
+    /// <param name="node">The owner.</param>
+    /// <param name="service">The name of the partitioned service or job.</param>
+    /// <param name="key">The key that was assigned.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <exception cref="ArgumentException">The node has no such service, or the index is out of range.</exception>
+    public async Task RevokePartitionAsync(
+        Candidate node, string service, string key, CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        await Plans.SetOwnerAsync(FindPartitions(node, service, key), key, owns: false, cancellationToken);
     }
 
     /// <summary>Runs a job immediately, regardless of its schedule, and waits for the run to finish.</summary>
@@ -152,9 +199,9 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <inheritdoc/>
     public override ValueTask<RenewAnswer> RenewAsync(
         Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        term == Volatile.Read(ref _revokedTerm)
+        term is not null && term == _revokedTerms.GetValueOrDefault(term.Election)
             ? ValueTask.FromResult(RenewAnswer.Lost)
-            : base.RenewAsync(term, leaseDuration, cancellationToken);
+            : base.RenewAsync(term!, leaseDuration, cancellationToken);
 
     /// <inheritdoc/>
     public override ValueTask DisposeAsync() => _store.DisposeAsync();
@@ -162,4 +209,17 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// <inheritdoc/>
     protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) =>
         Task.FromResult<IElectionStore>(_store);
+
+    private static PartitionNode FindPartitions(Candidate node, string service, string key)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        ArgumentNullException.ThrowIfNull(key);
+        node.JobClient.Prepare();
+        var partitions = node.JobClient.Partitions?.Find(service) ?? throw new ArgumentException(
+            $"Node {node.Id.NodeId} has no partitioned service or job '{service}'.", nameof(service));
+        var count = partitions.Service.Definition.Count;
+        return count == 0 || PartitionPlan.Unassigned(count).Keys.Contains(key)
+            ? partitions
+            : throw new ArgumentException($"The key is '{key}'; allowed: an index from 0 to {count - 1}.", nameof(key));
+    }
 }

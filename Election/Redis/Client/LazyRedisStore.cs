@@ -17,7 +17,7 @@ internal sealed class LazyRedisStore(
     private readonly Lock _lock = new();
     private Task<IElectionStore>? _store;
 
-    internal override StoreCapabilities Capabilities { get; } = new() { DisconnectFailover = DisconnectFailover.OptIn };
+    internal override StoreCapabilities Capabilities { get; } = RedisStore.CommonCapabilities;
 
     public override string Promise => RedisStore.GetGuarantee(confirmByReplicas);
 

@@ -104,7 +104,7 @@ internal sealed class ConfigurationWatcher : IDisposable
 
     private void ReloadJobs(WatchedElection election)
     {
-        var jobs = election.Candidate.JobClient.Jobs?.All ?? [];
+        var jobs = election.Candidate.JobClient.Configurable;
         var overrides = JobConfiguration.Read(
             _configuration, election.Candidate.Election, jobs.Select(job => (job.Job, job.Settings.Schedule)));
         foreach (var job in jobs.Where(job => job.Settings.Override != overrides[job.Name]))
@@ -120,7 +120,8 @@ internal sealed class ConfigurationWatcher : IDisposable
             return;
         var jobs = _elections.Select(election => election.Candidate).ToDictionary(
             candidate => candidate.Election,
-            IReadOnlyList<string> (candidate) => [.. candidate.JobClient.All.Select(job => job.Name)]);
+            IReadOnlyList<string> (candidate) =>
+                [.. candidate.JobClient.All.Union(candidate.JobClient.Configurable).Select(job => job.Name)]);
         var unknown = UnknownKeys.Find(_configuration, jobs).Take(MaxWarnings).ToList();
         // Values are never logged, because an unknown key may hold a secret.
         foreach (var (key, advice) in unknown.Where(entry => !_unknownKeys.Contains(entry.Key)))

@@ -39,14 +39,17 @@ internal sealed class ScopedJob<TJob> : ILeaderJob, IReloadableJob
 
     public JobRetry Retry { get; private set; } = JobRetry.Default;
 
-    public async ValueTask ReloadAsync() => await UseAsync(static (_, _) => Task.FromResult(JobOutcome.Done));
+    public async ValueTask ReloadAsync() =>
+        await UseAsync(null, static (_, _) => Task.FromResult(JobOutcome.Done));
 
     public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) =>
-        UseAsync((job, services) => job.RunAsync(context.WithServices(services), stopping));
+        UseAsync(context.Partition, (job, services) => job.RunAsync(context.WithServices(services), stopping));
 
-    private async Task<JobOutcome> UseAsync(Func<TJob, IServiceProvider, Task<JobOutcome>> use)
+    private async Task<JobOutcome> UseAsync(
+        PartitionContext? partition, Func<TJob, IServiceProvider, Task<JobOutcome>> use)
     {
         await using var scope = _scopes.CreateAsyncScope();
+        PartitionScope.Enter(scope.ServiceProvider, partition);
         var job = _create(scope.ServiceProvider);
         await using var _ = new Disposal(_isSingleton(job) ? null : job);
         Name = job.Name;

@@ -36,12 +36,15 @@ internal static class DefaultDiagnostics
         foreach (var election in ElectionsWhere(services, static options => !options.DisableHealthChecks))
         {
             // An outage affects all replicas, so an unhealthy result would take all of them out of the load balancer.
-            if (names.Add(StoreCheck.NameOf(election)))
-                checks.Registrations.Add(new HealthCheckRegistration(
-                    StoreCheck.NameOf(election),
-                    provider => new StoreCheck(provider.GetElection(election), HealthStatus.Degraded),
-                    HealthStatus.Degraded,
-                    tags: null));
+            Add(StoreCheck.NameOf(election), host => new StoreCheck(host.GetElection(election), HealthStatus.Degraded));
+            if (services.GetKeyedServices<PartitionRegistration>(election).Any())
+                Add(PartitionCheck.NameOf(election), host => new PartitionCheck(host.GetElection(election)));
+        }
+
+        void Add(string name, Func<IServiceProvider, IHealthCheck> create)
+        {
+            if (names.Add(name))
+                checks.Registrations.Add(new HealthCheckRegistration(name, create, HealthStatus.Degraded, tags: null));
         }
     }
 

@@ -28,12 +28,17 @@ internal sealed class ServiceJob(HostedServices services, int position) : ILeade
         var order = services.OrderOf(context.Leadership);
         using var membership = order.Join(position);
         await using var scope = services.Scopes.CreateAsyncScope();
+        PartitionScope.Enter(scope.ServiceProvider, context.Partition);
         var (service, isSingleton) = Registration.Resolve(services.Graph, scope.ServiceProvider);
         using var run = new ServiceRun(service, services, order, position, context.Leadership);
         List<Exception> errors = [];
         await CollectAsync(errors, () => run.StartAsync(stopping));
         if (errors.Count == 0)
+        {
+            context.OnServiceStarted?.Invoke();
             await WaitAsync(run.ExecuteTask, stopping);
+        }
+
         var wasStopped = stopping.IsCancellationRequested;
         await run.StopAsync(new Disposal(isSingleton ? null : service), call => CollectAsync(errors, call));
         if (run.ExecuteTask is { } work)

@@ -19,6 +19,9 @@ internal sealed record ServiceRegistration(
     Func<IServiceProvider, IHostedService>? Factory,
     bool RestartsAfterReturn)
 {
+    /// <summary>Whether each partition needs a separate instance, even if the class is also a singleton.</summary>
+    public bool IsPartitioned { get; init; }
+
     /// <summary>Returns why the service cannot be created, or null if it can.</summary>
     public string? Validate(ServiceGraph graph) =>
         Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
@@ -41,5 +44,5 @@ internal sealed record ServiceRegistration(
     }
 
     private IHostedService? FindSingleton(ServiceGraph graph) =>
-        (IHostedService?)graph.SingletonsOf(Type, includeKeyed: false).FirstOrDefault();
+        IsPartitioned ? null : (IHostedService?)graph.SingletonsOf(Type, includeKeyed: false).FirstOrDefault();
 }

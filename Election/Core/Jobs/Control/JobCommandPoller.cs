@@ -11,7 +11,7 @@ namespace AspireElection.Jobs;
 /// <param name="stopping">Canceled when the term's work must stop.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to free.")]
 internal sealed class JobCommandPoller(
-    ElectionContext context, JobCommandStore store, TimeProvider jobClock, CancellationToken stopping)
+    ElectionContext context, IJobCommandSource store, TimeProvider jobClock, CancellationToken stopping)
 {
     /// <summary>By this many failed reads in a row, the candidate has noticed an outage of the whole store.</summary>
     private const int FailuresBeforeWarning = 4;

@@ -12,7 +12,7 @@ namespace AspireElection.Jobs;
 /// The lease is never renewed. If it expires first, the ledger refuses the write once a later holder has written.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to free.")]
-internal sealed class JobCommandStore(ElectionContext context)
+internal sealed class JobCommandStore(ElectionContext context) : IJobCommandSource
 {
     // A store treats a second campaign by the same candidate as a replacement of the first.
     private readonly SemaphoreSlim _oneAtATime = new(1);

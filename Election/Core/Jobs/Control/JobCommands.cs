@@ -11,6 +11,9 @@ namespace AspireElection.Jobs;
 /// </remarks>
 internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
 {
+    private const string PartitionedPrefix = "partitioned/";
+    private const string ServiceKind = "service";
+
     public static JobCommands None { get; } = new(new Dictionary<string, string>());
 
     public static string ElectionOf(string election) => SideElection.NameOf(election, SideElection.JobCommands);
@@ -57,6 +60,21 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     /// <summary>Returns the last run request for a job, or null if there was none.</summary>
     public long? RunRequestOf(string job) =>
         long.TryParse(entries.GetValueOrDefault(RunKey(job)), CultureInfo.InvariantCulture, out var id) ? id : null;
+
+    /// <summary>The partitioned services and jobs that any build has run, in ordinal order.</summary>
+    public IEnumerable<string> Partitioned => entries.Keys
+        .Where(key => key.StartsWith(PartitionedPrefix, StringComparison.Ordinal))
+        .Select(key => key[PartitionedPrefix.Length..])
+        .Where(ElectionOptionsValidator.IsName)
+        .Order(StringComparer.Ordinal);
+
+    /// <summary>Returns true for a partitioned service, false for a partitioned job, and otherwise null.</summary>
+    public bool? IsPartitionedService(string name) =>
+        entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
+
+    public static ValueTask WritePartitionedAsync(
+        ILedger ledger, Term term, string name, bool isService, CancellationToken cancellationToken) =>
+        ledger.WriteAsync(term, PartitionedPrefix + name, isService ? ServiceKind : "job", cancellationToken);
 
     private static string PauseKey(string job) => $"pause/{job}";
 

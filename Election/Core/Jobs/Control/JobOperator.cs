@@ -1,4 +1,5 @@
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -25,7 +26,7 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
             throw new InvalidOperationException(
                 $"The migrations of election '{context.Election}' cannot be paused or resumed. " +
                 $"To keep a node from migrating, set {nameof(ElectionOptions.Standby)}.");
-        var clock = client.Jobs?.Clock ?? context.Clock;
+        var clock = client.Jobs?.Clock ?? StoreCapabilities.Of(context.Store).JobClock ?? context.Clock;
         await WriteAsync(
             isPaused ? "pause" : "resume",
             job,
@@ -84,6 +85,7 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
     {
         await Store.WriteAsync(write, cancellationToken);
         ControlLog.CommandStored(context.Logger, context.Election, command, job);
+        client.Partitions?.Find(job)?.Refresh();
         if (client.Jobs?.Poller is { } poller)
             await poller.RefreshAsync().CompletesWithinAsync(RequestTimeout.Max, context.Clock, cancellationToken);
     }
@@ -93,9 +95,27 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
     {
         ArgumentNullException.ThrowIfNull(job);
         var jobs = await GetJobsAsync(cancellationToken);
+        // A job that has become partitioned still has its old record, marked as removed.
+        if (jobs.FirstOrDefault(state => state.Job == job) is { Status: not LeaderJobStatus.Removed } found)
+            return found;
+        jobs = [.. await GetPartitionedAsync(cancellationToken), .. jobs];
         return jobs.FirstOrDefault(state => state.Job == job) ?? throw new ArgumentException(
             $"Election '{context.Election}' has no job '{job}'; " +
-            $"it has: {string.Join(", ", jobs.Select(state => state.Job).DefaultIfEmpty("none"))}",
+            $"it has: {string.Join(", ", jobs.Select(state => state.Job).Distinct().DefaultIfEmpty("none"))}",
             nameof(job));
+    }
+
+    /// <summary>Describes the partitioned services and jobs, as far as commands need it.</summary>
+    private async Task<IEnumerable<JobState>> GetPartitionedAsync(CancellationToken cancellationToken)
+    {
+        var commands = await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
+        var own = client.Partitions?.Definitions.Select(d => (d.Name, d.Job.IsService)) ?? [];
+        return own.Concat(commands.Partitioned.Select(name => (name, commands.IsPartitionedService(name) == true)))
+            .Select(((string Name, bool IsService) work) => new JobState
+            {
+                Job = work.Name,
+                Schedule = (work.IsService ? JobSchedule.WhileLeading : JobSchedule.Manual).ToString(),
+                IsPaused = commands.PauseOf(work.Name)?.IsPaused == true,
+            });
     }
 }

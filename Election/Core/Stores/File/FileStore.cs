@@ -36,6 +36,8 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     private Observations? _observations;
     private FolderWatch? _watch;
 
+    static FileStore() => StoreCapabilities.Declare("file", new() { MaxPartitions = 512 });
+
     /// <summary>Initializes a new instance that uses the system's boot clock.</summary>
     /// <param name="directory">A local folder that all nodes share. The default is <see cref="DefaultFolder"/>.</param>
     public FileStore(string? directory = null)
@@ -91,7 +93,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     public string Kind => "file";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= new() { Clock = clock };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = clock };
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

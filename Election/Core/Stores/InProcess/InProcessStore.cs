@@ -21,7 +21,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
     : IElectionStore, IStoreCapabilities
 {
     static InProcessStore() =>
-        StoreCapabilities.Declare("memory", new() { LeaseEndsWithProcess = true });
+        StoreCapabilities.Declare(
+            "memory", new() { LeaseEndsWithProcess = true, MaxPartitions = PartitionElections.MaxPartitions });
 
     /// <summary>Initializes a new instance that uses the system's boot clock.</summary>
     public InProcessStore()

@@ -56,7 +56,12 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     internal bool IsShared { get; set; }
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= new() { Clock = _client.Clock, IsHeldAsync = IsHeldAsync };
+        field ??= new()
+        {
+            Clock = _client.Clock,
+            IsHeldAsync = IsHeldAsync,
+            MaxPartitions = StoreCapabilities.OfKind(Kind).MaxPartitions,
+        };
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

@@ -1,0 +1,212 @@
+using System.Diagnostics.CodeAnalysis;
+using AspireElection.Jobs;
+using AspireElection.Partitions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using KeyFunction = System.Func<
+    System.IServiceProvider,
+    System.Threading.CancellationToken,
+    System.Threading.Tasks.Task<System.Collections.Generic.IEnumerable<string>>>;
+
+namespace AspireElection.Hosting;
+
+/// <summary>Extension methods for adding work that is spread over the nodes of an election.</summary>
+/// <remarks>
+/// If a name or an option is invalid, a dependency is missing, or the store cannot hold the partitions, the host fails
+/// to start with an <see cref="InvalidOperationException"/>.
+/// </remarks>
+public static class PartitionElectionExtensions
+{
+    /// <summary>
+    /// Adds a hosted service with one instance and scope for each of a fixed number of partitions.
+    /// The partitions are spread evenly over the nodes, and each has one owner at a time.
+    /// </summary>
+    /// <remarks>
+    /// An instance is stopped within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next owner starts
+    /// one. An instance that throws is restarted after a delay that doubles from 1 second to 5 minutes.
+    /// </remarks>
+    /// <typeparam name="TService">The service. It can take a <see cref="PartitionContext"/>.</typeparam>
+    /// <param name="builder">The election.</param>
+    /// <param name="count">The number of partitions, at least 1. It must be the same in every build.</param>
+    /// <param name="configure">Configures the options.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedService<
+        [DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
+        this ElectionBuilder builder,
+        int count,
+        Action<PartitionOptions>? configure = null)
+        where TService : class, IHostedService =>
+        AddService<TService>(builder, count, null, configure);
+
+    /// <summary>
+    /// Adds a hosted service with one instance and scope for each key that the application lists.
+    /// The partitions are spread evenly over the nodes, and each has one owner at a time.
+    /// </summary>
+    /// <remarks>
+    /// An instance is stopped within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next owner starts
+    /// one. An instance that throws is restarted after a delay that doubles from 1 second to 5 minutes.
+    /// </remarks>
+    /// <typeparam name="TService">The service. It can take a <see cref="PartitionContext"/>.</typeparam>
+    /// <param name="builder">The election.</param>
+    /// <param name="keys">
+    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
+    /// </param>
+    /// <param name="configure">Configures the options.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedService<
+        [DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
+        this ElectionBuilder builder,
+        Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys,
+        Action<PartitionOptions>? configure = null)
+        where TService : class, IHostedService =>
+        AddService<TService>(builder, null, keys ?? throw new ArgumentNullException(nameof(keys)), configure);
+
+    /// <summary>
+    /// Adds a job that runs on its schedule once for each of a fixed number of partitions, on that
+    /// partition's owner. <see cref="JobContext.Partition"/> identifies the partition.
+    /// </summary>
+    /// <typeparam name="TJob">The job. It is created in a separate scope for each run.</typeparam>
+    /// <param name="builder">The election.</param>
+    /// <param name="count">The number of partitions, at least 1. It must be the same in every build.</param>
+    /// <param name="configure">Configures the options.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedJob<
+        [DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
+        this ElectionBuilder builder,
+        int count,
+        Action<PartitionOptions>? configure = null)
+        where TJob : class, ILeaderJob =>
+        AddJob<TJob>(builder, count, null, configure);
+
+    /// <summary>
+    /// Adds a job that runs on its schedule once for each key that the application lists, on that
+    /// partition's owner. <see cref="JobContext.Partition"/> identifies the partition.
+    /// </summary>
+    /// <typeparam name="TJob">The job. It is created in a separate scope for each run.</typeparam>
+    /// <param name="builder">The election.</param>
+    /// <param name="keys">
+    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
+    /// </param>
+    /// <param name="configure">Configures the options.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedJob<
+        [DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
+        this ElectionBuilder builder,
+        Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys,
+        Action<PartitionOptions>? configure = null)
+        where TJob : class, ILeaderJob =>
+        AddJob<TJob>(builder, null, keys ?? throw new ArgumentNullException(nameof(keys)), configure);
+
+    /// <summary>
+    /// Adds a function that runs on a schedule once for each of a fixed number of partitions, on that
+    /// partition's owner. Each run has a separate scope, which <see cref="JobContext.Services"/> provides.
+    /// </summary>
+    /// <param name="builder">The election.</param>
+    /// <param name="name">The name of the job: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="schedule">When the job runs. The setting <c>Jobs:{name}:Schedule</c> overrides it.</param>
+    /// <param name="count">The number of partitions, at least 1. It must be the same in every build.</param>
+    /// <param name="run">Runs the job once for <see cref="JobContext.Partition"/>.</param>
+    /// <param name="configure">Configures the options.</param>
+    /// <param name="retry">The retry policy and time limit. The default is <see cref="JobRetry.Default"/>.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedJob(
+        this ElectionBuilder builder,
+        string name,
+        JobSchedule schedule,
+        int count,
+        Func<JobContext, CancellationToken, Task> run,
+        Action<PartitionOptions>? configure = null,
+        JobRetry? retry = null) =>
+        Add(
+            builder,
+            CreateJob(name, schedule, run, retry),
+            count, null,
+            configure);
+
+    /// <summary>
+    /// Adds a function that runs on a schedule once for each key that the application lists, on that
+    /// partition's owner. Each run has a separate scope, which <see cref="JobContext.Services"/> provides.
+    /// </summary>
+    /// <param name="builder">The election.</param>
+    /// <param name="name">The name of the job: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="schedule">When the job runs. The setting <c>Jobs:{name}:Schedule</c> overrides it.</param>
+    /// <param name="keys">
+    /// Lists the current keys, each of up to 1,024 characters. One node calls it in a separate scope, once per
+    /// <see cref="PartitionOptions.KeyRefreshPeriod"/>. If it throws or takes more than 30 s, the keys stay unchanged.
+    /// </param>
+    /// <param name="run">Runs the job once for <see cref="JobContext.Partition"/>.</param>
+    /// <param name="configure">Configures the options.</param>
+    /// <param name="retry">The retry policy and time limit. The default is <see cref="JobRetry.Default"/>.</param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    public static ElectionBuilder AddPartitionedJob(
+        this ElectionBuilder builder,
+        string name,
+        JobSchedule schedule,
+        Func<IServiceProvider, CancellationToken, Task<IEnumerable<string>>> keys,
+        Func<JobContext, CancellationToken, Task> run,
+        Action<PartitionOptions>? configure = null,
+        JobRetry? retry = null) =>
+        Add(
+            builder,
+            CreateJob(name, schedule, run, retry),
+            null, keys ?? throw new ArgumentNullException(nameof(keys)),
+            configure);
+
+    private static ElectionBuilder AddService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
+        ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)
+    {
+        return Add(builder, Create, count, keys, configure);
+
+        ILeaderJob Create(IServiceProvider services, PartitionOptions options)
+        {
+            var name = options.Name ?? ElectionBuilder.NameOf<TService>();
+            var service = new ServiceRegistration(name, typeof(TService), null, RestartsAfterReturn: false);
+            return new ServiceJob(builder.CreateHostedServices(services, [service with { IsPartitioned = true }]), 0);
+        }
+    }
+
+    private static ElectionBuilder AddJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
+        ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)
+        where TJob : class, ILeaderJob =>
+        Add(builder, static (services, _) => ElectionBuilder.CreateScopedJob<TJob>(services), count, keys, configure);
+
+    private static Func<IServiceProvider, PartitionOptions, ILeaderJob> CreateJob(
+        string name, JobSchedule schedule, Func<JobContext, CancellationToken, Task> run, JobRetry? retry)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        ArgumentNullException.ThrowIfNull(schedule);
+        ArgumentNullException.ThrowIfNull(run);
+        return (_, _) => new DelegateJob(name, schedule, retry ?? JobRetry.Default, async (context, stopping) =>
+        {
+            await run(context, stopping);
+            return JobOutcome.Done;
+        });
+    }
+
+    private static ElectionBuilder Add(
+        ElectionBuilder builder,
+        Func<IServiceProvider, PartitionOptions, ILeaderJob> createJob,
+        int? count,
+        KeyFunction? keys,
+        Action<PartitionOptions>? configure)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var options = new PartitionOptions();
+        configure?.Invoke(options);
+        builder.Services.TryAddScoped<PartitionScope>();
+        builder.Services.TryAddScoped(static scope => scope.GetRequiredService<PartitionScope>().Partition);
+        builder.Services.AddKeyedSingleton(
+            builder.Election,
+            new PartitionRegistration(services => createJob(services, options), count, keys, options));
+        return builder;
+    }
+}

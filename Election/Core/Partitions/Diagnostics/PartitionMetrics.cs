@@ -1,0 +1,69 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using AspireElection.Telemetry;
+
+namespace AspireElection.Partitions;
+
+/// <summary>The metrics of partitioned services. No attribute names a partition.</summary>
+internal static class PartitionMetrics
+{
+    private static readonly HashSet<PartitionNode> Nodes = [];
+
+    private static readonly Counter<long> Moves = ElectionTelemetry.Meter.CreateCounter<long>(
+        "election.partition.moves", "{partition}", "Number of partitions that changed their owner, by reason");
+
+    private static readonly (SlotState State, string Name)[] Statuses =
+        [(SlotState.Owned, "owned"), (SlotState.Running, "running"), (SlotState.Failed, "failed")];
+
+    static PartitionMetrics()
+    {
+        ElectionTelemetry.Meter.CreateObservableGauge(
+            "election.partitions", ObserveOwned, "{partition}", "Number of partitions that this node owns, by status");
+        ElectionTelemetry.Meter.CreateObservableGauge(
+            "election.partitions.unowned",
+            ObserveUnowned,
+            "{partition}",
+            "Number of partitions without an owner, reported only by the planning node");
+    }
+
+    public static void Register(PartitionNode node)
+    {
+        lock (Nodes)
+            Nodes.Add(node);
+    }
+
+    public static void Unregister(PartitionNode node)
+    {
+        lock (Nodes)
+            Nodes.Remove(node);
+    }
+
+    public static void CountMove(PartitionService service, PartitionMove move) =>
+        Moves.Add(move.Count, TagsOf(service, "reason", move.IsFailover ? "failover" : "handover"));
+
+    private static IEnumerable<Measurement<long>> ObserveOwned() =>
+        from node in Snapshot()
+        let states = node.Local.GetStates()
+        from status in Statuses
+        select new Measurement<long>(
+            states.Count(state => state == status.State), TagsOf(node.Service, "status", status.Name));
+
+    private static IEnumerable<Measurement<long>> ObserveUnowned() =>
+        from node in Snapshot()
+        where node.IsPlanner
+        select new Measurement<long>(node.Map.Partitions.Count(p => p.Owner is null), TagsOf(node.Service));
+
+    private static PartitionNode[] Snapshot()
+    {
+        lock (Nodes)
+            return [.. Nodes];
+    }
+
+    private static TagList TagsOf(PartitionService service, string? key = null, string? value = null)
+    {
+        var tags = service.Context.Telemetry.CreateTags("election.job", service.Name);
+        if (key is not null)
+            tags.Add(key, value);
+        return tags;
+    }
+}

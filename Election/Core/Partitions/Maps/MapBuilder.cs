@@ -1,0 +1,70 @@
+using System.Globalization;
+
+namespace AspireElection.Partitions;
+
+/// <summary>Combines a plan with the nodes' reports into a <see cref="PartitionMap"/>.</summary>
+internal static class MapBuilder
+{
+    public static PartitionMap Build(
+        string service, PartitionPlan? plan, IReadOnlyList<PartitionMember> members, bool isPaused)
+    {
+        PartitionState[] partitions = plan is null ? [] : [.. plan.OrderedSlots.Select(Describe)];
+        return new PartitionMap(service, partitions, plan is not { Count: 0 })
+        {
+            IsPaused = isPaused,
+            Moves = plan?.Moves ?? [],
+            Nodes = members,
+            Problems = plan is null ? [] : [.. FindProblems(plan, members)],
+        };
+
+        PartitionState Describe(int slot, int index)
+        {
+            var (key, planned, holder) = (plan.Keys[slot]!, plan.Assignments[slot], members.HolderOf(slot));
+            var status = holder?.Report.StateOf(slot) switch
+            {
+                SlotState.Running => PartitionStatus.Running,
+                SlotState.Failed => PartitionStatus.Failed,
+                SlotState.Owned => PartitionStatus.Owned,
+                _ => members.Any(m => m.Id == planned.Owner) ? PartitionStatus.Assigned : PartitionStatus.Unassigned,
+            };
+            var isAsPlanned = holder?.Id == planned.Owner;
+            return new PartitionState(key, index, status, holder?.Id)
+            {
+                OwnerAddress = holder?.Report.Address,
+                Successor = isAsPlanned ? planned.Successor : planned.Owner,
+                IsMoving = isAsPlanned && planned.IsMoving,
+            };
+        }
+    }
+
+    /// <summary>Explains why a node whose build has another count runs no partitions.</summary>
+    public static string DescribeMismatch(int own, int stored) =>
+        $"its build has {DescribeCount(own)}, but the store has {DescribeCount(stored)}. Restore the count, or pause " +
+        "the service and deploy it under a new name";
+
+    /// <summary>Explains why some partitions have no node, or returns null if there is room for all.</summary>
+    public static string? FindShortage(PartitionPlan plan, IReadOnlyList<PartitionMember> members)
+    {
+        var count = plan.Count > 0 ? plan.Count : plan.Keys.Count(key => key is not null);
+        var room = members.Sum(member => (long)member.Report.MaxPerNode);
+        return room >= count ? null
+            : room == 0 ? "No node is available to run the partitions."
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"{count - room} of {count} partitions do not run, because every node has reached " +
+                $"{nameof(PartitionOptions.MaxPerNode)}. Add a node, or raise the limit.");
+    }
+
+    private static string DescribeCount(int count) =>
+        count == 0 ? "a key source" : string.Create(CultureInfo.InvariantCulture, $"a count of {count}");
+
+    private static IEnumerable<string> FindProblems(PartitionPlan plan, IReadOnlyList<PartitionMember> members)
+    {
+        if (plan.KeyError is { } error)
+            yield return $"The key source failed, so the keys stay as they were: {error}";
+        foreach (var member in members.Where(m => m.Report.Count != plan.Count))
+            yield return $"{member.Id.NodeId} runs no partitions: {DescribeMismatch(member.Report.Count, plan.Count)}.";
+        if (FindShortage(plan, members) is { } shortage)
+            yield return shortage;
+    }
+}

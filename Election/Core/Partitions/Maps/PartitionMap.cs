@@ -1,0 +1,60 @@
+namespace AspireElection.Partitions;
+
+/// <summary>
+/// Which node owns each partition of a service. It is built from the nodes' reports and may be a few seconds old, so
+/// use it to route or display, and rely on the fencing token for safety.
+/// </summary>
+public sealed class PartitionMap
+{
+    private readonly bool _hasFixedCount;
+    private Dictionary<string, PartitionState>? _byKey;
+
+    /// <summary>Initializes a new instance. A test can create one for a mocked election.</summary>
+    /// <param name="service">The name of the service or job.</param>
+    /// <param name="partitions">The partitions, ordered by index.</param>
+    /// <param name="hasFixedCount">True for a fixed count, and false for a key source.</param>
+    /// <exception cref="ArgumentNullException">An argument is null.</exception>
+    public PartitionMap(string service, IReadOnlyList<PartitionState> partitions, bool hasFixedCount)
+    {
+        ArgumentNullException.ThrowIfNull(service);
+        ArgumentNullException.ThrowIfNull(partitions);
+        (Service, Partitions, _hasFixedCount) = (service, partitions, hasFixedCount);
+    }
+
+    /// <summary>Gets the name of the service or job.</summary>
+    public string Service { get; }
+
+    /// <summary>Gets the partitions by index, or by key in ordinal order. Empty until the first plan exists.</summary>
+    public IReadOnlyList<PartitionState> Partitions { get; }
+
+    /// <summary>Gets a value indicating whether the service or job is paused. Its partitions stay owned.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>Gets up to 50 recent moves, oldest first.</summary>
+    public IReadOnlyList<PartitionMove> Moves { get; init; } = [];
+
+    /// <summary>
+    /// Gets what needs an operator's attention, for display: a failing key source, a node with another partition count,
+    /// or partitions for which no node has room.
+    /// </summary>
+    public IReadOnlyList<string> Problems { get; init; } = [];
+
+    /// <summary>The nodes that have reported recently, including those without partitions.</summary>
+    internal IReadOnlyList<PartitionMember> Nodes { get; init; } = [];
+
+    internal bool HasFixedCount => _hasFixedCount;
+
+    /// <summary>
+    /// Returns the partition that is responsible for a key. With a fixed count, that is the partition to which
+    /// <see cref="PartitionHash.IndexOf"/> maps it. With a key source, it is the partition with exactly this key.
+    /// </summary>
+    /// <returns>The partition, or null if the key is not listed or there is no plan yet.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="key"/> is null.</exception>
+    public PartitionState? Find(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        if (_hasFixedCount)
+            return Partitions.Count == 0 ? null : Partitions[PartitionHash.IndexOf(key, Partitions.Count)];
+        return (_byKey ??= Partitions.ToDictionary(partition => partition.Key)).GetValueOrDefault(key);
+    }
+}

@@ -1,0 +1,33 @@
+using AspireElection.Jobs;
+using AspireElection.Stores;
+
+namespace AspireElection.Partitions;
+
+/// <summary>
+/// Reads the map of a service from the store, for a process that does not run it. Not thread-safe. Reuse an instance,
+/// because it then recognizes crashed nodes sooner.
+/// </summary>
+internal sealed class PartitionReader(IElectionStore store, string election, string service, TimeProvider clock)
+{
+    private readonly string _prefix = PartitionElections.PrefixOf(election, service);
+    private readonly Roster _roster = new(clock, null);
+    private readonly PlanLedger _ledger =
+        new(store, PartitionElections.Plan(PartitionElections.PrefixOf(election, service)), clock);
+
+    /// <param name="commands">The election's commands, which also list its partitioned services.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    public async Task<PartitionMap> ReadAsync(JobCommands commands, CancellationToken cancellationToken)
+    {
+        _roster.Update(await store.ListAsync(PartitionElections.Plan(_prefix), cancellationToken));
+        await _ledger.ReadAsync(cancellationToken);
+        return MapBuilder.Build(service, _ledger.Plan, _roster.Responsive, commands.PauseOf(service)?.IsPaused == true);
+    }
+
+    /// <summary>Reads why a partition last failed, or returns null if that was not recorded.</summary>
+    public async Task<string?> ReadErrorAsync(PartitionMap map, string key, CancellationToken cancellationToken)
+    {
+        var partition = PartitionElections.Partition(_prefix, key, map.HasFixedCount);
+        var entries = await store.ReadAsync(partition, JobState.KeyPrefix + service, cancellationToken);
+        return JobRecord.From(entries, service).State?.LastError;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Globalization;
+using System.Text;
+using AspireElection.Stores;
+
+namespace AspireElection.Partitions;
+
+/// <summary>
+/// What a node reports with each heartbeat in the planning election. It is stored as the member's address, because the
+/// member list is the only record that every node can write and that forgets a crashed node.
+/// </summary>
+/// <remarks>
+/// The format is <c>1|version|count|max|timeout|states|address</c>. The states have one character per slot, followed by
+/// the length of the run if that is more than one: <c>r16-32w16</c>.
+/// </remarks>
+/// <param name="PlanVersion">The version of the plan that the node has read, or 0.</param>
+/// <param name="Count">The partition count of the node's build, or 0 for a key source.</param>
+/// <param name="MaxPerNode">How many partitions the node accepts: 0 if it is stopping or on standby.</param>
+/// <param name="Timeout">How long after its last report the node counts as unresponsive.</param>
+/// <param name="States">The state of each slot of the plan.</param>
+/// <param name="Address">The node's absolute URL, or null.</param>
+internal sealed record NodeReport(
+    long PlanVersion, int Count, int MaxPerNode, TimeSpan Timeout, SlotState[] States, string? Address)
+{
+    private const string Format = "1";
+
+    public bool IsAvailable => MaxPerNode > 0;
+
+    public SlotState StateOf(int slot) => slot < States.Length ? States[slot] : SlotState.None;
+
+    /// <summary>Returns null if the text is not a report of a known format.</summary>
+    public static NodeReport? Parse(string? text) =>
+        text?.Split('|', 7) is [Format, var version, var count, var max, var timeout, var runs, var address] &&
+        long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var planVersion) &&
+        ParseNumber(count) is { } partitions && ParseNumber(max) is { } maxPerNode &&
+        ParseNumber(timeout) is { } milliseconds && ParseStates(runs) is { } states
+            ? new(
+                planVersion,
+                partitions,
+                maxPerNode,
+                TimeSpan.FromMilliseconds(milliseconds),
+                states,
+                address.Length == 0 ? null : address)
+            : null;
+
+    public string ToText()
+    {
+        var text = new StringBuilder().Append(
+            CultureInfo.InvariantCulture,
+            $"{Format}|{PlanVersion}|{Count}|{MaxPerNode}|{(int)Math.Ceiling(Timeout.TotalMilliseconds)}|");
+        for (int start = 0, end; start < States.Length; start = end)
+        {
+            for (end = start + 1; end < States.Length && States[end] == States[start];)
+                end++;
+            text.Append((char)States[start]);
+            if (end - start > 1)
+                text.Append(CultureInfo.InvariantCulture, $"{end - start}");
+        }
+
+        return text.Append('|').Append(UntrustedText.Line(Address)).ToString();
+    }
+
+    private static int? ParseNumber(ReadOnlySpan<char> text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private static SlotState[]? ParseStates(ReadOnlySpan<char> runs)
+    {
+        List<SlotState> states = [];
+        while (!runs.IsEmpty)
+        {
+            var digits = runs[1..].IndexOfAnyExceptInRange('0', '9') is >= 0 and var next ? next : runs.Length - 1;
+            var length = digits == 0 ? 1 : ParseNumber(runs.Slice(1, digits));
+            if (length is null || length > PartitionElections.MaxPartitions - states.Count)
+                return null;
+            var state =
+                char.IsAscii(runs[0]) && Enum.IsDefined((SlotState)runs[0]) ? (SlotState)runs[0] : SlotState.None;
+            states.AddRange(Enumerable.Repeat(state, length.Value));
+            runs = runs[(1 + digits)..];
+        }
+
+        return [.. states];
+    }
+}

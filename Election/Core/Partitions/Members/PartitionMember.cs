@@ -1,0 +1,27 @@
+namespace AspireElection.Partitions;
+
+/// <summary>A node of a partitioned service, with its latest report.</summary>
+/// <param name="Id">The identity of the node.</param>
+/// <param name="Report">The node's latest report.</param>
+/// <param name="ReportedAt">When the store received the report, by the store's clock.</param>
+/// <param name="IsPlanner">Whether the node leads the planning election.</param>
+internal sealed record PartitionMember(CandidateId Id, NodeReport Report, DateTimeOffset ReportedAt, bool IsPlanner);
+
+internal static class PartitionMembers
+{
+    /// <summary>
+    /// Returns the node that holds a slot, or null. If several say so, the latest report wins, because a crashed owner
+    /// never withdraws its last one.
+    /// </summary>
+    public static PartitionMember? HolderOf(this IReadOnlyList<PartitionMember> members, int slot)
+    {
+        PartitionMember? holder = null;
+        for (var i = 0; i < members.Count; i++)
+        {
+            if (members[i].Report.StateOf(slot).IsHeld() && !(holder?.ReportedAt >= members[i].ReportedAt))
+                holder = members[i];
+        }
+
+        return holder;
+    }
+}

@@ -1,0 +1,23 @@
+namespace AspireElection.Partitions;
+
+/// <summary>What one node is doing about one partition. The values are the characters of a stored report.</summary>
+internal enum SlotState : byte
+{
+    None = (byte)'-',
+
+    /// <summary>The node is in the queue for the lease.</summary>
+    Waiting = (byte)'w',
+
+    /// <summary>The node's campaign fails, although it can report.</summary>
+    Blocked = (byte)'b',
+
+    Owned = (byte)'o',
+    Running = (byte)'r',
+    Failed = (byte)'f',
+}
+
+internal static class SlotStates
+{
+    public static bool IsHeld(this SlotState state) =>
+        state is SlotState.Owned or SlotState.Running or SlotState.Failed;
+}

@@ -1,0 +1,38 @@
+using AspireElection.Jobs;
+
+namespace AspireElection.Partitions;
+
+/// <summary>Schedules the job of one partition as a leader would, with its records in the partition's ledger.</summary>
+internal sealed class JobWorker : PartitionWorker
+{
+    private volatile bool _hasFailed;
+
+    public JobWorker(PartitionService service, ElectionContext context, PartitionCommands commands)
+        : base(service, context)
+    {
+        Job.RunRecorded += (_, state) => _hasFailed = state.Status == LeaderJobStatus.Failed;
+        Jobs = new LeaderJobs([Job], context.Store, JobClock, context.Times.RetryPeriod, context.Logger)
+        {
+            CreatePoller = stopping => new JobCommandPoller(context, commands, JobClock, stopping),
+            OnRecordRead = OnRecordRead,
+        };
+    }
+
+    public LeaderJobs Jobs { get; }
+
+    public override SlotState State => IsBusy ? SlotState.Running : _hasFailed ? SlotState.Failed : SlotState.Owned;
+
+    public override void OnCommandsChanged() => _ = Jobs.Poller?.RefreshAsync();
+
+    protected override Task RunTermAsync(Leadership leadership) => Jobs.RunAsync(leadership);
+
+    private void OnRecordRead(JobRecord record, JobControl control)
+    {
+        _hasFailed = record.State?.Status == LeaderJobStatus.Failed;
+        if (record.State is not null)
+            return;
+        // A new key must not serve a run request from before it existed.
+        control.Apply();
+        control.MarkServed();
+    }
+}

@@ -1,0 +1,167 @@
+namespace AspireElection.Partitions;
+
+/// <summary>
+/// The partitions of one service for which this node campaigns. It follows the plan, except that it never gives up a
+/// lease merely because the plan names another owner: the plan may not know yet that this node has inherited it.
+/// </summary>
+/// <param name="service">The partitioned service.</param>
+/// <param name="commands">The operator's commands.</param>
+/// <param name="onChanged">Called from any thread when the state of a partition has changed.</param>
+internal sealed class LocalPartitions(PartitionService service, PartitionCommands commands, Action onChanged)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
+    private volatile KeyIndex _index = new([], []);
+    private int _admitted;
+    private bool _isStopped;
+
+    public PartitionCommands Commands => commands;
+
+    public Action OnChanged => onChanged;
+
+    public int OwnedCount => Math.Min(Volatile.Read(ref _admitted), service.MaxPerNode);
+
+    public int KeyCount => _index.Positions.Count;
+
+    public PartitionLease? Find(string key)
+    {
+        lock (_gate)
+            return _leases.GetValueOrDefault(key);
+    }
+
+    /// <summary>Returns why a campaign fails, or null if none does.</summary>
+    public Exception? FindError()
+    {
+        lock (_gate)
+            return _leases.Values.FirstOrDefault(lease => lease.State == SlotState.Blocked)?.Error;
+    }
+
+    /// <summary>Returns the state of each slot of the plan that was last applied.</summary>
+    public SlotState[] GetStates()
+    {
+        lock (_gate)
+        {
+            var states = new SlotState[_index.Keys.Count];
+            Array.Fill(states, SlotState.None);
+            foreach (var lease in _leases.Values)
+            {
+                if (_index.Positions.TryGetValue(lease.Key, out var position))
+                    states[position.Slot] = lease.State;
+            }
+
+            return states;
+        }
+    }
+
+    public void OnCommandsChanged()
+    {
+        lock (_gate)
+        {
+            foreach (var lease in _leases.Values)
+                lease.Worker.OnCommandsChanged();
+        }
+    }
+
+    /// <summary>Opens, closes and hands over leases as the plan and the other nodes' reports require.</summary>
+    /// <param name="plan">The latest plan.</param>
+    /// <param name="roster">The other nodes, or null if their reports could not be read.</param>
+    /// <param name="isAvailable">False to give up all partitions.</param>
+    /// <param name="intactAt">See <see cref="PartitionLease.Campaign"/>.</param>
+    /// <returns>True if a campaign waits for another read of the plan.</returns>
+    public bool Apply(PartitionPlan plan, Roster? roster, bool isAvailable, long intactAt)
+    {
+        lock (_gate)
+        {
+            if (_isStopped)
+                return false;
+            if (!ReferenceEquals(plan.Keys, _index.Keys))
+                _index = KeyIndex.Of(plan);
+            var hasRoom = Volatile.Read(ref _admitted) < service.MaxPerNode;
+            var needsRead = false;
+            foreach (var lease in _leases.Values)
+            {
+                if (lease.IsFinished)
+                    _leases.Remove(lease.Key);
+                else if (!isAvailable || !IsNeeded(lease, plan, roster, hasRoom))
+                    _ = lease.CloseAsync(LossReason.Resigned);
+                else if (lease.IsLeaving || (lease.IsHeld && IsSuccessorReady(lease.Key, plan, roster)))
+                    lease.HandOver();
+                else if (lease.Closing is null)
+                    needsRead |= lease.Campaign(intactAt);
+            }
+
+            for (var slot = 0; isAvailable && hasRoom && slot < plan.Keys.Count; slot++)
+            {
+                if (NamesThisNode(plan.Assignments[slot]) && plan.Keys[slot] is { } key && !_leases.ContainsKey(key))
+                    _leases[key] = new PartitionLease(service, this, key);
+            }
+
+            return needsRead;
+        }
+    }
+
+    /// <summary>Releases all partitions concurrently, and opens no more.</summary>
+    public Task StopAsync()
+    {
+        lock (_gate)
+        {
+            _isStopped = true;
+            return Task.WhenAll([.. _leases.Values.Select(lease => lease.CloseAsync(LossReason.Stopped))]);
+        }
+    }
+
+    /// <summary>
+    /// Counts a term toward this node's maximum. Returns null if there is no room, which happens if the owners of
+    /// several partitions fail together, or if the key has just been removed.
+    /// </summary>
+    public PartitionContext? TryAdmit(string key, Leadership leadership)
+    {
+        var index = _index.Positions;
+        if (Interlocked.Increment(ref _admitted) <= service.MaxPerNode && index.TryGetValue(key, out var position))
+            return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store);
+        Interlocked.Decrement(ref _admitted);
+        return null;
+    }
+
+    public void OnTermEnded()
+    {
+        Interlocked.Decrement(ref _admitted);
+        onChanged();
+    }
+
+    private bool NamesThisNode(Assignment planned) =>
+        planned.Owner == service.Self || planned.Successor == service.Self;
+
+    private bool IsNeeded(PartitionLease lease, PartitionPlan plan, Roster? roster, bool hasRoom)
+    {
+        // A plan that was re-created while the key source fails does not know the keys.
+        if (!_index.Positions.TryGetValue(lease.Key, out var position))
+            return plan.KeyError is not null && lease.IsHeld;
+        if (lease.IsHeld)
+            return true;
+        var planned = plan.Assignments[position.Slot];
+        if (!hasRoom || NamesThisNode(planned))
+            return hasRoom;
+        // A former successor stays in the queue until its replacement has joined it.
+        return (planned.Successor ?? planned.Owner) is { } replacement &&
+            roster?.Find(replacement)?.Report.StateOf(position.Slot) is null or SlotState.None or SlotState.Blocked;
+    }
+
+    /// <summary>With any other node in the queue, the partition could go there and would have to move again.</summary>
+    private bool IsSuccessorReady(string key, PartitionPlan plan, Roster? roster)
+    {
+        if (!_index.Positions.TryGetValue(key, out var position) ||
+            plan.Assignments[position.Slot] is not { IsMoving: true } planned || planned.Owner != service.Self ||
+            roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
+            return false;
+        return roster.Responsive.All(member =>
+            member.Id == service.Self ||
+            (member.Report.StateOf(position.Slot) is SlotState.Waiting) == (member.Id == successor.Id));
+    }
+
+    private sealed record KeyIndex(IReadOnlyList<string?> Keys, Dictionary<string, (int Slot, int Index)> Positions)
+    {
+        public static KeyIndex Of(PartitionPlan plan) => new(
+            plan.Keys, plan.OrderedSlots.Index().ToDictionary(s => plan.Keys[s.Item]!, s => (s.Item, s.Index)));
+    }
+}

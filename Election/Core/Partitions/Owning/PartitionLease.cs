@@ -1,0 +1,140 @@
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Partitions;
+
+/// <summary>
+/// This node's candidate for one partition. Apart from the term's work, it is used under the lock of
+/// <see cref="LocalPartitions"/>.
+/// </summary>
+internal sealed class PartitionLease
+{
+    private readonly PartitionService _service;
+    private readonly LocalPartitions _local;
+    private IDisposable? _suspension;
+    private long? _seenFreeAt;
+    private long? _yieldsUntil;
+    private volatile Leadership? _admitted;
+    private volatile Leadership? _surplus;
+    private volatile Exception? _error;
+    private long _errorAt;
+
+    public PartitionLease(PartitionService service, LocalPartitions local, string key)
+    {
+        (_service, _local, Key) = (service, local, key);
+        Candidate = service.CreateCandidate(key);
+        Worker = service.Definition.Job.IsService
+            ? new ServiceWorker(service, Candidate.Context, local.Commands, local.OnChanged)
+            : new JobWorker(service, Candidate.Context, local.Commands);
+        Candidate.Context.OnLeaseChanged = local.OnChanged;
+        Candidate.Context.OnCampaignEnded = OnCampaignEnded;
+        Candidate.AddWork(RunTermAsync);
+        _suspension = Candidate.Loop.SuspendCampaign();
+        Candidate.Lifetime.TryStart();
+    }
+
+    public string Key { get; }
+
+    public Candidate Candidate { get; }
+
+    public PartitionWorker Worker { get; }
+
+    /// <summary>Completes when the lease is released and the queue is left. Null until it is closed.</summary>
+    public Task? Closing { get; private set; }
+
+    /// <summary>A lease is kept while its work overruns, so that the work never runs twice in this process.</summary>
+    public bool IsFinished => Closing is { IsCompleted: true } && !Worker.IsBusy;
+
+    public bool IsHeld => Candidate.IsLeader;
+
+    /// <summary>Why the last campaign failed. A campaign that only waits has no result, so an error expires.</summary>
+    public Exception? Error =>
+        Clock.GetElapsedTime(Interlocked.Read(ref _errorAt)) < _service.Times.LeaseDuration * 1.5 ? _error : null;
+
+    public SlotState State =>
+        Candidate.Leadership is { } held ? (held == _admitted ? Worker.State : SlotState.Waiting)
+        : _suspension is not null || Closing is { IsCompleted: true } ? SlotState.None
+        : Error is null ? SlotState.Waiting
+        : SlotState.Blocked;
+
+    private TimeProvider Clock => _service.Context.Clock;
+
+    private LeaseObserver Observer => Candidate.Loop.Observer;
+
+    /// <summary>
+    /// Starts to campaign once that is safe. A lease that is free without a release may have been lost by the store
+    /// while its owner still trusts it, so the plan's ledger must show afterwards that the store has lost nothing.
+    /// </summary>
+    /// <param name="intactAt">A time at which the store had lost no lease that can still be trusted.</param>
+    /// <returns>True if the campaign waits for a later <paramref name="intactAt"/>.</returns>
+    public bool Campaign(long intactAt)
+    {
+        if (_suspension is null || Observer.Last is not { } sighting)
+            return false;
+        if (_yieldsUntil is { } until)
+        {
+            if (Observer.OtherLeader is null && Clock.GetTimestamp() < until)
+                return false;
+        }
+        else if (Observer.HighestTerm == 0 && !sighting.Released && intactAt <= (_seenFreeAt ??= Clock.GetTimestamp()))
+        {
+            return true;
+        }
+
+        _suspension.Dispose();
+        (_suspension, _yieldsUntil) = (null, null);
+        return false;
+    }
+
+    /// <summary>Drains and releases the lease, and stays out of the queue until the successor has it.</summary>
+    public void HandOver()
+    {
+        _suspension ??= Candidate.Loop.SuspendCampaign();
+        // Each tick of the drain extends the wait, so that it is counted from the release.
+        _yieldsUntil = Clock.After(_service.Times.ReportTimeout);
+        Candidate.Context.Node.LeaderLoop?.Resign(LossReason.Resigned);
+    }
+
+    /// <summary>Whether the term is to end, because it was handed over or exceeds this node's maximum.</summary>
+    public bool IsLeaving => Candidate.Leadership is { } held && (held == _surplus || held.StopReason is not null);
+
+    /// <summary>Drains and releases the lease, or leaves the queue. Idempotent.</summary>
+    /// <param name="reason">The reason that a current term ends with.</param>
+    public Task CloseAsync(LossReason reason) => Closing ??= DetachedTask.Start(async () =>
+    {
+        Candidate.Loop.PrepareToStop();
+        Candidate.Context.Node.LeaderLoop?.Resign(reason);
+        await Candidate.StopAsync();
+        _local.OnChanged();
+    });
+
+    private void OnCampaignEnded(Exception? error)
+    {
+        Interlocked.Exchange(ref _errorAt, Clock.GetTimestamp());
+        _error = error;
+    }
+
+    private async Task RunTermAsync(Leadership leadership)
+    {
+        if (_local.TryAdmit(Key, leadership) is not { } partition)
+        {
+            _surplus = leadership;
+            _local.OnChanged();
+            return;
+        }
+
+        try
+        {
+            _admitted = leadership;
+            _local.OnChanged();
+            var (context, key) = (_service.Context, UntrustedText.Line(Key));
+            PartitionLog.Acquired(context.Logger, context.Election, _service.Name, key, leadership.Token);
+            await Worker.RunAsync(partition);
+        }
+        finally
+        {
+            _local.OnTermEnded();
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using AspireElection.Jobs;
+using AspireElection.Timing;
+
+namespace AspireElection.Partitions;
+
+/// <summary>Starts, stops and queries the partitioned services of one candidate.</summary>
+internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<PartitionDefinition> definitions)
+{
+    private readonly Lock _gate = new();
+    private bool _isStarted;
+    private bool _isStopped;
+
+    public IReadOnlyList<PartitionDefinition> Definitions => definitions;
+
+    /// <summary>This node's part in each service. Empty on an observer.</summary>
+    public IReadOnlyList<PartitionNode> Nodes { get; } = candidate.Context.Node.IsObserver
+        ? []
+        : [.. definitions.Select(definition => new PartitionNode(candidate, definition))];
+
+    public PartitionNode? Find(string service) => Nodes.FirstOrDefault(node => node.Service.Name == service);
+
+    /// <summary>Idempotent, and has no effect after <see cref="StopAsync"/>.</summary>
+    public void Start()
+    {
+        lock (_gate)
+        {
+            if (_isStarted || _isStopped || Nodes.Count == 0)
+                return;
+            _isStarted = true;
+            // Partitions must not wait for a leader of this build to migrate.
+            var migrator = candidate.JobClient.Migrator;
+            migrator?.Start();
+            foreach (var node in Nodes)
+                node.Start(migrator?.Recorded ?? Task.CompletedTask);
+        }
+    }
+
+    public Task StopAsync()
+    {
+        lock (_gate)
+            _isStopped = true;
+        return Task.WhenAll([.. Nodes.Select(node => node.StopAsync())]);
+    }
+
+    /// <inheritdoc cref="ILeaderElection.GetPartitionsAsync"/>
+    public static async Task<PartitionMap> GetMapAsync(
+        Candidate candidate, string service, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(service);
+        candidate.JobClient.Prepare();
+        var (client, context) = (candidate.JobClient.Partitions, candidate.Context);
+        if (client?.Find(service) is { IsCurrent: true } node)
+            return node.Map;
+        var commands = await JobCommands.TryReadAsync(context.Store, context.Election, cancellationToken);
+        var known = (client?.Definitions.Select(d => d.Name) ?? []).Union(commands?.Partitioned ?? []).ToList();
+        if (!known.Contains(service))
+        {
+            throw new ArgumentException(
+                $"Election '{context.Election}' has no partitioned service or job '{service}'; " +
+                $"it has: {string.Join(", ", known.DefaultIfEmpty("none"))}",
+                nameof(service));
+        }
+
+        return await new PartitionReader(context.Store, context.Election, service, context.Clock)
+            .ReadAsync(commands ?? JobCommands.None, cancellationToken);
+    }
+}

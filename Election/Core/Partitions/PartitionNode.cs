@@ -1,0 +1,251 @@
+using System.Diagnostics.CodeAnalysis;
+using AspireElection.Timing;
+
+namespace AspireElection.Partitions;
+
+/// <summary>
+/// This node's part in one partitioned service. On each tick it reports its partitions, reads what has changed, plans
+/// if it leads the planning election, and applies the plan. No step depends on a single message.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle to free.")]
+internal sealed class PartitionNode
+{
+    private readonly PlanLedger _ledger;
+    private readonly Roster _roster;
+    private readonly PartitionCommands _commands;
+    private readonly PlanningRole _planning;
+    private readonly NodeLog _log;
+    private readonly WakeSignal _wake;
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _loop = Task.CompletedTask;
+    private volatile Lazy<PartitionMap> _map;
+    private (PartitionPlan?, long, bool) _mappedFor;
+    private string? _reported;
+    private volatile bool _isLeaving;
+    private volatile bool _mustReadPlan;
+
+    public PartitionNode(Candidate node, PartitionDefinition definition)
+    {
+        Service = new PartitionService(node, definition);
+        _wake = new WakeSignal(Clock, Context.Times.ClockCheckInterval);
+        _ledger = new PlanLedger(Context.Store, Service.PlanElection, Clock);
+        _roster = new Roster(Clock, Service.Self);
+        _commands = new PartitionCommands(Service, node.JobClient.Operator.Store);
+        _planning = new PlanningRole(Service, _ledger, _roster, _wake.Set);
+        _log = new NodeLog(Service);
+        _map = new(MapBuilder.Build(Service.Name, null, [], isPaused: false));
+        Local = new LocalPartitions(Service, _commands, _wake.Set);
+    }
+
+    public PartitionService Service { get; }
+
+    public LocalPartitions Local { get; }
+
+    /// <summary>The map as of the last successful tick.</summary>
+    public PartitionMap Map => _map.Value;
+
+    /// <summary>Whether <see cref="Map"/> is current, because the last tick succeeded.</summary>
+    public bool IsCurrent { get; private set; }
+
+    public bool IsPlanner => _planning.Leadership is not null;
+
+    /// <summary>The version of the plan that this node has applied, or 0.</summary>
+    public long AppliedVersion { get; private set; }
+
+    /// <summary>Why this node's requests keep failing or why it refuses the stored plan, or null.</summary>
+    public string? Error => _log.Error ?? Refusal;
+
+    private ElectionContext Context => Service.Context;
+
+    private TimeProvider Clock => Context.Clock;
+
+    private PartitionTimes Times => Service.Times;
+
+    private string? Refusal =>
+        _ledger.HasNewerFormat ? "a later release has written the plan in a new format. Update this node"
+        : _ledger.Plan is { Count: var stored } && stored != Service.Definition.Count
+            ? MapBuilder.DescribeMismatch(Service.Definition.Count, stored)
+            : null;
+
+    /// <summary>Whether this node accepts partitions.</summary>
+    private bool IsAvailable =>
+        !_isLeaving && _commands.AreKnown && !Context.Node.IsPassive && Refusal is null &&
+        !Service.Definition.Job.Settings.Override.IsDisabled;
+
+    /// <summary>The time of the last read that proved that no lost lease can still be trusted.</summary>
+    private long IntactAt =>
+        _ledger is { IsIntact: true, Plan.IsRecovering: false } &&
+        !(_ledger.ReadAt < _ledger.LossNoticedAt + Times.LeaseDuration.ToTicksOf(Clock))
+            ? _ledger.ReadAt
+            : long.MinValue;
+
+    /// <param name="ready">Completes when the application's code may run.</param>
+    public void Start(Task ready) => _loop = DetachedTask.Start(() => RunAsync(ready));
+
+    /// <summary>Reads the plan and the commands without waiting for the next tick.</summary>
+    public void Refresh()
+    {
+        _mustReadPlan = true;
+        _commands.Invalidate();
+        _wake.Set();
+    }
+
+    /// <summary>Hands all partitions to their successors, and leaves the member list.</summary>
+    public async Task StopAsync()
+    {
+        _isLeaving = true;
+        _wake.Set();
+        // The reports continue during the drain, so that the planner does not take it for a crash.
+        await Task.WhenAll(Local.StopAsync(), _planning.StopAsync());
+        _stopping.Cancel();
+        _wake.Set();
+        await _loop;
+        if (_reported is not null)
+            await TryAsync(LeaveAsync, RequestTimeout.Cleanup, CancellationToken.None);
+
+        Task LeaveAsync(CancellationToken limit) =>
+            Context.Store.LeaveAsync(Service.PlanElection, Service.Self, limit).AsTask();
+    }
+
+    private async Task RunAsync(Task ready)
+    {
+        await Context.Threads.YieldAsync();
+        var stopping = _stopping.Token;
+        await ready.CompletesWithinAsync(Timeout.InfiniteTimeSpan, Clock, stopping);
+        PartitionMetrics.Register(this);
+        var (dueAt, plannerDueAt) = (long.MinValue, long.MaxValue);
+        while (!stopping.IsCancellationRequested)
+        {
+            var notBefore = Clock.After(Times.MinTick);
+            var isRegular =
+                Clock.GetTimestamp() >= Math.Min(dueAt, plannerDueAt) || (_planning.IsDue && IsCurrent);
+            if (Clock.GetTimestamp() >= dueAt)
+                dueAt = Clock.After(Times.Tick);
+            try
+            {
+                await TickAsync(isRegular, stopping);
+            }
+            catch (Exception)
+            {
+                // The application's logger threw. Ending the loop would leave the partitions without a plan.
+            }
+
+            plannerDueAt = _planning.DueAt;
+            if (await _wake.WaitUntilAsync(Math.Min(dueAt, plannerDueAt)))
+                await Clock.PauseAsync(Clock.Until(notBefore).ForTimer(), stopping);
+        }
+
+        PartitionMetrics.Unregister(this);
+    }
+
+    private async Task TickAsync(bool isRegular, CancellationToken stopping)
+    {
+        await Service.Definition.Job.Settings.PollAsync(Context.Election);
+        var needsStore = isRegular || NeedsEarlyTick();
+        var error = needsStore ? await TryAsync(ExchangeAsync, Times.RequestTimeout, stopping) : null;
+        if (needsStore)
+            IsCurrent = error is null;
+        var isAvailable = IsAvailable;
+        _planning.SetEnabled(isAvailable);
+        if (_ledger.Plan is { } plan)
+        {
+            var intactAt = IntactAt;
+            if (Local.Apply(plan, IsCurrent ? _roster : null, isAvailable, intactAt) && intactAt != long.MinValue)
+                _mustReadPlan = true;
+            AppliedVersion = plan.Version;
+        }
+
+        if (NeedsEarlyTick())
+            _wake.Set();
+        if (needsStore && !stopping.IsCancellationRequested)
+            Publish(error, isRegular);
+    }
+
+    /// <summary>After a failure, only the regular ticks call the store.</summary>
+    private bool NeedsEarlyTick() => IsCurrent && (_mustReadPlan || Describe().Address != _reported);
+
+    /// <summary>Reports to the store, and reads or writes whatever is due.</summary>
+    private async Task ExchangeAsync(CancellationToken limit)
+    {
+        if (await _commands.RefreshAsync(limit))
+            Local.OnCommandsChanged();
+        // A node must know the stored count before it offers to take partitions.
+        if (_ledger.ReadAt == long.MinValue)
+            await _ledger.ReadAsync(limit);
+        var self = Describe();
+        _reported = self.Address;
+        var members = await Context.Store.HeartbeatAsync(self, limit);
+        limit.ThrowIfCancellationRequested();
+        _roster.Update(members);
+        if (_mustReadPlan || IntactAt == long.MinValue ||
+            Clock.GetElapsedTime(_ledger.ReadAt) >= Times.PlanReadPeriod ||
+            _roster.Responsive.Any(member => member.Report.PlanVersion > _ledger.Plan?.Version))
+        {
+            _mustReadPlan = false;
+            await _ledger.ReadAsync(limit);
+        }
+
+        if (_planning.Leadership is { } leadership)
+            _commands.Register(leadership.Resigning);
+        await _planning.RunOnceAsync(limit);
+    }
+
+    private Member Describe()
+    {
+        var report = new NodeReport(
+            AppliedVersion,
+            Service.Definition.Count,
+            IsAvailable ? Service.MaxPerNode : 0,
+            Times.ReportTimeout,
+            Local.GetStates(),
+            Context.Node.AddressOrNull());
+        var leadership = _planning.Leadership;
+        return new Member(
+            Service.PlanElection,
+            Service.Self,
+            leadership is null ? Role.Follower : Role.Leader,
+            0,
+            report.ToText(),
+            leadership?.Token ?? 0);
+    }
+
+    private void Publish(Exception? error, bool isRegular)
+    {
+        var (plan, members, isPaused) = (_ledger.Plan, _roster.Responsive, _commands.IsPaused);
+        if ((plan, _roster.Revision, isPaused) != _mappedFor)
+        {
+            _mappedFor = (plan, _roster.Revision, isPaused);
+            _map = new(() => MapBuilder.Build(Service.Name, plan, members, isPaused));
+        }
+
+        _log.OnRefusal(Refusal);
+        if (!isRegular || _isLeaving)
+            return;
+        _log.OnTick(error ?? Local.FindError());
+        _log.OnOwned(Local.OwnedCount, Local.KeyCount);
+        if (IsPlanner && plan is not null)
+            _log.OnShortage(MapBuilder.FindShortage(plan, members));
+    }
+
+    /// <summary>Returns the exception, or null. The timeout applies even if the store ignores cancellation.</summary>
+    private async Task<Exception?> TryAsync(
+        Func<CancellationToken, Task> requests, TimeSpan timeout, CancellationToken stopping)
+    {
+        // Otherwise the store's client would start a trace for every tick.
+        using var untraced = Context.Telemetry.StartUntracedWait();
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var task = requests(limit.Token);
+        await task.CompletesWithinAsync(timeout, Clock, stopping);
+        if (!task.IsCompleted)
+            limit.Cancel();
+        try
+        {
+            await new ValueTask(task).WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
+            return null;
+        }
+        catch (Exception exception)
+        {
+            return exception;
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Globalization;
+
+namespace AspireElection.Partitions;
+
+/// <summary>Options for one partitioned service or job. They are validated when the host starts.</summary>
+public sealed class PartitionOptions
+{
+    /// <summary>
+    /// Gets or sets the name under which a service's partitions and checkpoints are stored: 1 to 128 characters from
+    /// <c>A-Z a-z 0-9 . _ -</c>. The default is the class name. A job has its own name, and must not set this one.
+    /// </summary>
+    public string? Name { get; set; }
+
+    /// <summary>
+    /// Gets or sets the most partitions that this node owns, at least 1. Partitions for which no node has room do not
+    /// run. The default is no limit.
+    /// </summary>
+    public int? MaxPerNode { get; set; }
+
+    /// <summary>
+    /// Gets or sets how long the nodes must stay the same before partitions move to even out the counts, from zero to
+    /// 24 hours. A partition without an owner never waits. The default is two retry periods: 4 seconds.
+    /// </summary>
+    public TimeSpan? SettlingTime { get; set; }
+
+    /// <summary>
+    /// Gets or sets how often one node calls the key source, from 10 ms to 24 hours. The default is half the lease
+    /// duration: 5 seconds.
+    /// </summary>
+    public TimeSpan? KeyRefreshPeriod { get; set; }
+
+    internal IEnumerable<string> Validate()
+    {
+        if (MaxPerNode < 1)
+            yield return Problem(nameof(MaxPerNode), MaxPerNode, "at least 1");
+        if (SettlingTime < TimeSpan.Zero || SettlingTime > ElectionOptionsValidator.MaxDuration)
+            yield return Problem(nameof(SettlingTime), SettlingTime, "from 0 to 24h");
+        if (KeyRefreshPeriod < TimeSpan.FromMilliseconds(10) || KeyRefreshPeriod > ElectionOptionsValidator.MaxDuration)
+            yield return Problem(nameof(KeyRefreshPeriod), KeyRefreshPeriod, "from 10ms to 24h");
+
+        static string Problem(string setting, object? value, string allowed) =>
+            string.Create(CultureInfo.InvariantCulture, $"{setting} is {value}; allowed: {allowed}");
+    }
+}

@@ -1,0 +1,53 @@
+using AspireElection.Stores;
+
+namespace AspireElection.Partitions;
+
+/// <summary>What all parts of one partitioned service on one node share.</summary>
+internal sealed class PartitionService(Candidate node, PartitionDefinition definition)
+{
+    private readonly string _prefix = PartitionElections.PrefixOf(node.Election, definition.Name);
+
+    private readonly ElectionOptions _options = new()
+    {
+        NodeId = node.Id.NodeId,
+        InstanceId = null,
+        LeaseDuration = node.Context.Times.LeaseDuration,
+        RenewPeriod = node.Context.Times.RenewPeriod,
+        Margin = node.Context.Times.Margin,
+        RetryPeriod = node.Context.Times.RetryPeriod,
+        DrainLimit = node.Context.Times.DrainLimit,
+        FailoverOnProcessExit = node.Loop.Failover.Mode.OnProcessExit,
+        // True is not inherited, because on Redis it costs a connection and a thread per lease.
+        FailoverOnDisconnect = node.Loop.Failover.Mode.OnDisconnect == false ? false : null,
+    };
+
+    /// <summary>The context of the main election.</summary>
+    public ElectionContext Context => node.Context;
+
+    public PartitionDefinition Definition => definition;
+
+    public string Name => definition.Name;
+
+    public CandidateId Self => node.Id;
+
+    public int MaxPerNode => definition.Options.MaxPerNode ?? PartitionElections.MaxPartitions;
+
+    public PartitionTimes Times { get; } = new(node.Context.Times, definition.Options);
+
+    public string PlanElection => PartitionElections.Plan(_prefix);
+
+    public string ElectionOf(string key) => PartitionElections.Partition(_prefix, key, definition.Count > 0);
+
+    /// <summary>Creates a candidate that has this node's identity, and neither heartbeats nor telemetry.</summary>
+    /// <param name="key">The key of a partition, or null for the planning election.</param>
+    public Candidate CreateCandidate(string? key) => new(
+        key is null ? PlanElection : ElectionOf(key),
+        Context.Store,
+        _options,
+        new PartitionLogger(Context.Logger, Name, key),
+        Context.Clock,
+        Context.Threads,
+        Context.Random,
+        CandidatePurpose.Partition,
+        Self);
+}

@@ -1,0 +1,102 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Partitions;
+
+/// <summary>The result of one call of the key source: either keys or an error.</summary>
+internal sealed record KeyList(IReadOnlySet<string>? Keys, string? Error);
+
+/// <summary>Calls the application's key source during one term of the planning election.</summary>
+internal sealed class KeySource(PartitionService service, Action onChanged)
+{
+    public const int MaxKeyLength = 1024;
+
+    /// <summary>The most characters of all keys as JSON, which keeps the plan within every store's limit.</summary>
+    public const int MaxTotalLength = 512 * 1024;
+
+    /// <summary>The most entries of a list, counting duplicates.</summary>
+    public const int MaxListed = 1_000_000;
+
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
+    private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
+
+    private volatile KeyList? _latest;
+
+    /// <summary>Null until the first call has ended.</summary>
+    public KeyList? Latest => _latest;
+
+    private ElectionContext Context => service.Context;
+
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            using var timeout = new CancellationTokenSource(TimeLimit, Context.Clock);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
+            var token = limit.Token;
+            HashSet<string>? keys = null;
+            var call = Context.Threads.StartLongRunning(async () =>
+                keys = Validate(await service.Definition.ListKeys!(token)));
+            try
+            {
+                await new ValueTask(Context.Threads.Track(call))
+                    .WithTimeout(Timeout.InfiniteTimeSpan, Context.Clock, token);
+                Publish(new KeyList(keys, null), null);
+            }
+            catch (Exception exception) when (!stopping.IsCancellationRequested)
+            {
+                var error = timeout.IsCancellationRequested ? "it did not return within 30 s" : exception.Message;
+                Publish(new KeyList(null, UntrustedText.Line(error)), exception);
+            }
+            catch (Exception)
+            {
+                return;
+            }
+
+            // A call that ignores its cancellation token is not overlapped by another.
+            await call.CompletesWithinAsync(Timeout.InfiniteTimeSpan, Context.Clock, stopping);
+            await Context.Clock.PauseAsync(service.Times.KeyRefreshPeriod, stopping);
+        }
+    }
+
+    private void Publish(KeyList list, Exception? exception)
+    {
+        var previous = _latest;
+        if (list.Keys is { } keys ? previous?.Keys?.SetEquals(keys) == true : previous?.Error == list.Error)
+            return;
+        _latest = list;
+        onChanged();
+        if (exception is not null && previous?.Error is null)
+            PartitionLog.KeySourceFailed(Context.Logger, Context.Election, service.Name, exception);
+    }
+
+    /// <summary>Stops at the first key past a limit, so that an endless sequence is refused too.</summary>
+    private HashSet<string> Validate(IEnumerable<string?>? listed)
+    {
+        var max = service.Definition.MaxKeys;
+        var (keys, totalLength, count) = (new HashSet<string>(StringComparer.Ordinal), 0, 0);
+        foreach (var key in listed ?? throw Refuse($"it returned null instead of a list"))
+        {
+            if (key is null)
+                throw Refuse($"it listed null as a key");
+            if (key.Length > MaxKeyLength)
+                throw Refuse($"it listed a key of {key.Length} characters; allowed: at most {MaxKeyLength}");
+            // Half a surrogate pair cannot be stored, and would come back as a different key.
+            StrictUtf8.GetByteCount(key);
+            totalLength += keys.Add(key) ? JsonEncodedText.Encode(key).EncodedUtf8Bytes.Length : 0;
+            if (keys.Count > max || ++count > MaxListed)
+                throw Refuse($"it listed more keys than the {max} that fit in this store; use a fixed count instead");
+            if (totalLength > MaxTotalLength)
+                throw Refuse($"its keys exceed {MaxTotalLength / 1024} KiB as JSON; use shorter keys, such as IDs");
+        }
+
+        return keys;
+    }
+
+    private static InvalidOperationException Refuse(FormattableString reason) =>
+        new(reason.ToString(CultureInfo.InvariantCulture));
+}

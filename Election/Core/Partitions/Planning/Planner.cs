@@ -1,0 +1,127 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Partitions;
+
+/// <summary>Keeps the plan up to date during one term of the planning election. The node's loop calls it.</summary>
+internal sealed class Planner(
+    PartitionService service, Leadership leadership, PlanLedger ledger, Roster roster, KeySource? keys)
+{
+    private readonly long _startedAt = service.Context.Clock.GetTimestamp();
+    private (PartitionPlan?, long, KeyList?, int, bool) _plannedFor;
+    private long? _missingSince;
+    private long? _recoveringSince;
+    private long? _unsettledSince;
+    private long _removeStaleAt;
+
+    public Leadership Leadership => leadership;
+
+    /// <summary>When the first plan is due, if the planner is waiting for that.</summary>
+    public long DueAt =>
+        _missingSince + Times.FirstPlanDelay.ToTicksOf(Clock) is { } due && due > Clock.GetTimestamp()
+            ? due
+            : long.MaxValue;
+
+    private ElectionContext Context => service.Context;
+
+    private TimeProvider Clock => Context.Clock;
+
+    private PartitionTimes Times => service.Times;
+
+    /// <summary>Writes a new plan if the reports or the keys call for one.</summary>
+    public async Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        var settled = FindSettled();
+        var listed = keys?.Latest;
+        var isRecovering = !(_recoveringSince is { } since && Clock.GetElapsedTime(since) > Times.LeaseDuration);
+        var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, isRecovering);
+        if (inputs != _plannedFor || !ledger.IsIntact)
+        {
+            // Only a change is worth a read. It must follow one, because the member list of a store that has just lost
+            // its data looks as if all other nodes had left.
+            if (ledger.ReadAt < _startedAt || !ledger.IsIntact || Plan(settled, listed, isRecovering) is not null)
+            {
+                await ledger.ReadAsync(cancellationToken);
+                if (!MayWrite(listed))
+                    return;
+                if (Plan(settled, listed, isRecovering) is { } change)
+                    await WriteAsync(change.Plan, change.Moves, cancellationToken);
+            }
+
+            _plannedFor = inputs;
+        }
+
+        if (ledger.Plan?.IsRecovering == true)
+            _recoveringSince ??= Clock.GetTimestamp();
+        else
+            _recoveringSince = null;
+        await RemoveStaleMembersAsync(cancellationToken);
+    }
+
+    /// <summary>
+    /// Returns the nodes among which partitions may move: none until the nodes have stayed the same for the settling
+    /// time, so that a rolling update does not move partitions to nodes that are about to stop.
+    /// </summary>
+    private HashSet<CandidateId> FindSettled()
+    {
+        if (Clock.GetElapsedTime(roster.ChangedAt) >= Times.SettlingTime)
+            _unsettledSince = null;
+        else if (Clock.GetElapsedTime(_unsettledSince ??= roster.ChangedAt) < Times.MaxSettlingTime)
+            return [];
+        return [.. roster.Responsive.Select(m => m.Id).Where(id => roster.AvailableFor(id) >= Times.SettlingTime)];
+    }
+
+    private bool MayWrite(KeyList? listed)
+    {
+        if (ledger.HasNewerFormat || (ledger.Plan is { } plan && plan.Count != service.Definition.Count))
+            return false;
+        _missingSince = ledger.IsIntact ? null : _missingSince ?? Clock.GetTimestamp();
+        return ledger.IsIntact || (DueAt == long.MaxValue && (keys is null || listed is not null));
+    }
+
+    /// <summary>Returns null if the stored plan needs no change.</summary>
+    private (PartitionPlan Plan, List<PartitionMove> Moves)? Plan(
+        HashSet<CandidateId> settled, KeyList? listed, bool isStillRecovering)
+    {
+        var stored = ledger.Plan ?? PartitionPlan.Unassigned(service.Definition.Count);
+        var keyed = listed?.Keys is { } current ? stored.WithKeys(current) : stored;
+        var assignments = Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation);
+        var moves = MoveHistory.Compare(keyed, assignments, roster, Clock.GetUtcNow());
+        var next = keyed with
+        {
+            Assignments = assignments,
+            Moves = MoveHistory.Append(stored.Moves, moves),
+            KeyError = listed is null ? stored.KeyError : listed.Error,
+            IsRecovering = ledger.IsIntact
+                ? stored.IsRecovering && isStillRecovering
+                : ledger.Plan is not null || roster.Responsive.Any(member => member.Report.PlanVersion > 0),
+        };
+        var isSame = ledger.IsIntact && ReferenceEquals(keyed, stored) &&
+            assignments.SequenceEqual(stored.Assignments) &&
+            (next.KeyError, next.IsRecovering) == (stored.KeyError, stored.IsRecovering);
+        return isSame ? null : (next, moves);
+    }
+
+    private async Task WriteAsync(PartitionPlan plan, List<PartitionMove> moves, CancellationToken cancellationToken)
+    {
+        if (!leadership.IsTrusted)
+            return;
+        var wasLost = plan.IsRecovering && !ledger.IsIntact;
+        if (wasLost)
+            _recoveringSince = null;
+        await ledger.WriteAsync(leadership.Term, plan, cancellationToken);
+        _missingSince = null;
+        if (wasLost)
+            PartitionLog.PlanLost(Context.Logger, Context.Election, service.Name, Times.LeaseDuration.TotalSeconds);
+        foreach (var move in moves)
+            PartitionMetrics.CountMove(service, move);
+    }
+
+    private async Task RemoveStaleMembersAsync(CancellationToken cancellationToken)
+    {
+        if (!roster.HasUnresponsive || Clock.GetTimestamp() < _removeStaleAt)
+            return;
+        _removeStaleAt = Clock.After(Times.LeaseDuration);
+        await Context.Store.RemoveStaleAsync(service.PlanElection, Context.Times.NodeTimeout, cancellationToken);
+    }
+}

@@ -1,0 +1,64 @@
+using System.Globalization;
+
+namespace AspireElection.Partitions;
+
+/// <summary>The nodes that campaign for one partition.</summary>
+/// <param name="Owner">The node that holds the lease, or is to acquire it.</param>
+/// <param name="Successor">The node that waits in the queue, so that it takes over without a new plan.</param>
+/// <param name="IsMoving">Whether the owner is to release the lease once the successor is the only waiter.</param>
+internal readonly record struct Assignment(CandidateId? Owner, CandidateId? Successor = null, bool IsMoving = false);
+
+/// <summary>
+/// Which nodes campaign for which partitions. Only the leases decide who owns a partition, so a wrong or stale plan
+/// causes imbalance, never two owners.
+/// </summary>
+/// <param name="Version">Increases with each change.</param>
+/// <param name="Count">The fixed number of partitions, or 0 for a key source.</param>
+/// <param name="Keys">
+/// The key in each slot. Reports refer to slots, so a key keeps its slot, and a removed key leaves null.
+/// </param>
+/// <param name="Assignments">The assignment of each slot.</param>
+internal sealed record PartitionPlan(
+    long Version, int Count, IReadOnlyList<string?> Keys, IReadOnlyList<Assignment> Assignments)
+{
+    public const int MaxMoves = 50;
+
+    /// <summary>Whether the store lost its data so recently that a former owner may still trust its lease.</summary>
+    public bool IsRecovering { get; init; }
+
+    /// <summary>Why the last call of the key source failed, or null.</summary>
+    public string? KeyError { get; init; }
+
+    public IReadOnlyList<PartitionMove> Moves { get; init; } = [];
+
+    /// <summary>The slots that have a key, in the order of <see cref="PartitionContext.Index"/>.</summary>
+    public IEnumerable<int> OrderedSlots => Count > 0
+        ? Enumerable.Range(0, Count)
+        : Enumerable.Range(0, Keys.Count).Where(slot => Keys[slot] is not null)
+            .OrderBy(slot => Keys[slot], StringComparer.Ordinal);
+
+    public static PartitionPlan Unassigned(int count) => new(
+        0,
+        count,
+        [.. Enumerable.Range(0, count).Select(index => index.ToString(CultureInfo.InvariantCulture))],
+        new Assignment[count]);
+
+    /// <summary>Adds and removes keys. Returns this instance if they are the same.</summary>
+    public PartitionPlan WithKeys(IReadOnlySet<string> keys)
+    {
+        if (keys.SetEquals(Keys.OfType<string>()))
+            return this;
+        List<(string? Key, Assignment Assignment)> slots =
+            [.. Keys.Zip(Assignments).Select(slot => slot.First is { } key && keys.Contains(key) ? slot : default)];
+        var added = new Queue<string>(keys.Except(Keys.OfType<string>()).Order(StringComparer.Ordinal));
+        for (var slot = 0; added.Count > 0; slot++)
+        {
+            if (slot == slots.Count)
+                slots.Add((added.Dequeue(), default));
+            else if (slots[slot].Key is null)
+                slots[slot] = (added.Dequeue(), default);
+        }
+
+        return this with { Keys = [.. slots.Select(s => s.Key)], Assignments = [.. slots.Select(s => s.Assignment)] };
+    }
+}

@@ -1,0 +1,96 @@
+using System.Diagnostics.CodeAnalysis;
+using AspireElection.Partitions;
+using AspireElection.Timing;
+
+namespace AspireElection.Testing;
+
+/// <summary>Writes the plans of partitioned services in place of a planner, as a test dictates.</summary>
+/// <param name="store">The store of the test's nodes.</param>
+/// <param name="loseAsync">Makes a candidate lose its lease.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to free.")]
+internal sealed class TestPlans(IElectionStore store, Func<Candidate, CancellationToken, Task> loseAsync)
+{
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(5);
+    private static readonly CandidateId Writer = new("test", "test");
+
+    private readonly SemaphoreSlim _oneAtATime = new(1);
+    private readonly HashSet<PartitionNode> _nodes = [];
+
+    /// <summary>Gives a partition to a node, or to none, and takes it from every other node.</summary>
+    public async Task SetOwnerAsync(PartitionNode node, string key, bool owns, CancellationToken cancellationToken)
+    {
+        await _oneAtATime.WaitAsync(cancellationToken);
+        try
+        {
+            _nodes.Add(node);
+            var peers = _nodes.Where(peer => peer.Service.PlanElection == node.Service.PlanElection).ToList();
+            var previous = peers.Where(peer => owns != (peer == node) && peer.Local.Find(key) is not null).ToList();
+            if (previous.Count > 0)
+                await WriteAsync(node, key, null, peers, cancellationToken);
+            foreach (var peer in previous)
+                await RevokeAsync(peer, key, cancellationToken);
+            if (!owns)
+                return;
+            await WriteAsync(node, key, node.Service.Self, peers, cancellationToken);
+            await UntilAsync(() => HasStarted(node, key), cancellationToken);
+            await UntilAsync(() => node.Map.Partitions.Any(IsOwnedByNode), cancellationToken);
+        }
+        finally
+        {
+            _oneAtATime.Release();
+        }
+
+        bool IsOwnedByNode(PartitionState partition) => partition.Key == key && partition.Owner == node.Service.Self;
+    }
+
+    private static bool HasStarted(PartitionNode node, string key)
+    {
+        if (node.Service.Context.Node.IsPassive || node.Service.Definition.Job.Settings.Override.IsDisabled)
+            throw new InvalidOperationException($"The node is on standby, or '{node.Service.Name}' is disabled on it.");
+        if (node.Local.Find(key) is not { } lease)
+        {
+            return node.Local.OwnedCount < node.Service.MaxPerNode
+                ? false
+                : throw new InvalidOperationException($"The node has reached the maximum of '{node.Service.Name}'.");
+        }
+
+        return lease.Worker is JobWorker job
+            ? lease.State.IsHeld() && job.Jobs.Controls.Count > 0
+            : lease.State is SlotState.Running or SlotState.Failed ||
+                (lease.State.IsHeld() && node.Local.Commands.IsPaused);
+    }
+
+    private static async Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken)
+    {
+        while (!condition())
+            await Task.Delay(PollPeriod, BootClock.Instance, cancellationToken);
+    }
+
+    private async Task RevokeAsync(PartitionNode node, string key, CancellationToken cancellationToken)
+    {
+        if (node.Local.Find(key) is not { } lease)
+            return;
+        lease.Candidate.Loop.PrepareToStop();
+        await loseAsync(lease.Candidate, cancellationToken);
+        node.Refresh();
+        await UntilAsync(() => lease.IsFinished, cancellationToken);
+    }
+
+    private async Task WriteAsync(
+        PartitionNode node,
+        string key,
+        CandidateId? owner,
+        List<PartitionNode> peers,
+        CancellationToken cancellationToken)
+    {
+        var (election, count) = (node.Service.PlanElection, node.Service.Definition.Count);
+        var ledger = new PlanLedger(store, election, BootClock.Instance);
+        await ledger.ReadAsync(cancellationToken);
+        var plan = ledger.Plan ?? PartitionPlan.Unassigned(count);
+        plan = plan.WithKeys(plan.Keys.OfType<string>().Append(key).ToHashSet());
+        var assignments = plan.Keys.Zip(plan.Assignments, (slot, planned) => slot == key ? new(owner) : planned);
+        await ledger.WriteAsync(
+            new Term(election, Writer, 1), plan with { Assignments = [.. assignments] }, cancellationToken);
+        peers.ForEach(peer => peer.Refresh());
+    }
+}
