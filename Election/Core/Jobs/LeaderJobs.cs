@@ -32,6 +32,9 @@ internal sealed class LeaderJobs(
     /// <summary>The commands for each job, in the current or last term.</summary>
     public IReadOnlyList<(JobRun Job, JobControl Control)> Controls => _controls;
 
+    /// <summary>Whether the current or last term has read its records and planned its runs.</summary>
+    public bool IsPlanned => _lanes.Count > 0;
+
     /// <summary>Restricts which jobs may run until the host has started. Null allows all.</summary>
     public JobAdmission? Admission { get; set; }
 

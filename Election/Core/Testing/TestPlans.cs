@@ -55,7 +55,7 @@ internal sealed class TestPlans(IElectionStore store, Func<Candidate, Cancellati
         }
 
         return lease.Worker is JobWorker job
-            ? lease.State.IsHeld() && job.Jobs.Controls.Count > 0
+            ? lease.State.IsHeld() && job.Jobs.IsPlanned
             : lease.State is SlotState.Running or SlotState.Failed ||
                 (lease.State.IsHeld() && node.Local.Commands.IsPaused);
     }

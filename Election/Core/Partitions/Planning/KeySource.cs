@@ -22,7 +22,6 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     public const int MaxListed = 1_000_000;
 
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
-    private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
 
     private volatile KeyList? _latest;
 
@@ -85,8 +84,8 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
                 throw Refuse($"it listed null as a key");
             if (key.Length > MaxKeyLength)
                 throw Refuse($"it listed a key of {key.Length} characters; allowed: at most {MaxKeyLength}");
-            // Half a surrogate pair cannot be stored, and would come back as a different key.
-            StrictUtf8.GetByteCount(key);
+            if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(key)) != key)
+                throw Refuse($"it listed a key with half of a surrogate pair, which cannot be stored as text");
             totalLength += keys.Add(key) ? JsonEncodedText.Encode(key).EncodedUtf8Bytes.Length : 0;
             if (keys.Count > max || ++count > MaxListed)
                 throw Refuse($"it listed more keys than the {max} that fit in this store; use a fixed count instead");

@@ -1,0 +1,289 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using AspireElection.Hosting;
+using AspireElection.Partitions;
+using AspireElection.Tests.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Relay = AspireElection.Tests.Partitions.Cluster.Relay;
+
+namespace AspireElection.Tests.Partitions;
+
+/// <summary>Tests services with a fixed count in real hosts. The simulation tests faults and move counts.</summary>
+public sealed class PartitionedServiceTests : IAsyncDisposable
+{
+    private readonly Cluster _cluster = new();
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Partitions_are_evened_out_after_a_join_and_after_a_stop()
+    {
+        var first = await _cluster.StartAsync("a", 10);
+        await _cluster.UntilCountsAsync(10);
+        Assert.All(_cluster.Running.Values, p => Assert.Equal(($"{p.Index}", 10), (p.Key, p.Count)));
+
+        await _cluster.StartAsync("b", 10);
+        var last = await _cluster.StartAsync("c", 10);
+        await _cluster.UntilCountsAsync(3, 3, 4);
+
+        await first.Host.StopAsync();
+        await _cluster.UntilCountsAsync(5, 5);
+        await last.UntilMapAsync(map => map.Moves.Any(move => move.From == first.Node.Id));
+    }
+
+    [Fact]
+    public async Task The_next_owner_reads_the_checkpoint_and_the_former_owner_cannot_overwrite_it()
+    {
+        var first = await _cluster.StartAsync("a", 1);
+        await _cluster.UntilCountsAsync(1);
+        var former = _cluster.Running["0"];
+        await former.WriteCheckpointAsync("position", "41");
+        await former.WriteCheckpointAsync("position-of-another", "7");
+
+        await first.Host.StopAsync();
+        await _cluster.StartAsync("b", 1);
+        await _cluster.UntilCountsAsync(1);
+        var next = _cluster.Running["0"];
+
+        Assert.Equal("41", await next.ReadCheckpointAsync("position"));
+        Assert.Null(await next.ReadCheckpointAsync("pos"));
+        await next.WriteCheckpointAsync("position", "42");
+        await Assert.ThrowsAsync<StaleTermException>(() => former.WriteCheckpointAsync("position", "0"));
+        Assert.True(next.Leadership.Token > former.Leadership.Token);
+    }
+
+    [Fact]
+    public async Task Each_partition_has_its_own_instance_and_scope_even_if_the_class_is_a_singleton()
+    {
+        ConcurrentQueue<Tenant> scopes = [];
+        await _cluster.StartAsync("a", election =>
+        {
+            election.Services.AddSingleton(scopes).AddScoped<Tenant>()
+                .AddSingleton(new ScopeUser(new Tenant(null!), []));
+            election.AddPartitionedService<ScopeUser>(3);
+        });
+
+        await _cluster.UntilAsync(() => scopes.Count == 3, "three instances have started");
+
+        Assert.Equal([0, 1, 2], scopes.Select(tenant => tenant.Partition.Index).Order());
+    }
+
+    [Fact]
+    public async Task A_node_without_the_service_finds_the_owner_of_a_key_and_its_address()
+    {
+        var owner = await _cluster.Create(
+            "a", e => e.AddPartitionedService<Relay>(8), options => options.Address = () => "http://a:8080/x|y")
+            .StartAsync();
+        var web = await _cluster.StartAsync("web", _ => { });
+        await _cluster.UntilCountsAsync(8);
+        await Wait.UntilAsync(
+            async () => await Record.ExceptionAsync(() => web.Node.GetPartitionsAsync("Relay")) is null,
+            "the service is listed in the store");
+
+        var map = await web.UntilMapAsync(m => m.Partitions.Count(p => p.Status == PartitionStatus.Running) == 8);
+
+        var partition = map.Find("customer-17")!;
+        Assert.Equal((owner.Node.Id, "http://a:8080/x|y"), (partition.Owner, partition.OwnerAddress));
+        Assert.Equal(partition.Key, _cluster.Running.Values.Single(p => p.Contains("customer-17")).Key);
+        var unknown = await Assert.ThrowsAsync<ArgumentException>(() => web.Node.GetPartitionsAsync("Rely"));
+        Assert.Contains("it has: Relay", unknown.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task What_exceeds_the_maximum_per_node_is_reported_until_another_node_joins()
+    {
+        var first = await _cluster.StartAsync("a", 5, options => options.MaxPerNode = 3);
+
+        await _cluster.UntilCountsAsync(3);
+        await first.UntilDegradedAsync("2 of 5 partitions do not run");
+        await first.UntilLoggedAsync("every node has reached MaxPerNode");
+        await first.UntilMapAsync(map => map.Partitions.Count(p => p.Status == PartitionStatus.Unassigned) == 2);
+
+        await _cluster.StartAsync("b", 5, options => options.MaxPerNode = 3);
+        await _cluster.UntilCountsAsync(2, 3);
+        await first.UntilMapAsync(map => map.Problems.Count == 0);
+    }
+
+    [Fact]
+    public async Task A_standby_node_gives_up_its_partitions_and_an_observer_never_gets_any()
+    {
+        var (blue, green) = (await _cluster.StartAsync("blue", 4), await _cluster.StartAsync("green", 4));
+        await _cluster.Create("observer", e => e.AddPartitionedService<Relay>(4), o => o.Observer = true).StartAsync();
+        await _cluster.UntilCountsAsync(2, 2);
+
+        blue.Node.Standby = true;
+        await _cluster.UntilCountsAsync(4);
+        Assert.All(_cluster.Running.Values, partition => Assert.Equal(green.Node.Id, partition.Term.Candidate));
+
+        blue.Node.Standby = false;
+        await _cluster.UntilCountsAsync(2, 2);
+    }
+
+    [Fact]
+    public async Task A_paused_service_stops_on_all_nodes_and_does_not_start_on_a_new_one()
+    {
+        var first = await _cluster.StartAsync("a", 4);
+        await _cluster.UntilCountsAsync(4);
+
+        await first.Node.PauseJobAsync("Relay");
+        await _cluster.UntilCountsAsync();
+        var starts = _cluster.Starts;
+        var second = await _cluster.StartAsync("b", 4);
+        await second.UntilMapAsync(map => map.IsPaused && map.Partitions.Count(p => p.Owner == second.Node.Id) == 2);
+        Assert.Equal(starts, _cluster.Starts);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => second.Node.RunJobAsync("Relay"));
+
+        await second.Node.ResumeJobAsync("Relay");
+        await _cluster.UntilCountsAsync(2, 2);
+    }
+
+    [Fact]
+    public async Task A_node_on_which_the_service_is_disabled_gets_no_partitions_until_it_is_enabled()
+    {
+        await _cluster.StartAsync("a", 4);
+        var disabled = await _cluster.StartAsync("b", election =>
+        {
+            election.Services.AddSingleton<IConfiguration>(ConfiguredReplica.Of("Jobs:Relay:Enabled=false"));
+            election.AddPartitionedService<Relay>(4);
+        });
+        await _cluster.UntilCountsAsync(4);
+        Assert.DoesNotContain(_cluster.Running.Values, partition => partition.Term.Candidate == disabled.Node.Id);
+
+        disabled.Reload("Jobs:Relay:Enabled=true");
+
+        await _cluster.UntilCountsAsync(2, 2);
+        Assert.DoesNotContain(disabled.Log, line => line.Contains("is unknown", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_build_with_another_count_runs_nothing_and_says_why_even_when_it_is_alone()
+    {
+        var old = await _cluster.StartAsync("old", 4);
+        await _cluster.UntilCountsAsync(4);
+
+        var changed = await _cluster.StartAsync("new", 8);
+
+        await changed.UntilLoggedAsync("its build has a count of 8, but the store has a count of 4");
+        await old.UntilDegradedAsync("new runs no partitions");
+        await old.Host.StopAsync();
+        await changed.UntilMapAsync(map => map.Partitions is { Count: 4 } all && all.All(p => p.Owner is null));
+        await changed.UntilDegradedAsync("deploy it under a new name");
+        Assert.Empty(_cluster.Running);
+    }
+
+    [Fact]
+    public async Task A_failing_partition_is_reported_with_its_key_and_restarted_while_the_others_keep_running()
+    {
+        ConcurrentQueue<int> starts = [];
+        var replica = await _cluster.StartAsync("a", election =>
+        {
+            election.Services.AddSingleton(starts);
+            election.AddPartitionedService<FailsOnOne>(3, options => options.Name = "sync");
+        });
+
+        await _cluster.UntilAsync(() => starts.Count(index => index == 1) >= 2, "partition 1 has restarted");
+        await replica.UntilLoggedAsync("Partition '1' of 'sync'");
+        await replica.UntilDegradedAsync("1 of this node's partitions failed");
+        var map = await replica.UntilMapAsync(
+            m => m.Partitions.Select(p => p.Status)
+                .SequenceEqual([PartitionStatus.Running, PartitionStatus.Failed, PartitionStatus.Running]),
+            "sync");
+
+        var reader = new PartitionReader(_cluster.Store, Replica.Election, "sync", TimeProvider.System);
+        Assert.Equal("The broker is unavailable.", await reader.ReadErrorAsync(map, "1", CancellationToken.None));
+        Assert.Equal([0, 2], starts.Where(index => index != 1).Order());
+    }
+
+    [Fact]
+    public async Task No_partition_starts_before_the_migrations_have_succeeded()
+    {
+        var (migrating, finish) = (new TaskCompletionSource(), new TaskCompletionSource());
+        await _cluster.StartAsync("old-leader", _ => { });
+        await _cluster.StartAsync("a", election => election.AddPartitionedService<Relay>(2)
+            .AddMigrations<Cluster>(async (_, stopping) =>
+            {
+                migrating.TrySetResult();
+                await finish.Task.WaitAsync(stopping);
+            }));
+
+        await migrating.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.Empty(await _cluster.Store.ListAsync("shop..Relay..plan", CancellationToken.None));
+        finish.SetResult();
+
+        await _cluster.UntilCountsAsync(2);
+    }
+
+    [Fact]
+    public async Task The_time_series_are_the_same_for_any_number_of_partitions()
+    {
+        ConcurrentDictionary<string, long> series = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, self) => self.EnableMeasurementEvents(instrument);
+        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) =>
+        {
+            var text = string.Join(',', tags.ToArray().Select(tag => tag.Value));
+            if (text.Contains("metered", StringComparison.Ordinal))
+                series[$"{instrument.Name} {text}"] = value;
+        });
+        listener.Start();
+        await _cluster.StartAsync("metered", 100);
+
+        await _cluster.UntilAsync(
+            () =>
+            {
+                listener.RecordObservableInstruments();
+                return series.GetValueOrDefault("election.partitions shop,memory,metered,Relay,running") == 100 &&
+                    series.GetValueOrDefault("election.partitions.unowned shop,memory,metered,Relay", -1) == 0;
+            },
+            "all partitions are reported as running");
+
+        Assert.InRange(series.Count, 4, 15);
+    }
+
+    [Theory]
+    [InlineData(0, null, "the count of 'Relay' is 0; allowed: at least 1")]
+    [InlineData(4097, null, "allowed on the memory store: at most 4096")]
+    [InlineData(int.MaxValue, null, "allowed on the memory store: at most 4096")]
+    [InlineData(4, 0, "'Relay': MaxPerNode is 0; allowed: at least 1")]
+    public async Task An_invalid_count_or_option_fails_startup(int count, int? max, string expected)
+    {
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            _cluster.StartAsync("a", count, options => options.MaxPerNode = max));
+
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_missing_dependency_or_a_duplicate_name_fails_startup()
+    {
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => _cluster.StartAsync("a", election =>
+            election.AddPartitionedService<ScopeUser>(2)
+                .AddPartitionedService<Relay>(2)
+                .AddPartitionedService<Relay>(4)));
+
+        Assert.Contains("Unable to resolve service for type", error.Message, StringComparison.Ordinal);
+        Assert.Contains("job names must be unique", error.Message, StringComparison.Ordinal);
+    }
+
+    private sealed record Tenant(PartitionContext Partition);
+
+    private sealed class ScopeUser(Tenant tenant, ConcurrentQueue<Tenant> scopes) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            scopes.Enqueue(tenant);
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class FailsOnOne(PartitionContext partition, ConcurrentQueue<int> starts) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            starts.Enqueue(partition.Index);
+            return partition.Index == 1 ? throw new IOException("The broker is unavailable.") : Task.CompletedTask;
+        }
+    }
+}
