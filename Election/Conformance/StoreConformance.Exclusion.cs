@@ -108,7 +108,17 @@ public abstract partial class StoreConformance<TStore>
         var racing = stores.SelectMany((store, s) => Enumerable.Range(0, 5).Select(async n =>
         {
             await start.Task;
-            return await Campaign(store, CreateCandidacy($"node-{s}-{n}"));
+            for (var attempt = 1; ; attempt++)
+            {
+                try
+                {
+                    return await Campaign(store, CreateCandidacy($"node-{s}-{n}"));
+                }
+                catch (StoreUnavailableException) when (attempt < 5)
+                {
+                    // The burst can overload a small server. A real candidate campaigns again too.
+                }
+            }
         })).ToList();
         start.SetResult();
         await UntilWaiting(19);

@@ -101,8 +101,7 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
     private DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
     {
         var command = _dialect.CreateCommand(connection, sql, values);
-        // SQLite ignores cancellation while it waits for a lock.
-        command.CommandTimeout = (int)RequestTimeout.Max.TotalSeconds;
+        command.CommandTimeout = (int)_dialect.CommandTimeout.TotalSeconds;
         return command;
     }
 }

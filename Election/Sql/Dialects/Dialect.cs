@@ -20,6 +20,12 @@ internal abstract class Dialect
     /// <summary>Returns the server's time in milliseconds since 1970, or null if autocommit is off.</summary>
     public abstract string SelectTime { get; }
 
+    /// <summary>
+    /// The driver's timeout for the store's statements. It ends those that cancellation does not, such as a wait for a
+    /// lock in SQLite.
+    /// </summary>
+    public virtual TimeSpan CommandTimeout => RequestTimeout.Max;
+
     /// <summary>The name of the drivers' connection classes, ignoring case.</summary>
     protected abstract string ConnectionType { get; }
 

@@ -17,6 +17,12 @@ internal sealed class MySqlDialect : Dialect
 
     public override bool CommitsOnCreate => true;
 
+    /// <remarks>
+    /// MySqlConnector cancels a timed-out command on a timer thread, where a race with the command's end can throw and
+    /// end the process. The store's own cancellation must therefore have finished long before.
+    /// </remarks>
+    public override TimeSpan CommandTimeout => TimeSpan.FromMinutes(1);
+
     protected override string ConnectionType => "MySqlConnection";
 
     public override string CreateRecordsTable(TableName table) =>

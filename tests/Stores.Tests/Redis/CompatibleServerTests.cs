@@ -44,7 +44,8 @@ public sealed class CompatibleServerTests : RespServerTests
     private async Task<IElectionStore> ElectAndHandOverAsync(RespServer server)
     {
         var store = await StoreAsync(server.Address);
-        var first = await Acquire(store, CreateCandidacy("node-1"));
+        // Garnet compiles itself during its first script, which can outlast a request's timeout on busy cores.
+        var first = await AcquireWhenAvailable(store, () => CreateCandidacy("node-1"), "did not respond");
         var waiting = Campaign(await StoreAsync(server.Address), CreateCandidacy("node-2"));
         await UntilQueuedAsync(server);
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(first.Term, LongLease, TestCancellation));

@@ -86,15 +86,17 @@ public sealed class ServerTests
     }
 
     [Fact]
-    public void The_preferred_port_is_used_only_if_it_is_free()
+    public async Task The_preferred_port_is_used_only_if_it_is_free()
     {
-        using var taken = new TcpListener(IPAddress.Loopback, 0);
+        // An ephemeral port could go to any outgoing connection as soon as it is free.
+        var port = FreePorts.Next();
+        using var taken = new TcpListener(IPAddress.Loopback, port);
         taken.Start();
-        int port = ((IPEndPoint)taken.LocalEndpoint).Port;
         Assert.NotEqual(port, LoopbackPort.PreferredOrFree(port));
 
         taken.Stop();
-        Assert.Equal(port, LoopbackPort.PreferredOrFree(port));
+        // A process that another test is starting holds a copy of the socket until it has loaded its program.
+        await Wait.UntilAsync(() => LoopbackPort.PreferredOrFree(port) == port, "the free port is preferred");
     }
 
     [Fact]

@@ -12,7 +12,12 @@ internal sealed class MySqlTestbed(string store, MySqlProtocolServer server)
 
     public override RealServer Server => server;
 
-    protected override string RegisterSettings => "Maximum Pool Size=2;Connection Timeout=1;Default Command Timeout=2";
+    /// <remarks>
+    /// At the timeout, the driver closes the socket. Its default is to cancel on a timer thread, where an exception
+    /// ends the process.
+    /// </remarks>
+    protected override string RegisterSettings =>
+        "Maximum Pool Size=2;Connection Timeout=1;Default Command Timeout=2;Cancellation Timeout=-1";
 
     public override ValueTask DisposeAsync() => server.DisposeAsync();
 

@@ -201,6 +201,6 @@ internal sealed class NodeProcess : IAsyncDisposable
                 RunClock.Now,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{Name} exited unexpectedly: {string.Join(' ', Errors.TakeLast(5))}"));
+                    $"{Name} exited unexpectedly: {string.Join('\n', Errors.TakeLast(20))}"));
     }
 }
