@@ -93,7 +93,15 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     public int Priority { get => Context.Node.Priority; set => Loop.SetPriority(value); }
 
     /// <inheritdoc/>
-    public bool Standby { get => Context.Node.IsStandby; set => Loop.SetStandby(value); }
+    public bool Standby
+    {
+        get => Context.Node.IsStandby;
+        set
+        {
+            Loop.SetStandby(value);
+            JobClient.Partitions?.Refresh();
+        }
+    }
 
     /// <inheritdoc/>
     public string? StoreError => Context.Health.Error;

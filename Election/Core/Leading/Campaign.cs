@@ -17,6 +17,7 @@ internal sealed class Campaign
     private Candidacy? _candidacy;
     private CancellationTokenSource? _attempt;
     private int _suspensions;
+    private long _startedAt;
 
     public Campaign(ElectionContext context, LeaseObserver observer, FailoverPolicy failover)
     {
@@ -33,6 +34,7 @@ internal sealed class Campaign
     public async Task<Grant?> TryAcquireAsync()
     {
         var startedAt = _context.Clock.GetTimestamp();
+        Volatile.Write(ref _startedAt, startedAt);
         using var span = _context.Telemetry.StartUntracedWait();
         // The cancellation source is not disposed, because another thread may cancel it just as the acquire request
         // completes.
@@ -72,6 +74,7 @@ internal sealed class Campaign
             _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), exception);
             _context.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
             _context.Health.RecordFailure(exception);
+            Volatile.Write(ref _startedAt, long.MaxValue);
             _context.OnCampaignEnded?.Invoke(exception);
             await _pause.NextAsync();
             return null;
@@ -91,6 +94,9 @@ internal sealed class Campaign
         if (Volatile.Read(ref _attempt) is { } attempt)
             _context.Threads.Cancel(attempt);
     }
+
+    /// <summary>When the current attempt started, or <see cref="long.MaxValue"/> while it backs off.</summary>
+    public long StartedAt => Volatile.Read(ref _startedAt);
 
     /// <summary>Whether the node refrains from acquiring the lease.</summary>
     public bool IsSuspended => Volatile.Read(ref _suspensions) > 0 || _context.Node.IsStandby;

@@ -31,6 +31,9 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
     public FailoverPolicy Failover { get; }
 
+    /// <inheritdoc cref="Campaign.StartedAt"/>
+    public long CampaignStartedAt => _campaign.StartedAt;
+
     public bool IsStarted { get; set; }
 
     public bool IsRunning => IsStarted && !_campaign.IsStopped;

@@ -35,6 +35,13 @@ internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<Partiti
         }
     }
 
+    /// <inheritdoc cref="PartitionNode.Refresh"/>
+    public void Refresh()
+    {
+        foreach (var node in Nodes)
+            node.Refresh();
+    }
+
     public Task StopAsync()
     {
         lock (_gate)

@@ -18,6 +18,7 @@ internal sealed class PartitionNode
     private readonly WakeSignal _wake;
     private readonly CancellationTokenSource _stopping = new();
     private Task _loop = Task.CompletedTask;
+    private Task _schedulePoll = Task.CompletedTask;
     private volatile Lazy<PartitionMap> _map;
     private (PartitionPlan?, long, bool) _mappedFor;
     private string? _reported;
@@ -47,6 +48,8 @@ internal sealed class PartitionNode
     /// <summary>Whether <see cref="Map"/> is current, because the last tick succeeded.</summary>
     public bool IsCurrent { get; private set; }
 
+    public bool IsLeaving => _isLeaving;
+
     public bool IsPlanner => _planning.Leadership is not null;
 
     /// <summary>The version of the plan that this node has applied, or 0.</summary>
@@ -61,16 +64,14 @@ internal sealed class PartitionNode
 
     private PartitionTimes Times => Service.Times;
 
-    private string? Refusal =>
+    public string? Refusal =>
         _ledger.HasNewerFormat ? "a later release has written the plan in a new format. Update this node"
         : _ledger.Plan is { Count: var stored } && stored != Service.Definition.Count
             ? MapBuilder.DescribeMismatch(Service.Definition.Count, stored)
             : null;
 
     /// <summary>Whether this node accepts partitions.</summary>
-    private bool IsAvailable =>
-        !_isLeaving && _commands.AreKnown && !Context.Node.IsPassive && Refusal is null &&
-        !Service.Definition.Job.Settings.Override.IsDisabled;
+    private bool IsAvailable => !_isLeaving && _commands.AreKnown && Service.IsEnabled && Refusal is null;
 
     /// <summary>The time of the last read that proved that no lost lease can still be trusted.</summary>
     private long IntactAt =>
@@ -140,7 +141,7 @@ internal sealed class PartitionNode
 
     private async Task TickAsync(bool isRegular, CancellationToken stopping)
     {
-        await Service.Definition.Job.Settings.PollAsync(Context.Election);
+        PollSchedule();
         var needsStore = isRegular || NeedsEarlyTick();
         var error = needsStore ? await TryAsync(ExchangeAsync, Times.RequestTimeout, stopping) : null;
         if (needsStore)
@@ -159,6 +160,15 @@ internal sealed class PartitionNode
             _wake.Set();
         if (needsStore && !stopping.IsCancellationRequested)
             Publish(error, isRegular);
+    }
+
+    /// <summary>This creates the application's job, which must not delay the reports if it blocks.</summary>
+    private void PollSchedule()
+    {
+        var job = Service.Definition.Job;
+        var clock = Service.Definition.JobClock ?? Clock;
+        if (!job.IsService && _schedulePoll.IsCompleted && clock.GetTimestamp() >= job.Settings.PollAt)
+            _schedulePoll = Context.Threads.Start(() => job.Settings.PollAsync(Context.Election).AsTask());
     }
 
     /// <summary>After a failure, only the regular ticks call the store.</summary>
@@ -221,7 +231,7 @@ internal sealed class PartitionNode
         _log.OnRefusal(Refusal);
         if (!isRegular || _isLeaving)
             return;
-        _log.OnTick(error ?? Local.FindError());
+        _log.OnTick(error is null ? Local.FindError() : Context.Health.Describe(error));
         _log.OnOwned(Local.OwnedCount, Local.KeyCount);
         if (IsPlanner && plan is not null)
             _log.OnShortage(MapBuilder.FindShortage(plan, members));

@@ -32,6 +32,9 @@ internal sealed class PartitionService(Candidate node, PartitionDefinition defin
 
     public int MaxPerNode => definition.Options.MaxPerNode ?? PartitionElections.MaxPartitions;
 
+    /// <summary>False while this node is on standby, or its configuration disables the service.</summary>
+    public bool IsEnabled => !Context.Node.IsPassive && !definition.Job.Settings.Override.IsDisabled;
+
     public PartitionTimes Times { get; } = new(node.Context.Times, definition.Options);
 
     public string PlanElection => PartitionElections.Plan(_prefix);

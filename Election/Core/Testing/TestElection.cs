@@ -101,7 +101,9 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
     /// </param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <exception cref="ArgumentException">The node has no such service, or the index is out of range.</exception>
-    /// <exception cref="InvalidOperationException">The node is on standby, or has reached its maximum.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The node has stopped, is on standby or has reached its maximum.
+    /// </exception>
     public async Task AssignPartitionAsync(
         Candidate node, string service, string key, CancellationToken cancellationToken = default)
     {

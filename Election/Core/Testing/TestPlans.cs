@@ -45,8 +45,14 @@ internal sealed class TestPlans(IElectionStore store, Func<Candidate, Cancellati
 
     private static bool HasStarted(PartitionNode node, string key)
     {
-        if (node.Service.Context.Node.IsPassive || node.Service.Definition.Job.Settings.Override.IsDisabled)
-            throw new InvalidOperationException($"The node is on standby, or '{node.Service.Name}' is disabled on it.");
+        if (!node.Service.IsEnabled || node.IsLeaving)
+        {
+            throw new InvalidOperationException(
+                $"The node has stopped or is on standby, or '{node.Service.Name}' is disabled on it.");
+        }
+
+        if (node.Refusal is { } reason)
+            throw new InvalidOperationException($"The node runs no partitions of '{node.Service.Name}': {reason}.");
         if (node.Local.Find(key) is not { } lease)
         {
             return node.Local.OwnedCount < node.Service.MaxPerNode

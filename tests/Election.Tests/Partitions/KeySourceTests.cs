@@ -96,6 +96,20 @@ public sealed class KeySourceTests : IAsyncDisposable
         await UntilRunningAsync("acme", "globex");
     }
 
+    [Fact]
+    public async Task Another_node_lists_the_keys_if_the_source_fails_only_on_the_planning_node()
+    {
+        var broken = await _cluster.Create(
+            "a",
+            election => election.AddPartitionedService<Relay>((_, _) => throw new IOException("Access is denied.")),
+            options => options.LeaseDuration = TimeSpan.FromSeconds(2)).StartAsync();
+        await broken.UntilDegradedAsync("Access is denied.");
+
+        await StartAsync("b");
+
+        await UntilRunningAsync("acme", "globex");
+    }
+
     private Task<Replica> StartAsync(string node) => _cluster.StartAsync(node, election =>
         election.AddPartitionedService<Relay>(
             (_, _) => Task.FromResult(_list()), options => options.KeyRefreshPeriod = TimeSpan.FromMilliseconds(50)));

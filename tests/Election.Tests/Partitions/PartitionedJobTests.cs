@@ -48,6 +48,18 @@ public sealed class PartitionedJobTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_run_request_from_before_the_first_plan_is_served()
+    {
+        var replica = Create("a", JobSchedule.Manual);
+        await replica.Node.RunJobAsync("invoices");
+
+        await replica.StartAsync();
+
+        await _runs.UntilAsync("acme");
+        await _runs.UntilAsync("globex");
+    }
+
+    [Fact]
     public async Task A_paused_job_is_not_run_for_any_partition_until_it_is_resumed()
     {
         var replica = Create("a", JobSchedule.Every(TimeSpan.FromMilliseconds(50)));

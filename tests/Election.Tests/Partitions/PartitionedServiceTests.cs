@@ -197,6 +197,36 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_partition_whose_old_instance_hangs_goes_to_another_node_instead_of_back_to_that_one()
+    {
+        var hang = new TaskCompletionSource();
+        var stuck = await _cluster.Create(
+            "a",
+            election =>
+            {
+                election.Services.AddSingleton(hang);
+                election.AddPartitionedService<IgnoresCancellation>(1, options => options.Name = "Relay");
+            },
+            options => options.DrainLimit = TimeSpan.Zero).StartAsync();
+        try
+        {
+            await stuck.UntilMapAsync(map => map.Partitions is [{ Status: PartitionStatus.Running }]);
+            stuck.Node.Standby = true;
+            await stuck.UntilLoggedAsync("Partition '0' of 'Relay'");
+            stuck.Node.Standby = false;
+            await stuck.UntilDegradedAsync("the work of partition '0' ignores its cancellation token");
+
+            await _cluster.StartAsync("b", 1);
+
+            await _cluster.UntilCountsAsync(1);
+        }
+        finally
+        {
+            hang.SetResult();
+        }
+    }
+
+    [Fact]
     public async Task No_partition_starts_before_the_migrations_have_succeeded()
     {
         var (migrating, finish) = (new TaskCompletionSource(), new TaskCompletionSource());
@@ -276,6 +306,11 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
             scopes.Enqueue(tenant);
             return Task.CompletedTask;
         }
+    }
+
+    private sealed class IgnoresCancellation(TaskCompletionSource hang) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => hang.Task;
     }
 
     private sealed class FailsOnOne(PartitionContext partition, ConcurrentQueue<int> starts) : BackgroundService

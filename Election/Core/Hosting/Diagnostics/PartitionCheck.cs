@@ -28,7 +28,7 @@ internal sealed class PartitionCheck(Candidate candidate) : IHealthCheck
         if (failed > 0)
             yield return string.Create(CultureInfo.InvariantCulture, $"{failed} of this node's partitions failed.");
         var problems = node.Error is { } error
-            ? [$"This node cannot take partitions: {error.TrimEnd('.')}."]
+            ? [$"This node cannot take its partitions: {error.TrimEnd('.')}."]
             : node.Map.Problems;
         foreach (var problem in problems)
             yield return problem;

@@ -57,6 +57,12 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
             ? UntrustedJson.Parse(json, JobControlJson.Default.PauseCommand)
             : null;
 
+    /// <summary>Keeps a job's earlier pause or resume command if the store has lost it.</summary>
+    public JobCommands KeepingPauseOf(string job, JobCommands earlier) =>
+        PauseOf(job) is null && earlier.Entries.TryGetValue(PauseKey(job), out var json)
+            ? new(new Dictionary<string, string>(entries) { [PauseKey(job)] = json })
+            : this;
+
     /// <summary>Returns the last run request for a job, or null if there was none.</summary>
     public long? RunRequestOf(string job) =>
         long.TryParse(entries.GetValueOrDefault(RunKey(job)), CultureInfo.InvariantCulture, out var id) ? id : null;
@@ -75,6 +81,8 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public static ValueTask WritePartitionedAsync(
         ILedger ledger, Term term, string name, bool isService, CancellationToken cancellationToken) =>
         ledger.WriteAsync(term, PartitionedPrefix + name, isService ? ServiceKind : "job", cancellationToken);
+
+    private IReadOnlyDictionary<string, string> Entries => entries;
 
     private static string PauseKey(string job) => $"pause/{job}";
 

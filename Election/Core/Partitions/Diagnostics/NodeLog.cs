@@ -5,13 +5,12 @@ namespace AspireElection.Partitions;
 /// <summary>Logs the state of a <see cref="PartitionNode"/> when it changes, instead of on every tick.</summary>
 internal sealed class NodeLog(PartitionService service)
 {
-    /// <summary>By this many failures in a row, the main election has noticed an outage of the whole store.</summary>
-    private const int FailuresBeforeWarning = 5;
+    /// <summary>With the default options, this many ticks outlast the backoff of a campaign after an outage.</summary>
+    private const int FailuresToReport = 15;
 
     private (int Owned, int Count) _logged;
     private (int Owned, int Count) _previous;
     private int _failures;
-    private bool _hasWarned;
     private string? _refusal;
     private string? _shortage;
 
@@ -32,16 +31,14 @@ internal sealed class NodeLog(PartitionService service)
         _previous = (owned, count);
     }
 
-    /// <param name="exception">Why the tick or a campaign failed, or null if neither did.</param>
-    public void OnTick(Exception? exception)
+    /// <param name="error">Why the tick failed or a partition cannot be taken, or null.</param>
+    public void OnTick(string? error)
     {
-        _failures = exception is null ? 0 : Math.Min(_failures + 1, FailuresBeforeWarning);
-        Error = _failures < FailuresBeforeWarning ? null : Context.Health.Describe(exception!);
-        _hasWarned &= Error is not null;
-        if (Error is not { } error || _hasWarned || Context.Health.Error is not null)
-            return;
-        _hasWarned = true;
-        PartitionLog.Unavailable(Context.Logger, Context.Election, service.Name, error);
+        // The main election reports an outage of the whole store.
+        _failures = error is null || Context.Health.Error is not null ? 0 : Math.Min(_failures + 1, FailuresToReport);
+        var previous = Error;
+        if ((Error = _failures < FailuresToReport ? null : error) is not null && previous is null)
+            PartitionLog.Unavailable(Context.Logger, Context.Election, service.Name, error!);
     }
 
     public void OnRefusal(string? reason)

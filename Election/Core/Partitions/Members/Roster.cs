@@ -66,23 +66,23 @@ internal sealed class Roster(TimeProvider clock, CandidateId? self)
         if (report is null)
             return null;
         var timeout = report.Timeout.ToTicksOf(clock);
+        var isNew = previous?.Member.ReportedAt != member.LastHeartbeat;
+        // After an outage of the store, the other nodes need time to report again. They get it once.
+        var getsGrace = !isNew && self is not null && previous is { IsResponsive: true, HadGrace: false } &&
+            now - _updatedAt > timeout / 2;
         long heardAt;
-        if (previous is null || (self is null && previous.Member.ReportedAt != member.LastHeartbeat))
+        if (previous is null || (self is null && isNew))
             heardAt = storeTime - member.LastHeartbeat > report.Timeout ? now - timeout - 1 : now;
-        else if (previous.Member.ReportedAt != member.LastHeartbeat || (previous.IsResponsive && WasCutOff()))
-            heardAt = now;
         else
-            heardAt = previous.HeardAt;
+            heardAt = isNew || getsGrace ? now : previous.HeardAt;
         var isResponsive = now - heardAt <= timeout;
         return new Entry(
             new PartitionMember(member.Id, report, member.LastHeartbeat, member.Role == Role.Leader),
             member.Address!,
             heardAt,
             isResponsive,
-            isResponsive && report.IsAvailable ? previous?.AvailableSince ?? now : null);
-
-        // After an outage of the store, the other nodes need time to report again.
-        bool WasCutOff() => self is not null && now - _updatedAt > timeout / 2;
+            isResponsive && report.IsAvailable ? previous?.AvailableSince ?? now : null,
+            getsGrace || (!isNew && previous!.HadGrace));
     }
 
     private bool Differ<T>(Dictionary<CandidateId, Entry> entries, Func<Entry, T?> select) =>
@@ -91,5 +91,5 @@ internal sealed class Roster(TimeProvider clock, CandidateId? self)
             _entries.TryGetValue(id, out var last) ? select(last) : default));
 
     private sealed record Entry(
-        PartitionMember Member, string Text, long HeardAt, bool IsResponsive, long? AvailableSince);
+        PartitionMember Member, string Text, long HeardAt, bool IsResponsive, long? AvailableSince, bool HadGrace);
 }

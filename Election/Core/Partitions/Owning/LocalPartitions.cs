@@ -12,6 +12,7 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     private readonly Lock _gate = new();
     private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
     private volatile KeyIndex _index = new([], []);
+    private KeyIndex? _firstIndex;
     private int _admitted;
     private bool _isStopped;
 
@@ -23,14 +24,16 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
 
     public int KeyCount => _index.Positions.Count;
 
+    public bool WasAddedLater(string key) => _firstIndex?.Positions.ContainsKey(key) == false;
+
     public PartitionLease? Find(string key)
     {
         lock (_gate)
             return _leases.GetValueOrDefault(key);
     }
 
-    /// <summary>Returns why a campaign fails, or null if none does.</summary>
-    public Exception? FindError()
+    /// <summary>Returns why this node cannot take one of its partitions, or null.</summary>
+    public string? FindError()
     {
         lock (_gate)
             return _leases.Values.FirstOrDefault(lease => lease.State == SlotState.Blocked)?.Error;
@@ -76,6 +79,8 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
                 return false;
             if (!ReferenceEquals(plan.Keys, _index.Keys))
                 _index = KeyIndex.Of(plan);
+            if (_firstIndex is not { Positions.Count: > 0 })
+                _firstIndex = _index;
             var hasRoom = Volatile.Read(ref _admitted) < service.MaxPerNode;
             var needsRead = false;
             foreach (var lease in _leases.Values)
@@ -84,7 +89,8 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
                     _leases.Remove(lease.Key);
                 else if (!isAvailable || !IsNeeded(lease, plan, roster, hasRoom))
                     _ = lease.CloseAsync(LossReason.Resigned);
-                else if (lease.IsLeaving || (lease.IsHeld && IsSuccessorReady(lease.Key, plan, roster)))
+                else if (lease.IsLeaving ||
+                    (lease.IsHeld && lease.Worker.CanMove && IsSuccessorReady(lease, plan, roster)))
                     lease.HandOver();
                 else if (lease.Closing is null)
                     needsRead |= lease.Campaign(intactAt);
@@ -112,12 +118,13 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
 
     /// <summary>
     /// Counts a term toward this node's maximum. Returns null if there is no room, which happens if the owners of
-    /// several partitions fail together, or if the key has just been removed.
+    /// several partitions fail together, or if the key has just been removed or the node has entered standby.
     /// </summary>
     public PartitionContext? TryAdmit(string key, Leadership leadership)
     {
         var index = _index.Positions;
-        if (Interlocked.Increment(ref _admitted) <= service.MaxPerNode && index.TryGetValue(key, out var position))
+        if (Interlocked.Increment(ref _admitted) <= service.MaxPerNode && service.IsEnabled &&
+            index.TryGetValue(key, out var position))
             return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store);
         Interlocked.Decrement(ref _admitted);
         return null;
@@ -148,9 +155,9 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     }
 
     /// <summary>With any other node in the queue, the partition could go there and would have to move again.</summary>
-    private bool IsSuccessorReady(string key, PartitionPlan plan, Roster? roster)
+    private bool IsSuccessorReady(PartitionLease lease, PartitionPlan plan, Roster? roster)
     {
-        if (!_index.Positions.TryGetValue(key, out var position) ||
+        if (!_index.Positions.TryGetValue(lease.Key, out var position) ||
             plan.Assignments[position.Slot] is not { IsMoving: true } planned || planned.Owner != service.Self ||
             roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
             return false;

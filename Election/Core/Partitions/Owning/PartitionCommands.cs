@@ -40,11 +40,11 @@ internal sealed class PartitionCommands(PartitionService service, JobCommandStor
         if (AreKnown && Context.Clock.GetTimestamp() < Interlocked.Read(ref _readAt))
             return false;
         Interlocked.Exchange(ref _readAt, Context.Clock.After(service.Times.CommandReadPeriod));
-        var commands = new JobCommands(await Context.Store.ReadAsync(Election, string.Empty, cancellationToken));
+        var stored = new JobCommands(await Context.Store.ReadAsync(Election, string.Empty, cancellationToken));
         cancellationToken.ThrowIfCancellationRequested();
         var (previous, name) = (_latest ?? JobCommands.None, service.Name);
-        // Losing the stored commands resumes nothing.
-        SetPaused(commands.PauseOf(name)?.IsPaused ?? _isPaused);
+        var commands = stored.KeepingPauseOf(name, previous);
+        SetPaused(commands.PauseOf(name)?.IsPaused == true);
         _latest = commands;
         if (commands.PauseOf(name) == previous.PauseOf(name) &&
             commands.RunRequestOf(name) == previous.RunRequestOf(name))

@@ -16,9 +16,8 @@ internal sealed class PartitionLease
     private long? _seenFreeAt;
     private long? _yieldsUntil;
     private volatile Leadership? _admitted;
-    private volatile Leadership? _surplus;
+    private volatile Leadership? _unused;
     private volatile Exception? _error;
-    private long _errorAt;
 
     public PartitionLease(PartitionService service, LocalPartitions local, string key)
     {
@@ -26,9 +25,9 @@ internal sealed class PartitionLease
         Candidate = service.CreateCandidate(key);
         Worker = service.Definition.Job.IsService
             ? new ServiceWorker(service, Candidate.Context, local.Commands, local.OnChanged)
-            : new JobWorker(service, Candidate.Context, local.Commands);
+            : new JobWorker(service, Candidate.Context, local.Commands, local.WasAddedLater(key));
         Candidate.Context.OnLeaseChanged = local.OnChanged;
-        Candidate.Context.OnCampaignEnded = OnCampaignEnded;
+        Candidate.Context.OnCampaignEnded = error => _error = error;
         Candidate.AddWork(RunTermAsync);
         _suspension = Candidate.Loop.SuspendCampaign();
         Candidate.Lifetime.TryStart();
@@ -48,15 +47,26 @@ internal sealed class PartitionLease
 
     public bool IsHeld => Candidate.IsLeader;
 
-    /// <summary>Why the last campaign failed. A campaign that only waits has no result, so an error expires.</summary>
-    public Exception? Error =>
-        Clock.GetElapsedTime(Interlocked.Read(ref _errorAt)) < _service.Times.LeaseDuration * 1.5 ? _error : null;
+    /// <summary>Why this node cannot take the partition, or null.</summary>
+    public string? Error =>
+        IsOverrunning ? $"the work of partition '{UntrustedText.Line(Key)}' ignores its cancellation token"
+        : Closing is not null ? null
+        : Observer.Last is null ? Candidate.StoreError
+        : _error is { } error && _suspension is null && !IsQueued ? Candidate.Context.Health.Describe(error)
+        : null;
 
     public SlotState State =>
         Candidate.Leadership is { } held ? (held == _admitted ? Worker.State : SlotState.Waiting)
+        : Error is not null ? SlotState.Blocked
         : _suspension is not null || Closing is { IsCompleted: true } ? SlotState.None
-        : Error is null ? SlotState.Waiting
-        : SlotState.Blocked;
+        : SlotState.Waiting;
+
+    /// <summary>Whether the work of a term that has ended is still running.</summary>
+    private bool IsOverrunning => Worker.IsBusy && _admitted?.IsTrusted == false;
+
+    /// <summary>A campaign that only waits has no result, so it counts as accepted once it could have failed.</summary>
+    private bool IsQueued => Candidate.Loop.CampaignStartedAt <
+        Clock.GetTimestamp() - RequestTimeout.ForLease(_service.Times.LeaseDuration).ToTicksOf(Clock);
 
     private TimeProvider Clock => _service.Context.Clock;
 
@@ -70,7 +80,9 @@ internal sealed class PartitionLease
     /// <returns>True if the campaign waits for a later <paramref name="intactAt"/>.</returns>
     public bool Campaign(long intactAt)
     {
-        if (_suspension is null || Observer.Last is not { } sighting)
+        if (IsOverrunning)
+            _suspension ??= Candidate.Loop.SuspendCampaign();
+        if (_suspension is null || IsOverrunning || Observer.Last is not { } sighting)
             return false;
         if (_yieldsUntil is { } until)
         {
@@ -96,8 +108,8 @@ internal sealed class PartitionLease
         Candidate.Context.Node.LeaderLoop?.Resign(LossReason.Resigned);
     }
 
-    /// <summary>Whether the term is to end, because it was handed over or exceeds this node's maximum.</summary>
-    public bool IsLeaving => Candidate.Leadership is { } held && (held == _surplus || held.StopReason is not null);
+    /// <summary>Whether the term is to end, because it is being handed over or runs no work.</summary>
+    public bool IsLeaving => Candidate.Leadership is { } held && (held == _unused || held.StopReason is not null);
 
     /// <summary>Drains and releases the lease, or leaves the queue. Idempotent.</summary>
     /// <param name="reason">The reason that a current term ends with.</param>
@@ -109,17 +121,11 @@ internal sealed class PartitionLease
         _local.OnChanged();
     });
 
-    private void OnCampaignEnded(Exception? error)
-    {
-        Interlocked.Exchange(ref _errorAt, Clock.GetTimestamp());
-        _error = error;
-    }
-
     private async Task RunTermAsync(Leadership leadership)
     {
-        if (_local.TryAdmit(Key, leadership) is not { } partition)
+        if (Worker.IsBusy || _local.TryAdmit(Key, leadership) is not { } partition)
         {
-            _surplus = leadership;
+            _unused = leadership;
             _local.OnChanged();
             return;
         }
@@ -134,6 +140,8 @@ internal sealed class PartitionLease
         }
         finally
         {
+            // If the worker has ended unexpectedly, another node must get the partition.
+            _unused = leadership;
             _local.OnTermEnded();
         }
     }

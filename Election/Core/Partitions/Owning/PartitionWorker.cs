@@ -34,6 +34,9 @@ internal abstract class PartitionWorker
     /// <summary>Whether the application's code is running, possibly past the end of its term.</summary>
     public bool IsBusy => Job.IsRunning;
 
+    /// <summary>Whether the work may be interrupted merely to even out the counts.</summary>
+    public virtual bool CanMove => true;
+
     public JobRun Job { get; }
 
     protected ElectionContext Context { get; }

@@ -71,7 +71,11 @@ internal sealed class Balancer
         {
             if (_plan.Keys[index] is null)
                 continue;
-            var (planned, holder) = (_plan.Assignments[index], Find(_members.HolderOf(index)?.Id));
+            var planned = _plan.Assignments[index];
+            // A move is complete only when both nodes have reported it. Otherwise the giver would look overtaken.
+            var holder = planned.IsMoving && Find(planned.Owner) is { } giver && giver.Report.StateOf(index).IsHeld()
+                ? giver
+                : Find(_members.HolderOf(index)?.Id);
             var successor = Find(planned.Successor);
             var owner = holder ?? Find(planned.Owner) ?? successor;
             _slots.Add(new Slot(index, IsHeld: holder is not null)

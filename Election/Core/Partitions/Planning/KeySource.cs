@@ -24,9 +24,15 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     private volatile KeyList? _latest;
+    private long _succeededAt = service.Context.Clock.GetTimestamp();
 
     /// <summary>Null until the first call has ended.</summary>
     public KeyList? Latest => _latest;
+
+    /// <summary>Whether all calls have failed for a refresh period plus a lease duration.</summary>
+    public bool KeepsFailing => _latest?.Error is not null &&
+        Context.Clock.GetElapsedTime(Volatile.Read(ref _succeededAt)) >
+        service.Times.KeyRefreshPeriod + service.Times.LeaseDuration;
 
     private ElectionContext Context => service.Context;
 
@@ -44,6 +50,7 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
             {
                 await new ValueTask(Context.Threads.Track(call))
                     .WithTimeout(Timeout.InfiniteTimeSpan, Context.Clock, token);
+                Volatile.Write(ref _succeededAt, Context.Clock.GetTimestamp());
                 Publish(new KeyList(keys, null), null);
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)

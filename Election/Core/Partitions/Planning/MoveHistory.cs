@@ -1,23 +1,28 @@
 namespace AspireElection.Partitions;
 
-/// <summary>Summarizes the changes of owner between two plans, for display.</summary>
-internal static class MoveHistory
+/// <summary>Summarizes which partitions have changed their holder, for display.</summary>
+internal sealed class MoveHistory(Roster roster)
 {
     /// <summary>The partitions of one handover or failover are reported over a few ticks.</summary>
     private static readonly TimeSpan MergeWindow = TimeSpan.FromSeconds(3);
 
-    /// <summary>Returns the moves that lead from the plan to the assignments.</summary>
-    public static List<PartitionMove> Compare(
-        PartitionPlan plan, IReadOnlyList<Assignment> next, Roster roster, DateTimeOffset now) =>
+    private Dictionary<string, CandidateId> _holders = [];
+
+    /// <summary>Returns the changes of holder that the nodes have reported since <see cref="Remember"/>.</summary>
+    public List<PartitionMove> Find(PartitionPlan plan, DateTimeOffset now) =>
     [
-        .. plan.Assignments.Zip(next, (before, after) => (Before: before, After: after))
-            .Where(slot => slot is { Before.Owner: { } from, After.Owner: { } to } && from != to)
+        .. Slots(plan).Where(slot => slot is { Before: { } from, Now: { } to } && from != to)
             .CountBy(slot => (
-                From: slot.Before.Owner!.Value,
-                To: slot.After.Owner!.Value,
-                IsFailover: HasFailed(slot.Before, roster)))
+                From: slot.Before!.Value,
+                To: slot.Now!.Value,
+                IsFailover: !slot.IsMoving && HasFailed(slot.Before.Value)))
             .Select(same => new PartitionMove(now, same.Key.From, same.Key.To, same.Value, same.Key.IsFailover)),
     ];
+
+    /// <param name="plan">The plan that was passed to <see cref="Find"/>.</param>
+    public void Remember(PartitionPlan plan) => _holders = Slots(plan)
+        .Where(slot => (slot.Now ?? slot.Before) is not null)
+        .ToDictionary(slot => slot.Key, slot => (slot.Now ?? slot.Before)!.Value);
 
     public static List<PartitionMove> Append(IReadOnlyList<PartitionMove> history, List<PartitionMove> moves)
     {
@@ -35,7 +40,17 @@ internal static class MoveHistory
     }
 
     /// <summary>A node that stops in order first reports that it is unavailable, and then leaves the list.</summary>
-    private static bool HasFailed(Assignment before, Roster roster) =>
-        !before.IsMoving && roster.Lists(before.Owner!.Value) &&
-        roster.Find(before.Owner) is not { Report.IsAvailable: false };
+    private bool HasFailed(CandidateId node) =>
+        roster.Lists(node) && roster.Find(node) is not { Report.IsAvailable: false };
+
+    private IEnumerable<(string Key, CandidateId? Before, CandidateId? Now, bool IsMoving)> Slots(PartitionPlan plan) =>
+        from slot in Enumerable.Range(0, plan.Keys.Count)
+        let key = plan.Keys[slot]
+        where key is not null
+        let planned = plan.Assignments[slot]
+        select (
+            key,
+            _holders.TryGetValue(key, out var known) ? known : planned.Owner,
+            roster.Responsive.HolderOf(slot)?.Id,
+            planned.IsMoving);
 }

@@ -8,6 +8,7 @@ internal sealed class Planner(
     PartitionService service, Leadership leadership, PlanLedger ledger, Roster roster, KeySource? keys)
 {
     private readonly long _startedAt = service.Context.Clock.GetTimestamp();
+    private readonly MoveHistory _history = new(roster);
     private (PartitionPlan?, long, KeyList?, int, bool) _plannedFor;
     private long? _missingSince;
     private long? _recoveringSince;
@@ -15,6 +16,10 @@ internal sealed class Planner(
     private long _removeStaleAt;
 
     public Leadership Leadership => leadership;
+
+    /// <summary>Whether the key source keeps failing here, and another node could try it.</summary>
+    public bool ShouldYield => keys?.KeepsFailing == true &&
+        roster.Responsive.Any(member => member.Id != service.Self && member.Report.IsAvailable);
 
     /// <summary>When the first plan is due, if the planner is waiting for that.</summary>
     public long DueAt =>
@@ -86,7 +91,7 @@ internal sealed class Planner(
         var stored = ledger.Plan ?? PartitionPlan.Unassigned(service.Definition.Count);
         var keyed = listed?.Keys is { } current ? stored.WithKeys(current) : stored;
         var assignments = Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation);
-        var moves = MoveHistory.Compare(keyed, assignments, roster, Clock.GetUtcNow());
+        var moves = _history.Find(keyed, Clock.GetUtcNow());
         var next = keyed with
         {
             Assignments = assignments,
@@ -96,7 +101,7 @@ internal sealed class Planner(
                 ? stored.IsRecovering && isStillRecovering
                 : ledger.Plan is not null || roster.Responsive.Any(member => member.Report.PlanVersion > 0),
         };
-        var isSame = ledger.IsIntact && ReferenceEquals(keyed, stored) &&
+        var isSame = ledger.IsIntact && ReferenceEquals(keyed, stored) && moves.Count == 0 &&
             assignments.SequenceEqual(stored.Assignments) &&
             (next.KeyError, next.IsRecovering) == (stored.KeyError, stored.IsRecovering);
         return isSame ? null : (next, moves);
@@ -109,6 +114,8 @@ internal sealed class Planner(
         var wasLost = plan.IsRecovering && !ledger.IsIntact;
         if (wasLost)
             _recoveringSince = null;
+        if (ledger.Plan is { } previous)
+            _history.Remember(previous);
         await ledger.WriteAsync(leadership.Term, plan, cancellationToken);
         _missingSince = null;
         if (wasLost)

@@ -1,4 +1,5 @@
 using AspireElection.Stores;
+using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
 
@@ -8,14 +9,16 @@ namespace AspireElection.Partitions;
 /// </summary>
 internal sealed class PlanningRole
 {
+    private readonly PartitionService _service;
     private readonly Candidate? _candidate;
     private readonly Action _wake;
     private volatile Planner? _planner;
     private volatile bool _isDue;
+    private long _yieldsUntil = long.MinValue;
 
     public PlanningRole(PartitionService service, PlanLedger ledger, Roster roster, Action wake)
     {
-        _wake = wake;
+        (_service, _wake) = (service, wake);
         if (StoreCapabilities.Of(service.Context.Store).PlansPartitions)
             return;
         _candidate = service.CreateCandidate(null);
@@ -41,7 +44,10 @@ internal sealed class PlanningRole
 
     public void SetEnabled(bool isEnabled)
     {
-        _candidate?.Standby = !isEnabled;
+        var clock = _service.Context.Clock;
+        if (Planner?.ShouldYield == true)
+            _yieldsUntil = clock.After(_service.Times.ReportTimeout);
+        _candidate?.Standby = !isEnabled || clock.GetTimestamp() < _yieldsUntil;
         if (isEnabled && _candidate?.Loop.IsStarted == false)
             _candidate.Lifetime.TryStart();
     }

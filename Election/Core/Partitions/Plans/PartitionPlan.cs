@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Stores;
 
 namespace AspireElection.Partitions;
 
@@ -50,13 +51,16 @@ internal sealed record PartitionPlan(
             return this;
         List<(string? Key, Assignment Assignment)> slots =
             [.. Keys.Zip(Assignments).Select(slot => slot.First is { } key && keys.Contains(key) ? slot : default)];
-        var added = new Queue<string>(keys.Except(Keys.OfType<string>()).Order(StringComparer.Ordinal));
-        for (var slot = 0; added.Count > 0; slot++)
+        // A slot that is freed now comes last, because the nodes' reports still describe its old key.
+        var free = Enumerable.Range(0, PartitionElections.MaxPartitions)
+            .Where(slot => slot >= Keys.Count || slots[slot].Key is null)
+            .OrderBy(slot => slot < Keys.Count && Keys[slot] is not null)
+            .ToList();
+        foreach (var (key, slot) in keys.Except(Keys.OfType<string>()).Order(StringComparer.Ordinal).Zip(free))
         {
             if (slot == slots.Count)
-                slots.Add((added.Dequeue(), default));
-            else if (slots[slot].Key is null)
-                slots[slot] = (added.Dequeue(), default);
+                slots.Add(default);
+            slots[slot] = (key, default);
         }
 
         return this with { Keys = [.. slots.Select(s => s.Key)], Assignments = [.. slots.Select(s => s.Assignment)] };
