@@ -24,6 +24,8 @@ internal sealed class Bench(Options options, CancellationToken stop)
         Console.WriteLine(RunReport.Page(findings));
         if (!options.Quick && options.Only.Count == 0)
             Console.WriteLine(FiguresTable.Of(findings).Text);
+        if (new PartitionTables(findings).Tables is { Length: > 0 } partitions)
+            Console.WriteLine($"\n{partitions}");
         var regressions = options.Quick && !stop.IsCancellationRequested ? await CompareAsync(findings, servers) : [];
         foreach (var failure in run.Failures.Concat(regressions))
             Console.Error.WriteLine($"FAILED: {failure}");

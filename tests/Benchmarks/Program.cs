@@ -1,14 +1,18 @@
 using System.Runtime.InteropServices;
 using AspireElection.Benchmarks;
 using AspireElection.Benchmarks.Contenders;
+using AspireElection.Benchmarks.Partitions;
 using AspireElection.Benchmarks.Parts;
 using AspireElection.Benchmarks.Report;
 
-// The benchmark starts itself as a child process, either as a contender or as an empty web application.
+// The benchmark starts itself as a child process, as a contender, a node with partitions or an empty web application.
 switch (args)
 {
     case [ContenderCommand.CommandName, .. var rest]:
         ContenderCommand.Run(rest);
+        return 0;
+    case [NodeCommand.CommandName, .. var rest]:
+        NodeCommand.Run(rest);
         return 0;
     case [EmptyWebApplication.CommandName]:
         EmptyWebApplication.Run();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Benchmarks.Partitions;
 
 namespace AspireElection.Benchmarks.Parts;
 
@@ -17,6 +18,12 @@ internal static class Catalog
         new KilledLeaderOfMany(),
         new RecordStoreFailovers(),
         new SqlStatements(),
+        new PartitionMoves("partitions", 110, Subject.OnBothStores(NodeKind.OwnRemote, Subject.Few)),
+        new PartitionMoves("partitions-many", 130, Subject.OnBothStores(NodeKind.OwnRemote, Subject.Many)),
+        new PartitionMoves("partitions-locks", 80, Subject.OnBothStores(NodeKind.Locks, Subject.Few)),
+        new PartitionMoves("partitions-wolverine", 200, Subject.Wolverines()) { IsConcurrent = true },
+        new IdlePartitions(),
+        new PartitionLimits(),
         new Handovers(),
         new UnresponsiveLeaders(),
         new IdleFollowers(),

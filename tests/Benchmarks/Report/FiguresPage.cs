@@ -42,7 +42,9 @@ internal static class FiguresPage
     public static string Text(Findings findings)
     {
         var (machine, table) = (findings.Machine, FiguresTable.Of(findings));
-        var gaps = findings.NotMeasured.Select(n => $"\nNot measured: {n.Name} ({n.Why}).\n").Distinct()
+        var gaps = findings.NotMeasured
+            .Where(n => !n.Why.StartsWith(PartitionNames.NotReached, StringComparison.Ordinal))
+            .Select(n => $"\nNot measured: {n.Name} ({n.Why}).\n").Distinct()
             .Concat(findings.Rows.Where(r => r.Failed > 0).Select(
                 r => $"\n\"{r.Figure}\": {r.Failed} of {r.Failed + r.Rounds} rounds failed and are excluded.\n"));
         return string.Create(CultureInfo.InvariantCulture, $"""
@@ -58,7 +60,7 @@ internal static class FiguresPage
 
             {string.Join('\n', table.Disadvantages.DefaultIfEmpty("No other library is better in any row."))}
 
-            ## Method
+            {new PartitionTables(findings).Section}## Method
 
             - **Handover** is the time from a leader's resignation until the next leader starts. The other
               libraries poll, except with a PostgreSQL lock; an {Names.Own} follower is notified, except on
@@ -109,7 +111,7 @@ internal static class FiguresPage
 
             | command | effect |
             |---|---|
-            | `./run bench` | Measures everything, in about 25 minutes. |
+            | `./run bench` | Measures everything, in about 40 minutes. |
             | `./run bench --only PART` | Measures one part. |
             | `./run bench --quick` | Takes under two minutes, and fails if the library has become slower. |
             | `./run bench --commit-table` | Regenerates this page from the last full run. |

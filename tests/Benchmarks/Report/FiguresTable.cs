@@ -86,6 +86,6 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
 
     private static string Cell(Row? row) => row is null ? "not measured" : Cell(row.Median, row.Unit);
 
-    private static string Cell(double value, string unit) =>
+    public static string Cell(double value, string unit) =>
         unit == "ms" && value >= 1000 ? $"{Numbers.Text(value / 1000)} s" : $"{Numbers.Text(value)} {unit}".TrimEnd();
 }

@@ -27,6 +27,7 @@ internal static class Names
     public const string Quorum = "quorum";
     public const string Files = "files";
     public const string MariaDb = "MariaDB";
+    public const string Sqlite = "SQLite";
     public const string Azurite = "Azurite";
 
     public const string Resigned = "handover";

@@ -1,0 +1,153 @@
+using System.Diagnostics;
+using AspireElection.Benchmarks.Processes;
+using AspireElection.Benchmarks.Report;
+
+namespace AspireElection.Benchmarks.Partitions;
+
+/// <summary>The node processes of one subject, and the figures that they produce.</summary>
+internal sealed class Cluster(Run run, Subject subject, string connection) : IAsyncDisposable
+{
+    public const int Size = 4;
+
+    private static readonly TimeSpan s_readPeriod = TimeSpan.FromMilliseconds(500);
+
+    private readonly string _election = $"shop-{Random.Shared.Next():x8}";
+    private readonly List<NodeProcess> _started = [];
+    private readonly List<NodeProcess> _live = [];
+    private long _readAt;
+
+    public Subject Subject => subject;
+
+    public Timeline Timeline { get; } = new();
+
+    /// <summary>The running nodes, oldest first.</summary>
+    public IReadOnlyList<NodeProcess> Nodes => _live;
+
+    /// <summary>The plain election's leader, or else the oldest of the nodes with the most partitions.</summary>
+    public NodeProcess Victim =>
+        _live.Find(node => node.Id == Timeline.PlainLeader) ??
+        (subject.Balances ? _live[0] : _live.MaxBy(node => Timeline.CountRunningOn(node.Id))!);
+
+    public IEnumerable<int> Counts => _live.Select(node => Timeline.CountRunningOn(node.Id));
+
+    /// <summary>
+    /// Runs a measurement on a new cluster, and then counts the overlaps. Only this library's problems fail the run.
+    /// </summary>
+    public static Task MeasureAsync(Run run, Subject subject, string overlaps, Func<Cluster, Task> measure) =>
+        run.TryAsync(subject.FigureName("remaining figures"), async () =>
+        {
+            await using var cluster = new Cluster(run, subject, await subject.CreateConnectionAsync(run.Servers));
+            try
+            {
+                await measure(cluster);
+            }
+            catch (TimeoutException exception) when (!subject.IsOwn)
+            {
+                run.ReportNotMeasured(subject.FigureName("remaining figures"), exception.Message);
+            }
+            finally
+            {
+                var count = cluster.Timeline.CountOverlaps(cluster._readAt);
+                cluster.Add(overlaps, string.Empty, count);
+                if (count > 0 && subject.IsOwn)
+                    run.ReportFailure($"{subject.FigureName(overlaps)}: a partition had two running instances");
+            }
+        });
+
+    public void Add(string measurement, string unit, params double[] values) =>
+        run.Add(new Figure(subject.FigureName(measurement), unit, values));
+
+    /// <summary>Starts nodes until there are the given number, and waits until they share the partitions.</summary>
+    public async Task StartAsync(int size)
+    {
+        // The first node creates Wolverine's tables, and becomes its leader.
+        if (_live.Count == 0 && !subject.IsOwn)
+            await StartNodesAsync(1);
+        await StartNodesAsync(size - _live.Count);
+        if (!await SettleAsync(subject.Balances))
+            throw new TimeoutException($"after starting {size} nodes: {DescribeTimeout()}");
+    }
+
+    /// <summary>Starts processes concurrently, and returns when their hosts have started.</summary>
+    public async Task StartNodesAsync(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _started.Add(new NodeProcess(_started.Count, subject.GetArguments(_election), connection, Timeline));
+            _live.Add(_started[^1]);
+        }
+
+        await ReadAsync();
+    }
+
+    public Task StopAsync(NodeProcess node)
+    {
+        _live.Remove(node);
+        return node.StopAsync();
+    }
+
+    public void Kill(NodeProcess node)
+    {
+        _live.Remove(node);
+        node.Kill();
+    }
+
+    /// <summary>
+    /// Waits until every partition has one instance and nothing has changed for the quiet time. If that takes too long,
+    /// a compared library's measurements are reported as not reached, and this library's as a failure.
+    /// </summary>
+    public async Task<bool> SettleAsync(bool mustBeEven, params string[] measurements)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(startedAt) < subject.Timeout + subject.QuietTime)
+        {
+            await Task.Delay(s_readPeriod, run.Stop);
+            await ReadAsync();
+            Progress.Show($"{subject.Library} on {subject.Store}, {string.Join('/', Counts)} partitions");
+            if (Timeline.CountRunning() == subject.Count && (!mustBeEven || Counts.Max() - Counts.Min() <= 1) &&
+                (!subject.IsOwn || Timeline.PlainLeader is not null) &&
+                Stopwatch.GetElapsedTime(Timeline.ChangedAt, _readAt) >= subject.QuietTime)
+                return true;
+        }
+
+        if (subject.IsOwn && measurements.Length > 0)
+            throw new TimeoutException($"{measurements[0]}: {DescribeTimeout()}");
+        foreach (var measurement in measurements)
+            run.ReportNotMeasured(subject.FigureName(measurement), DescribeTimeout());
+        return false;
+    }
+
+    /// <summary>Adds each node's median CPU usage over several lease durations.</summary>
+    public async Task MeasureIdleCpuAsync(int samples)
+    {
+        var since = Stopwatch.GetTimestamp();
+        Add(PartitionNames.IdleCpu, "% of a core", await Task.WhenAll(_live.Select(async node =>
+        {
+            var percents = new List<double>();
+            for (var i = 0; i < samples; i++)
+                percents.Add((await node.MeasureCostAsync(Elector.LeaseDuration, run.Stop)).Percent);
+            return percents.Order().ElementAt(samples / 2);
+        })));
+        await ReadAsync();
+        if (Timeline.CountMoves(since) is > 0 and var moves)
+            run.ReportWarning($"{subject.FigureName(PartitionNames.IdleCpu)}: {moves} partitions moved meanwhile");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var node in _started)
+            await node.DisposeAsync();
+    }
+
+    private async Task ReadAsync()
+    {
+        var readAt = Stopwatch.GetTimestamp();
+        foreach (var node in _live)
+            await node.ReadAsync();
+        _readAt = readAt;
+    }
+
+    private string DescribeTimeout() =>
+        $"{PartitionNames.NotReached} {Numbers.Text(subject.Timeout.TotalSeconds)} s; " +
+        $"the nodes ran {string.Join(", ", Counts)} partitions";
+}

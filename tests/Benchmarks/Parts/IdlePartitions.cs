@@ -1,0 +1,54 @@
+using AspireElection.Benchmarks.Partitions;
+using AspireElection.Benchmarks.Processes;
+using AspireElection.Benchmarks.Report;
+
+namespace AspireElection.Benchmarks.Parts;
+
+/// <summary>Measures nodes whose partitions do not move. The clusters run concurrently, as nothing is timed.</summary>
+internal sealed class IdlePartitions : IPart
+{
+    private const int SampleCount = 3;
+
+    public string Name => "partitions-idle";
+
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(110);
+
+    public async Task MeasureAsync(Run run)
+    {
+        Subject[] subjects =
+        [
+            .. Subject.Wolverines(),
+            .. Subject.OnBothStores(NodeKind.Own, Subject.Many),
+            .. Subject.OnBothStores(NodeKind.Own, Subject.Few),
+            .. Subject.OnBothStores(NodeKind.Locks, Subject.Few),
+        ];
+        var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var measurements = new List<Task>();
+        foreach (var subject in subjects)
+        {
+            // Starting all processes concurrently would saturate the machine, and leases would expire.
+            var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            measurements.Add(Cluster.MeasureAsync(run, subject, PartitionNames.IdleOverlaps, async cluster =>
+            {
+                await cluster.StartNodesAsync(1);
+                await cluster.StartNodesAsync(Cluster.Size - 1);
+                started.SetResult();
+                await cluster.StartAsync(Cluster.Size);
+                await allStarted.Task;
+                await MeasureAsync(run, cluster);
+            }));
+            await Task.WhenAny(started.Task, measurements[^1]);
+        }
+
+        allStarted.SetResult();
+        await Task.WhenAll(measurements);
+    }
+
+    private static async Task MeasureAsync(Run run, Cluster cluster)
+    {
+        // Wait until tiered compilation has optimized the hot code.
+        await Task.Delay(Elector.LeaseDuration * 3, run.Stop);
+        await cluster.MeasureIdleCpuAsync(SampleCount);
+        cluster.Add(PartitionNames.Memory, "MB", await Task.WhenAll(cluster.Nodes.Select(n => n.MeasureMemoryAsync())));
+    }
+}

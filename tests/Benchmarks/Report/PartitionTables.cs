@@ -1,0 +1,114 @@
+using AspireElection.Benchmarks.Partitions;
+using static AspireElection.Benchmarks.Report.PartitionNames;
+
+namespace AspireElection.Benchmarks.Report;
+
+/// <summary>Formats the figures of partitioned services, and describes how they were measured.</summary>
+internal sealed class PartitionTables(Findings findings)
+{
+    private const string Method = """
+        - A **gap** is the time from the stop of a partition's instance, or from the SIGKILL, until the next instance
+          starts. Both are read from the machine's monotonic clock. A **move** is the start of an instance, and an
+          **overlap** is a start while another instance of that partition runs.
+        - A **join** is timed from the start of the fourth process, and includes the settling time.
+        - In the **rolling update**, an old node stops as soon as the host of its replacement has started.
+        - The node that **stops or crashes** is the leader, or with DistributedLock the node with the most locks.
+          `FailoverOnProcessExit` is off, as if each node had a separate machine. PostgreSQL still sees the
+          connections close.
+        - The **plain election** runs in the same processes. Its leader is killed just after a renewal, because the
+          longest gap of many partitions is also that of the lease that was renewed last.
+        - **CPU time** and **memory** are those of the most expensive node, with default options, and exclude the
+          server. CPU time is the median of three lease durations after 30 s. At a store's limit it is one lease
+          duration after 8 s, and includes JIT compilation. Memory is the whole live heap.
+        - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
+          each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
+          lock would need a connection. It does not monitor its locks.
+        - **Wolverine** has one agent per partition, assigned by `DistributeEvenly`. It uses its defaults and the TCP
+          keepalives that its PostgreSQL guide recommends. **Tuned**, it checks health and assignments every second,
+          like a sample in its documentation, and a node is stale after 10 s instead of 60 s. The two run
+          concurrently. Both send commands through PostgreSQL; its documentation expects a broker to be faster.
+        """;
+
+    private static readonly (string Measurement, string Target)[] s_rows =
+    [
+        (JoinTime, "≤ 10 s"),
+        (Busiest, "64"),
+        (JoinGap, ""),
+        (StopGap, "≤ 250 ms"),
+        (CrashGap, "≤ next row + 250 ms"),
+        (PlainGap, ""),
+        (JoinMoves, "≤ 1.1 ×"),
+        (StopMoves, "≤ 1.1 ×"),
+        (CrashMoves, "≤ 1.1 ×"),
+        (UpdateMoves, "≤ 2"),
+        (UpdateGap, ""),
+        (IdleCpu, "≤ 1 % of a core"),
+        (Memory, ""),
+        (Overlaps, "0"),
+    ];
+
+    private static readonly string[] s_limitStores =
+        [Names.Redis, Names.Postgres, Names.MariaDb, Names.Sqlite, Names.Files];
+
+    private static readonly string[] s_limitRows = [Limit, StartTime, StopGap, IdleCpu, Overlaps];
+
+    /// <summary>The tables for which the run has figures, or an empty string.</summary>
+    public string Tables => string.Join("\n\n", ((string?[])
+    [
+        Compare(Names.Redis, NodeKind.Own, NodeKind.Locks),
+        Compare(Names.Postgres, NodeKind.Own, NodeKind.Locks, NodeKind.Wolverine, NodeKind.TunedWolverine),
+        CompareCounts(),
+        ListLimits(),
+    ]).OfType<string>());
+
+    /// <summary>The section of the benchmark page followed by a blank line, or an empty string.</summary>
+    public string Section => Tables is { Length: > 0 } tables
+        ? $"## Partitions\n\nEach figure is from one round with four nodes.\n\n{tables}\n\n{Method}\n\n"
+        : string.Empty;
+
+    private string? Compare(string store, params NodeKind[] kinds)
+    {
+        var subjects = kinds.Select(kind => new Subject(store, kind, Subject.Few)).ToList();
+        return !subjects.Any(HasFigures) ? null : TextTable.Of(
+            [$"{Subject.Few} partitions on {store}", "target:", .. subjects.Select(s => $"{s.Library}:")],
+            s_rows.Select(row => (string[])
+                [row.Measurement, row.Target, .. subjects.Select(s => Cell(s, row.Measurement))]));
+    }
+
+    private string? CompareCounts()
+    {
+        var subjects = Subject.OnBothStores(NodeKind.Own, Subject.Many);
+        return !subjects.Any(HasFigures) ? null : TextTable.Of(
+            [
+                $"{Numbers.Text(Subject.Many)} partitions (target: time and memory ≤ 10 ×)",
+                .. subjects.SelectMany(s => (string[])[$"{s.Store}:", $"relative to {Subject.Few}:"]),
+            ],
+            s_rows.Select(row => row.Measurement).Select(measurement => (string[])
+                [measurement, .. subjects.SelectMany(s => (string[])[Cell(s, measurement), Ratio(s, measurement)])]));
+    }
+
+    private string? ListLimits()
+    {
+        var subjects = s_limitStores.Select(store => new Subject(store, NodeKind.Own, 0) { IsLimit = true }).ToList();
+        return !subjects.Any(HasFigures) ? null : TextTable.Of(
+            ["at each store's limit", .. subjects.Select(s => $"{s.Store}:")],
+            s_limitRows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
+    }
+
+    private bool HasFigures(Subject subject) => s_rows.Any(row => Find(subject, row.Measurement) is not null);
+
+    private Row? Find(Subject subject, string measurement) =>
+        findings.Rows.FirstOrDefault(row => row.Figure == subject.FigureName(measurement));
+
+    private string Cell(Subject subject, string measurement) =>
+        Find(subject, measurement) is { } row
+            ? FiguresTable.Cell(row.Worst, row.Unit)
+            : findings.NotMeasured.FirstOrDefault(n => n.Name == subject.FigureName(measurement))?.Why.Split(';')[0]
+                ?? "–";
+
+    private string Ratio(Subject subject, string measurement) =>
+        Find(subject, measurement) is { Unit: not ("" or "×") } many &&
+        Find(subject with { Count = Subject.Few }, measurement) is { Worst: > 0 } few
+            ? $"{Numbers.Text(many.Worst / few.Worst)} ×"
+            : string.Empty;
+}
