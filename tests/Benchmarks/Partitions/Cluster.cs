@@ -30,6 +30,10 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
 
     public IEnumerable<int> Counts => _live.Select(node => Timeline.CountRunningOn(node.Id));
 
+    /// <summary>Wolverine only keeps each node within its share, rounded up, so it accepts 86, 86 and 84.</summary>
+    private bool IsEven =>
+        subject.IsOwn ? Counts.Max() - Counts.Min() <= 1 : (Counts.Max() - 1) * _live.Count < subject.Count;
+
     /// <summary>
     /// Runs a measurement on a new cluster, and then counts the overlaps. Only this library's problems fail the run.
     /// </summary>
@@ -104,7 +108,7 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
             await Task.Delay(s_readPeriod, run.Stop);
             await ReadAsync();
             Progress.Show($"{subject.Library} on {subject.Store}, {string.Join('/', Counts)} partitions");
-            if (Timeline.CountRunning() == subject.Count && (!mustBeEven || Counts.Max() - Counts.Min() <= 1) &&
+            if (Timeline.CountRunning() == subject.Count && (!mustBeEven || IsEven) &&
                 (!subject.IsOwn || Timeline.PlainLeader is not null) &&
                 Stopwatch.GetElapsedTime(Timeline.ChangedAt, _readAt) >= subject.QuietTime)
                 return true;
