@@ -28,9 +28,13 @@ internal static class Program
         using var lines = new LineWriter(output);
         try
         {
-            return await Build(settings, lines, election =>
-                election.Services.AddSingleton<IHostedService>(earlyStop).AddHostedService<StopOnEndOfInput>())
-                .RunUntilShutdownAsync(settings);
+            var app = Build(settings, lines, election =>
+            {
+                // Other callers of Build may replace the store with one that refuses partitions.
+                Counters.AddTo(election, settings);
+                election.Services.AddSingleton<IHostedService>(earlyStop).AddHostedService<StopOnEndOfInput>();
+            });
+            return await app.RunUntilShutdownAsync(settings);
         }
         catch (StoreUnavailableException exception)
         {

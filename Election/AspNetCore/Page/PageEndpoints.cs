@@ -3,6 +3,7 @@ using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Incidents;
 using AspireElection.Dashboard.Live;
+using AspireElection.Dashboard.Partitioning;
 using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard;
@@ -26,6 +27,7 @@ internal static class PageEndpoints
                 Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, ContentTypes[Path.GetExtension(asset)]));
         group.MapLiveUpdates(page);
         group.MapIncidentExport(page);
+        group.MapPartitionLookup(page);
         if (page.Get<PageSettings>().HasDrills)
             group.MapDrills(page);
         return group;
@@ -40,7 +42,7 @@ internal static class PageEndpoints
         // proxy may have stripped a path prefix.
         if (http.Request.Path.Value is { } path && !path.EndsWith('/'))
             return Results.Redirect($"{path[(path.LastIndexOf('/') + 1)..]}/{http.Request.QueryString}");
-        page.Get<ElectionMonitors>().Viewers.RecordView();
+        await page.Get<ElectionMonitors>().RecordViewAsync();
         var view =
             PageView.Read(http.Request.Query, page.Get<PageSettings>().Elections, page.Get<TimeProvider>().GetUtcNow());
         var key = await page.Get<AdminSession>().GetKeyAsync(http);

@@ -11,6 +11,7 @@ namespace AspireElection.Dashboard;
 public static class PageLinks
 {
     public const string IncidentPath = "incident.md";
+    public const string PartitionsPath = "partitions.txt";
 
     /// <summary>Returns the link to the live view of the election page.</summary>
     public static string LiveView(TimelineRange range) =>
@@ -31,6 +32,10 @@ public static class PageLinks
     /// <summary>Returns the link to the incident summary of the leader change that started a term.</summary>
     public static string Incident(string election, long term) =>
         $"{IncidentPath}?election={Uri.EscapeDataString(election)}&term={term.ToString(CultureInfo.InvariantCulture)}";
+
+    /// <summary>Returns the link to the list of all partitions of a service.</summary>
+    public static string Partitions(string election, string service) =>
+        $"{PartitionsPath}?election={Uri.EscapeDataString(election)}&service={Uri.EscapeDataString(service)}";
 
     /// <summary>
     /// Formats a time for a link, rounded up to the millisecond. Rounding down would make the link to a leader change

@@ -43,7 +43,8 @@
       if (current.getAttribute(name) !== value) current.setAttribute(name, value);
     }
     // This script writes the text of the elapsed-time and countdown counters, so the server sends them empty.
-    if (!updated.dataset?.tick) morphChildren(current, [...updated.childNodes]);
+    // partitions.js writes the content of the elements that are marked as script-owned.
+    if (!updated.dataset?.tick && !updated.dataset?.scriptOwned) morphChildren(current, [...updated.childNodes]);
   }
 
   // Pairs the current and the updated DOM children by ID if they have one, otherwise by position. Without the IDs,

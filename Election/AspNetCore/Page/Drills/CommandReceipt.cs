@@ -31,10 +31,8 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
         await monitors.RefreshAsync(election);
         if (kind.JobCommand is null)
             return new(election, kind, null);
-        return monitors.SnapshotOf(election).Jobs.FirstOrDefault(j => j.Job == query[DrillSubmission.JobField])
-            is { } job
-            ? new(election, kind, job.Job)
-            : null;
+        var job = (string?)query[DrillSubmission.JobField];
+        return monitors.SnapshotOf(election).HasJob(job) ? new(election, kind, job) : null;
     }
 
     /// <summary>Returns the link to the live view with this receipt.</summary>

@@ -43,9 +43,7 @@ internal sealed record DrillSubmission(
         if (snapshot is null || kind is null || nonce is null || !FormNonces.IsWellFormed(nonce))
             return null;
         if (kind.JobCommand is not null)
-            return snapshot.Jobs.FirstOrDefault(j => j.Job == jobName) is { } job
-                ? new(snapshot.Election, kind, null, null, nonce, job.Job)
-                : null;
+            return snapshot.HasJob(jobName) ? new(snapshot.Election, kind, null, null, nonce, jobName) : null;
         TimeSpan? length = null;
         if (kind.HasDuration)
         {

@@ -15,6 +15,9 @@ internal sealed class JobCommandSender(
     public async Task<DrillRun> SendAsync(DrillRun command, MonitorSnapshot snapshot)
     {
         DrillRun? firstRefusal = null;
+        var section = snapshot.Partitioned.Any(s => s.Name == command.Job && !s.IsRetired)
+            ? "its partitions"
+            : "the Jobs table";
         foreach (var (node, address) in Targets(snapshot))
         {
             var (error, tryNext) = await SendAsync(command, node, address);
@@ -22,7 +25,7 @@ internal sealed class JobCommandSender(
             {
                 Node = node.NodeId,
                 State = error is null ? DrillState.Obeyed : DrillState.Refused,
-                Note = error ?? $"{node.NodeId} accepted the job command; see the Jobs table for the outcome",
+                Note = error ?? $"{node.NodeId} accepted the job command; see {section} for the outcome",
             };
             if (!tryNext)
                 return result;

@@ -138,9 +138,11 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         var unresponsive = snapshot.Members.Where(m => snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)
             // A restarted node is responsive even if its previous incarnation is still listed.
             .Except(snapshot.Members.Where(m => !snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)).ToList();
+        var partitioned = snapshot.Partitioned.Where(s => s.NeedsAttention).Select(s => s.Name).ToList();
         string?[] warnings =
         [
             failed.Count == 0 ? null : $"the {(failed.Count == 1 ? "job" : "jobs")} {FormatNames(failed)} failed",
+            partitioned.Count == 0 ? null : $"the partitions of {FormatNames(partitioned)} need attention",
             unresponsive.Count == 0 ? null : $"{FormatNames(unresponsive)} stopped sending heartbeats",
         ];
         return string.Join(" and ", warnings.Where(f => f is not null));

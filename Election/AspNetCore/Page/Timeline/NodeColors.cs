@@ -18,6 +18,7 @@ public sealed class NodeColors
     public NodeColors(MonitorSnapshot snapshot) => _nodes = [.. snapshot.History.Select(t => t.Node)
         .Concat(snapshot.Members.Select(m => m.Id.NodeId)).Append(snapshot.Leader?.NodeId ?? "")
         .Append(snapshot.Vacancy?.PreviousLeader?.NodeId ?? "")
+        .Concat(snapshot.Partitioned.SelectMany(s => s.Map?.Nodes ?? []).Select(m => m.Id.NodeId))
         .Where(n => n.Length > 0).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
     /// <summary>Returns the CSS class of a node's color.</summary>

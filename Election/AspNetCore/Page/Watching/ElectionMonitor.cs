@@ -1,3 +1,4 @@
+using AspireElection.Dashboard.Partitioning;
 using AspireElection.History;
 using AspireElection.Jobs;
 
@@ -55,8 +56,13 @@ internal sealed class ElectionMonitor(
     /// <summary>Completes when a read of the members and jobs that has not started yet has ended.</summary>
     public Task NextListRead => Volatile.Read(ref _nextListRead).Task;
 
-    public Task RunAsync(IElectionStore store, CancellationToken stopping) =>
-        Task.WhenAll(ObserveAsync(store, stopping), ReadAsync(store, stopping), ReadHistoryAsync(store, stopping));
+    public PartitionMonitor Partitions { get; } = new(election, clock, viewers);
+
+    public Task RunAsync(IElectionStore store, CancellationToken stopping) => Task.WhenAll(
+        ObserveAsync(store, stopping),
+        ReadAsync(store, stopping),
+        ReadHistoryAsync(store, stopping),
+        Partitions.RunAsync(store, ApplyPartitions, stopping));
 
     /// <summary>Records the result of probing the leader of a term.</summary>
     public void RecordProbe(long term, DateTimeOffset sentAt, ProbeResult result)
@@ -216,6 +222,13 @@ internal sealed class ElectionMonitor(
 
         if (isUrgent)
             changed.Raise();
+    }
+
+    /// <summary>A failed read of partitions is shown with its service, and does not count as an outage.</summary>
+    private void ApplyPartitions(IReadOnlyList<PartitionedSnapshot> services)
+    {
+        lock (_gate)
+            Volatile.Write(ref _snapshot, _snapshot with { Partitioned = services });
     }
 
     /// <summary>

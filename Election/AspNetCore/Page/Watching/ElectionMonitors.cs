@@ -4,6 +4,7 @@ namespace AspireElection.Dashboard.Watching;
 internal sealed class ElectionMonitors : BackgroundService
 {
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly IReadOnlyList<ElectionMonitor> _monitors;
     private readonly Func<string, IElectionStore> _storeOf;
@@ -49,13 +50,26 @@ internal sealed class ElectionMonitors : BackgroundService
         _monitors.Select(w => w.Snapshot).First(p => p.Election == election);
 
     /// <summary>
-    /// Waits a few seconds at most until the members and jobs of an election have been read again. It waits for the
-    /// regular read, so requests cannot increase the load on the store.
+    /// Records a page view. Partitions are not read without viewers, so the first view waits briefly for them; a page
+    /// without JavaScript would otherwise not show them at all.
+    /// </summary>
+    public async Task RecordViewAsync()
+    {
+        var read = Task.WhenAll(_monitors.Where(w => w.Snapshot.Outage is null).Select(w => w.Partitions.FirstRead));
+        Viewers.RecordView();
+        if (!read.IsCompleted)
+            await ChangeSignal.WaitAsync(read, FirstReadTimeout, CancellationToken.None);
+    }
+
+    /// <summary>
+    /// Waits a few seconds at most until the members, jobs and partitions of an election have been read again. It waits
+    /// for the regular read, so requests cannot increase the load on the store.
     /// </summary>
     public async Task RefreshAsync(string? election)
     {
-        if (_monitors.FirstOrDefault(w => w.Snapshot.Election == election)?.NextListRead is not { } read)
+        if (_monitors.FirstOrDefault(w => w.Snapshot.Election == election) is not { } monitor)
             return;
+        var read = Task.WhenAll(monitor.NextListRead, monitor.Partitions.RequestReadAsync());
         Viewers.RecordView();
         await ChangeSignal.WaitAsync(read, RefreshTimeout, CancellationToken.None);
     }

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using AspireElection.Dashboard.Partitioning;
 using AspireElection.History;
 using AspireElection.Jobs;
 
@@ -52,6 +53,9 @@ public sealed record MonitorSnapshot(string Election, string Store)
 
     public IReadOnlyList<JobState> Jobs { get; init; } = [];
 
+    /// <summary>The partitioned services and jobs, sorted by name.</summary>
+    public IReadOnlyList<PartitionedSnapshot> Partitioned { get; init; } = [];
+
     /// <summary>The leader changes that the leaders recorded, one per term, in ascending order.</summary>
     public IReadOnlyList<Transition> History { get; init; } = [];
 
@@ -79,6 +83,9 @@ public sealed record MonitorSnapshot(string Election, string Store)
     public bool IsUnused =>
         Leader is null && Vacancy is not { PreviousLeader: not null } && Members.Count == 0 && Jobs.Count == 0 &&
         History.Count == 0;
+
+    /// <summary>Whether a job or partitioned service has this name, so that it can receive job commands.</summary>
+    public bool HasJob(string? name) => Jobs.Any(j => j.Job == name) || Partitioned.Any(s => s.Name == name);
 
     public bool IsLedBy(Member member) =>
         Leader?.Matches(member.Id) == true;

@@ -12,6 +12,8 @@ internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
     private readonly ChangeSignal _viewed = new();
     private long _activeUntil = long.MinValue;
 
+    public bool HasViewers => clock.GetTimestamp() < Volatile.Read(ref _activeUntil);
+
     public void RecordView()
     {
         Volatile.Write(ref _activeUntil, clock.After(activeFor));
@@ -24,7 +26,7 @@ internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
         while (true)
         {
             var viewed = _viewed.Next;
-            if (clock.GetTimestamp() < Volatile.Read(ref _activeUntil))
+            if (HasViewers)
                 return;
             await viewed.WaitAsync(stopping);
         }
@@ -37,7 +39,7 @@ internal sealed class ViewerActivity(TimeProvider clock, TimeSpan activeFor)
     public async Task DelayAsync(TimeSpan activeInterval, CancellationToken stopping)
     {
         var viewed = _viewed.Next;
-        if (clock.GetTimestamp() < Volatile.Read(ref _activeUntil))
+        if (HasViewers)
             await Task.Delay(activeInterval, clock, stopping);
         else
             await ChangeSignal.WaitAsync(viewed, IdleInterval, stopping);

@@ -1,0 +1,58 @@
+using System.Globalization;
+using AspireElection.Dashboard.Watching;
+using AspireElection.Partitions;
+
+namespace AspireElection.Dashboard.Partitioning;
+
+/// <summary>
+/// Describes the partition of a key, the partition at an index, or all partitions of a service, as plain text. It keeps
+/// thousands of keys out of the page and its live updates.
+/// </summary>
+internal static class PartitionLookup
+{
+    /// <summary>The response header from which partitions.js learns which cell to mark.</summary>
+    private const string IndexHeader = "Partition-Index";
+
+    public static void MapPartitionLookup(this RouteGroupBuilder group, ElectionPage page) =>
+        group.MapGet(
+            $"/{PageLinks.PartitionsPath}",
+            PageEndpoints.ToDelegate(http => RespondAsync(http, page.Get<ElectionMonitors>())));
+
+    /// <summary>No response repeats the query, so that a link cannot put arbitrary text on the page's origin.</summary>
+    private static async Task<IResult> RespondAsync(HttpContext http, ElectionMonitors monitors)
+    {
+        var query = http.Request.Query;
+        await monitors.RecordViewAsync();
+        var service = monitors.Snapshots.FirstOrDefault(s => s.Election == query["election"])
+            ?.Partitioned.FirstOrDefault(s => s.Name == query["service"]);
+        if (service?.Map is not { } map)
+        {
+            return Text(
+                "The page has not read a partitioned service or job with this 'election' and 'service'.",
+                StatusCodes.Status404NotFound);
+        }
+
+        var note = service.Error is null ? "" : $"This may be out of date. {service.Error}\n";
+        if (query.TryGetValue("key", out var key))
+            return Describe(map.Find(key.ToString()), map.HasFixedCount ? "The key hashes to partition" : "Partition");
+        if (!query.TryGetValue("index", out var text))
+            return Text(note + string.Join('\n', map.Partitions.Select(p => Line("Partition", p))));
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
+            ? Describe(map.Partitions.ElementAtOrDefault(index), "Partition")
+            : Text("The 'index' parameter must be an integer, at least 0.", StatusCodes.Status400BadRequest);
+
+        IResult Describe(PartitionState? partition, string label)
+        {
+            if (partition is null)
+                return Text($"{note}There is no such partition.");
+            http.Response.Headers[IndexHeader] = partition.Index.ToString(CultureInfo.InvariantCulture);
+            return Text(note + Line(label, partition));
+        }
+    }
+
+    private static string Line(string label, PartitionState partition) =>
+        $"{label} {PartitionText.Key(partition)}: {PartitionText.State(partition)}";
+
+    private static IResult Text(string text, int status = StatusCodes.Status200OK) =>
+        Results.Text($"{text}\n", "text/plain; charset=utf-8", statusCode: status);
+}

@@ -1,0 +1,73 @@
+using AspireElection.Dashboard.Formatting;
+using AspireElection.Partitions;
+using AspireElection.Stores;
+
+namespace AspireElection.Dashboard.Partitioning;
+
+/// <summary>Formats partitions for display. Keys and node names come from the store, so they are sanitized.</summary>
+internal static class PartitionText
+{
+    private const int MaxNodeLength = 128;
+
+    public static string Node(CandidateId node) => UntrustedText.Line(node.NodeId, MaxNodeLength);
+
+    /// <summary>Returns the key as one line. A blank key is quoted, because it would be invisible.</summary>
+    public static string Key(PartitionState partition, int maxLength = 200) =>
+        UntrustedText.Line(
+            string.IsNullOrWhiteSpace(partition.Key) ? $"\"{partition.Key}\"" : partition.Key, maxLength);
+
+    public static string Status(PartitionStatus status) => status switch
+    {
+        PartitionStatus.Running => "running",
+        PartitionStatus.Owned => "owned",
+        PartitionStatus.Failed => "failed",
+        PartitionStatus.Assigned => "assigned",
+        _ => "unassigned",
+    };
+
+    public static string Glyph(PartitionStatus status) => status switch
+    {
+        PartitionStatus.Running => "▶",
+        PartitionStatus.Failed => "✕",
+        PartitionStatus.Owned => "○",
+        _ => "–",
+    };
+
+    /// <summary>Describes the state of a partition, for example <c>running on a, moving to b</c>.</summary>
+    public static string State(PartitionState partition)
+    {
+        var successor = partition.Successor is { } next ? Node(next) : null;
+        if (partition.Owner is not { } owner)
+        {
+            return partition.Status == PartitionStatus.Assigned && successor is not null
+                ? $"assigned to {successor}, which is waiting for the lease"
+                : "unassigned";
+        }
+
+        var state = partition.Status == PartitionStatus.Owned
+            ? $"owned by {Node(owner)}, not running"
+            : $"{Status(partition.Status)} on {Node(owner)}";
+        return partition.IsMoving && successor is not null ? $"{state}, moving to {successor}" : state;
+    }
+
+    /// <summary>Summarizes a map, for example <c>12 partitions: 8 owned, 7 running, 1 failed, 4 unassigned</c>.</summary>
+    public static string Summary(PartitionMap map)
+    {
+        var all = map.Partitions;
+        (int Count, string Label)[] exceptions =
+        [
+            (Count(PartitionStatus.Failed), "failed"),
+            (all.Count(p => p.IsMoving), "moving"),
+            (Count(PartitionStatus.Assigned), "waiting for a lease"),
+            (Count(PartitionStatus.Unassigned), "unassigned"),
+        ];
+        return $"{DisplayFormat.Count(all.Count, "partition", "partitions")}: " +
+            $"{all.Count(p => p.Owner is not null)} owned, {Count(PartitionStatus.Running)} running" +
+            string.Concat(exceptions.Where(e => e.Count > 0).Select(e => $", {e.Count} {e.Label}"));
+
+        int Count(PartitionStatus status) => all.Count(p => p.Status == status);
+    }
+
+    public static string Move(PartitionMove move) =>
+        $"{DisplayFormat.Count(move.Count, "partition", "partitions")} from {Node(move.From)} to {Node(move.To)}";
+}

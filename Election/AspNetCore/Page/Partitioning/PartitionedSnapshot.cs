@@ -1,0 +1,32 @@
+using System.ComponentModel;
+using AspireElection.Partitions;
+
+namespace AspireElection.Dashboard.Partitioning;
+
+/// <summary>The latest known state of one partitioned service or job.</summary>
+/// <param name="Name">The name of the service or job.</param>
+/// <param name="IsService">True for a service, and false for a job.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record PartitionedSnapshot(string Name, bool IsService)
+{
+    /// <summary>The last map that was read, or null if no read has succeeded.</summary>
+    public PartitionMap? Map { get; init; }
+
+    public DateTimeOffset ReadAt { get; init; }
+
+    /// <summary>Why the last read failed, or null if it succeeded.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The first few failed partitions.</summary>
+    public IReadOnlyList<PartitionFailure> Failures { get; init; } = [];
+
+    /// <summary>Whether no node reports for the service, usually because the current build does not have it.</summary>
+    public bool IsRetired => Map is { Nodes.Count: 0 };
+
+    public bool NeedsAttention =>
+        Error is null && !IsRetired && (Failures.Count > 0 || Map is { Problems.Count: > 0 });
+}
+
+/// <summary>A failed partition and its error, which is null if it was not recorded or could not be read.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record PartitionFailure(PartitionState Partition, string? Error);

@@ -1,0 +1,74 @@
+using AspireElection.Dashboard.Watching;
+using AspireElection.Jobs;
+using AspireElection.Partitions;
+using AspireElection.Stores;
+
+namespace AspireElection.Dashboard.Partitioning;
+
+/// <summary>Reads the map of one partitioned service, and the errors of its first failed partitions.</summary>
+internal sealed class ServiceMonitor(IElectionStore store, string election, string name, TimeProvider clock)
+{
+    /// <summary>Each error costs one read, and thousands of partitions can fail together.</summary>
+    public const int MaxFailures = 5;
+
+    private readonly PartitionReader _reader = new(store, election, name, clock);
+
+    // It also keeps an abandoned read from overlapping the next one, which the reader does not allow.
+    private readonly TimedReader _reads = new(TimeSpan.FromSeconds(2));
+    private long _mapReadAt;
+    private long _errorsReadAt;
+
+    public PartitionedSnapshot Snapshot { get; private set; } = new(name, IsService: true);
+
+    /// <summary>Updates <see cref="Snapshot"/>. A failed read keeps the last map, and never throws.</summary>
+    public async Task ReadAsync(JobCommands commands, CancellationToken stopping)
+    {
+        if (Snapshot is { IsRetired: true, Error: null } && !IsSlowReadDue(_mapReadAt))
+            return;
+        _mapReadAt = clock.GetTimestamp();
+        Snapshot = Snapshot with { IsService = commands.IsPartitionedService(name) == true };
+        try
+        {
+            var map = await _reads.ReadAsync(timeout => _reader.ReadAsync(commands, timeout), stopping);
+            var failures = await ReadFailuresAsync(map, stopping);
+            Snapshot = Snapshot with { Map = map, ReadAt = clock.GetUtcNow(), Error = null, Failures = failures };
+        }
+        catch (Exception exception)
+        {
+            RecordError(exception);
+        }
+    }
+
+    public void RecordError(Exception exception) =>
+        Snapshot = Snapshot with { Error = StoreOutage.Describe(store.Kind, exception) };
+
+    private bool IsSlowReadDue(long readAt) => clock.GetElapsedTime(readAt) >= PartitionMonitor.SlowInterval;
+
+    private async Task<List<PartitionFailure>> ReadFailuresAsync(PartitionMap map, CancellationToken stopping)
+    {
+        var failures = map.Partitions.Where(p => p.Status == PartitionStatus.Failed).Take(MaxFailures)
+            .Select(p => new PartitionFailure(p, Snapshot.Failures.FirstOrDefault(f => f.Partition == p)?.Error))
+            .ToList();
+        var areAllDue = IsSlowReadDue(_errorsReadAt);
+        if (areAllDue)
+            _errorsReadAt = clock.GetTimestamp();
+        try
+        {
+            for (var i = 0; i < failures.Count; i++)
+            {
+                // An owner reports a failure before it has recorded the error.
+                if (failures[i].Error is not null && !areAllDue)
+                    continue;
+                var key = failures[i].Partition.Key;
+                var error = await _reads.ReadAsync(timeout => _reader.ReadErrorAsync(map, key, timeout), stopping);
+                failures[i] = failures[i] with { Error = UntrustedText.Lines(error, JobState.MaxErrorLength) };
+            }
+        }
+        catch (Exception)
+        {
+            // The map is useful without the errors, and the next round reads them again.
+        }
+
+        return failures;
+    }
+}
