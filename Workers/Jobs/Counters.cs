@@ -8,8 +8,7 @@ namespace AspireElection.Workers.Jobs;
 /// A partitioned service. Each partition increments a counter in its checkpoint, and its next owner continues from
 /// there, as a consumer continues from its position in a stream.
 /// </summary>
-internal sealed partial class Counters(PartitionContext partition, TimeProvider clock, ILogger<Counters> logger)
-    : BackgroundService
+internal sealed class Counters(PartitionContext partition, TimeProvider clock) : BackgroundService
 {
     public const string Name = "counters";
     public const string Checkpoint = "count";
@@ -47,9 +46,5 @@ internal sealed partial class Counters(PartitionContext partition, TimeProvider 
         var saved = await partition.ReadCheckpointAsync(Checkpoint, stopping);
         var count = long.TryParse(saved, CultureInfo.InvariantCulture, out var previous) ? previous + 1 : 1;
         await partition.WriteCheckpointAsync(Checkpoint, count.ToString(CultureInfo.InvariantCulture), stopping);
-        LogCounted(logger, partition.Key, count, partition.Term.Token);
     }
-
-    [LoggerMessage(102, LogLevel.Debug, "Partition {Partition} counted to {Count} in term {Term}")]
-    private static partial void LogCounted(ILogger logger, string partition, long count, long term);
 }

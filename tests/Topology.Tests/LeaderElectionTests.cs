@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using AspireElection.Tests.Machine;
 using Npgsql;
 
@@ -9,13 +10,14 @@ public sealed class LeaderElectionTests
 
     /// <summary>This test needs only the .NET SDK, so it runs on every operating system.</summary>
     [Fact]
-    public async Task A_killed_leaders_successor_has_a_higher_fencing_token_and_appears_on_the_election_page()
+    public async Task A_killed_leader_is_replaced_with_a_higher_fencing_token_and_the_page_shows_its_partitions_move()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");
         var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = Assert.Single(before, v => v.IsLeader);
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
         await topology.WaitUntilPageShowsAsync(leader);
+        var even = await topology.WaitForPartitionsAsync("each worker runs four partitions", IsEven);
 
         await topology.KillAsync(leader);
 
@@ -26,6 +28,15 @@ public sealed class LeaderElectionTests
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
         Assert.True(successor.Term > leader.Term, $"The fencing token went from {leader.Term} to {successor.Term}.");
         await topology.WaitUntilPageShowsAsync(successor);
+        // The restarted worker gets partitions back, so the list of moves is the lasting evidence.
+        var failover = $"datetime=\"([^\"]+)\".*>failover</b> <span>\\d+ partitions? from {leader.NodeId} to ";
+        await topology.WaitForPartitionsAsync(
+            "the killed worker's partitions have failed over",
+            section => Regex.Match(section, failover) is { Success: true } newest &&
+                !even.Contains(newest.Groups[1].Value, StringComparison.Ordinal));
+
+        static bool IsEven(string section) =>
+            s_names.All(name => section.Contains($"<b>{name}</b> <span>4 owned, 4 running", StringComparison.Ordinal));
     }
 
     [Fact, FullTier]

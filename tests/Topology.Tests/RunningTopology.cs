@@ -96,6 +96,16 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             return (shown ? facts : null, facts);
         });
 
+    /// <summary>Waits until the page shows all 12 partitions of the demo running, and returns their section.</summary>
+    public Task<string> WaitForPartitionsAsync(string description, Func<string, bool> predicate) =>
+        Wait.UntilAsync<string>(description, Wait.Startup, async () =>
+        {
+            var html = await http.GetStringAsync(Application.GetEndpoint("dashboard", "http"));
+            var section = PartitionsInPage().Match(html).Value;
+            var areRunning = section.Contains("12 partitions: 12 owned, 12 running<", StringComparison.Ordinal);
+            return (areRunning && predicate(section) ? section : null, section);
+        });
+
     /// <summary>Kills the process of a replica, so that it cannot release its lease.</summary>
     public async Task KillAsync(ElectionView replica)
     {
@@ -147,6 +157,9 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     [GeneratedRegex("<dl class=\"facts\">.*?</dl>", RegexOptions.Singleline)]
     private static partial Regex FactsInPage();
+
+    [GeneratedRegex("<section class=\"partitions\".*?</section>", RegexOptions.Singleline)]
+    private static partial Regex PartitionsInPage();
 
     private static Uri AddressOf(ElectionView replica) =>
         new(replica.Members.Single(m => m.NodeId == replica.NodeId && m.InstanceId == replica.InstanceId).Address!);

@@ -29,6 +29,9 @@ internal sealed class Replicas : IAsyncDisposable
     public HttpClient Http { get; } =
         new(new HttpClientHandler { AllowAutoRedirect = false }) { Timeout = TimeSpan.FromSeconds(20) };
 
+    /// <summary>Adds further work to the election of each replica that is started afterward.</summary>
+    public Action<ElectionBuilder>? Extend { get; set; }
+
     /// <summary>Starts a replica with a manual job, a disabled job and a hosted service.</summary>
     public async Task<Replica> StartAsync(string node, bool standby = false, IElectionStore? store = null)
     {
@@ -36,7 +39,7 @@ internal sealed class Replicas : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Configuration["AspireElection:shop:Jobs:archive:Enabled"] = "false";
-        builder.AddElection("shop", options =>
+        var election = builder.AddElection("shop", options =>
             {
                 (options.NodeId, options.WarmUp, options.Standby) = (node, false, standby);
                 options.RetryPeriod = TimeSpan.FromMilliseconds(100);
@@ -45,6 +48,7 @@ internal sealed class Replicas : IAsyncDisposable
             .AddLeaderJob("report", JobSchedule.Manual, (_, _) => Task.CompletedTask)
             .AddLeaderJob("archive", JobSchedule.Every(TimeSpan.FromHours(1)), (_, _) => Task.CompletedTask)
             .AddHostedService<Reader>("reader");
+        Extend?.Invoke(election);
         builder.Services.AddDataProtection().UseEphemeralDataProtectionProvider();
         builder.Services.AddAuthentication().AddCookie(options => options.TicketDataFormat = _tickets);
         builder.Services.AddAuthorizationBuilder().AddPolicy("admins", policy => policy.RequireRole("admin"));
@@ -104,7 +108,7 @@ internal sealed class Replicas : IAsyncDisposable
             Wait.UntilAsync(async () => (await JobAsync(job)).Status == status, $"{job} is {status}");
     }
 
-    private sealed class Reader : BackgroundService
+    internal sealed class Reader : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
             Task.Delay(Timeout.Infinite, stoppingToken);

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using AspireElection.AspNetCore;
+using AspireElection.Hosting;
 using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard;
@@ -96,6 +98,37 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
             "3 jobs, none failed; paused: report; disabled: archive.\n",
             await _replicas.Http.GetStringAsync(new Uri(one.Root, "incident.md")),
             StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Partitioned_work_is_paused_resumed_and_run_through_the_form_and_the_admin_API()
+    {
+        ConcurrentDictionary<string, bool> ran = [];
+        _replicas.Extend = election => election
+            .AddPartitionedService<Replicas.Reader>(4, options => options.Name = "relay")
+            .AddPartitionedJob("sync", JobSchedule.Manual, 2, (context, _) =>
+            {
+                ran[context.Term.Election] = true;
+                return Task.CompletedTask;
+            });
+        var one = await _replicas.StartAsync("one");
+        var two = await _replicas.StartAsync("two");
+        await _replicas.SignInAsync(one);
+        var page = await PageAsync(
+            one, "4 partitions: 4 owned, 4 running", "2 partitions: 2 owned, 0 running", Button("run-job", "sync"));
+        Assert.DoesNotContain(Button("run-job", "relay"), page, StringComparison.Ordinal);
+
+        // The second replica has had no viewers, so it learns of the service only when it receives the form.
+        var paused = await _replicas.PostAsync(two, "drills", Form(page, "pause-job", "relay"), SameOrigin);
+        Assert.Equal(303, paused.Status);
+        page = await _replicas.Http.GetStringAsync(new Uri(one.Root, paused.Location));
+        Assert.Contains("The request to pause relay was accepted.", page, StringComparison.Ordinal);
+        await PageAsync(one, Button("resume-job", "relay"), "4 partitions: 4 owned, 0 running");
+        Assert.Equal(new(202, "resumed relay\n"), await _replicas.PostAsync(two, "shop/jobs/relay/resume"));
+        await PageAsync(one, Button("pause-job", "relay"), "4 partitions: 4 owned, 4 running");
+
+        Assert.Equal(202, (await _replicas.PostAsync(two, "shop/jobs/sync/run")).Status);
+        await Wait.UntilAsync(() => ran.Count == 2, "both partitions of the job have run");
     }
 
     private static string Button(string command, string job) => $"name=\"{command}\" value=\"{job}\"";

@@ -14,6 +14,9 @@ internal sealed class LiveBoardReader(Stream live, CancellationToken cancellatio
     /// <summary>The length of each server-sent event, in characters. The first event is the full page.</summary>
     public List<int> Lengths { get; } = [];
 
+    /// <summary>Whether the last event was the full page.</summary>
+    public bool WasFull => _events.Current.EventType == "board";
+
     public async Task<string> NextAsync(string awaited)
     {
         Assert.True(await _events.MoveNextAsync(), $"The event stream ended while waiting for: {awaited}");
