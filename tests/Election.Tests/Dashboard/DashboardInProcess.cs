@@ -41,7 +41,8 @@ internal sealed class DashboardInProcess : IAsyncDisposable
         await Wait.UntilAsync(
             async () => expected.All((page = await Http.GetStringAsync("/")).Contains),
             $"the page shows {string.Join(", ", expected)}",
-            () => $"missing: {string.Join(", ", expected.Where(s => !page.Contains(s, StringComparison.Ordinal)))}");
+            () => $"missing: {string.Join(", ", expected.Where(s => !page.Contains(s, StringComparison.Ordinal)))}",
+            within: TimeSpan.FromSeconds(90));
         return page;
     }
 

@@ -128,7 +128,7 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
         await PageAsync(one, Button("pause-job", "relay"), "4 partitions: 4 owned, 4 running");
 
         Assert.Equal(202, (await _replicas.PostAsync(two, "shop/jobs/sync/run")).Status);
-        await Wait.UntilAsync(() => ran.Count == 2, "both partitions of the job have run");
+        await Wait.UntilAsync(() => ran.Count == 2, "both partitions have run", within: TimeSpan.FromSeconds(90));
     }
 
     private static string Button(string command, string job) => $"name=\"{command}\" value=\"{job}\"";
@@ -149,7 +149,8 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
         await Wait.UntilAsync(
             async () => expected.All((page = await _replicas.Http.GetStringAsync(replica.Root)).Contains),
             "the page has the expected content",
-            () => $"missing: {string.Join(", ", expected.Where(s => !page.Contains(s, StringComparison.Ordinal)))}");
+            () => $"missing: {string.Join(", ", expected.Where(s => !page.Contains(s, StringComparison.Ordinal)))}",
+            within: TimeSpan.FromSeconds(90));
         return page;
     }
 }

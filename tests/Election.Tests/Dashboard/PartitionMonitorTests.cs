@@ -91,6 +91,8 @@ public sealed class PartitionMonitorTests : PageTestBase
     {
         public override string Promise => store.Promise;
 
+        public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
         protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) =>
             Task.FromResult(store);
     }

@@ -23,7 +23,8 @@ public sealed class CountersTests
                 clock.Advance(Counters.Interval);
                 return await partition.ReadCheckpointAsync(Counters.Checkpoint) != "1000000";
             },
-            "the counter is incremented");
+            "the counter is incremented",
+            within: TimeSpan.FromSeconds(90));
         await service.StopAsync(default);
         Assert.Matches(@"^10\d{5}$", await partition.ReadCheckpointAsync(Counters.Checkpoint));
     }

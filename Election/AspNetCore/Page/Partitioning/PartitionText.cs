@@ -50,7 +50,7 @@ internal static class PartitionText
         return partition.IsMoving && successor is not null ? $"{state}, moving to {successor}" : state;
     }
 
-    /// <summary>Summarizes a map, for example <c>12 partitions: 8 owned, 7 running, 1 failed, 4 unassigned</c>.</summary>
+    /// <summary>Summarizes a map, for example <c>12 partitions: 8 owned, 8 running, 4 unassigned</c>.</summary>
     public static string Summary(PartitionMap map)
     {
         var all = map.Partitions;
