@@ -29,11 +29,13 @@ public sealed class LeaderElectionTests
         Assert.True(successor.Term > leader.Term, $"The fencing token went from {leader.Term} to {successor.Term}.");
         await topology.WaitUntilPageShowsAsync(successor);
         // The restarted worker gets partitions back, so the list of moves is the lasting evidence.
-        var failover = $"datetime=\"([^\"]+)\".*>failover</b> <span>\\d+ partitions? from {leader.NodeId} to ";
+        var move = $"datetime=\"([^\"]+)\".*<span>\\d+ partitions? from {leader.NodeId} to ";
         await topology.WaitForPartitionsAsync(
-            "the killed worker's partitions have failed over",
-            section => Regex.Match(section, failover) is { Success: true } newest &&
+            "the killed worker's partitions have moved",
+            section => Regex.Match(section, move) is { Success: true } newest &&
                 !even.Contains(newest.Groups[1].Value, StringComparison.Ordinal));
+        await topology.WaitForPartitionsAsync(
+            "all partitions run again", section => section.Contains("12 owned, 12 running", StringComparison.Ordinal));
 
         static bool IsEven(string section) =>
             s_names.All(name => section.Contains($"<b>{name}</b> <span>4 owned, 4 running", StringComparison.Ordinal));

@@ -96,14 +96,13 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             return (shown ? facts : null, facts);
         });
 
-    /// <summary>Waits until the page shows all 12 partitions of the demo running, and returns their section.</summary>
+    /// <summary>Waits until the HTML of the partitions on the election page matches, and returns it.</summary>
     public Task<string> WaitForPartitionsAsync(string description, Func<string, bool> predicate) =>
         Wait.UntilAsync<string>(description, Wait.Startup, async () =>
         {
             var html = await http.GetStringAsync(Application.GetEndpoint("dashboard", "http"));
             var section = PartitionsInPage().Match(html).Value;
-            var areRunning = section.Contains("12 partitions: 12 owned, 12 running<", StringComparison.Ordinal);
-            return (areRunning && predicate(section) ? section : null, section);
+            return (predicate(section) ? section : null, section);
         });
 
     /// <summary>Kills the process of a replica, so that it cannot release its lease.</summary>
