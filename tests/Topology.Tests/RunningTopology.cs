@@ -96,6 +96,15 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             return (shown ? facts : null, facts);
         });
 
+    /// <summary>Waits until the HTML of the partitions on the election page matches, and returns it.</summary>
+    public Task<string> WaitForPartitionsAsync(string description, Func<string, bool> predicate) =>
+        Wait.UntilAsync<string>(description, Wait.Startup, async () =>
+        {
+            var html = await http.GetStringAsync(Application.GetEndpoint("dashboard", "http"));
+            var section = PartitionsInPage().Match(html).Value;
+            return (predicate(section) ? section : null, section);
+        });
+
     /// <summary>Kills the process of a replica, so that it cannot release its lease.</summary>
     public async Task KillAsync(ElectionView replica)
     {
@@ -147,6 +156,9 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     [GeneratedRegex("<dl class=\"facts\">.*?</dl>", RegexOptions.Singleline)]
     private static partial Regex FactsInPage();
+
+    [GeneratedRegex("<section class=\"partitions\".*?</section>", RegexOptions.Singleline)]
+    private static partial Regex PartitionsInPage();
 
     private static Uri AddressOf(ElectionView replica) =>
         new(replica.Members.Single(m => m.NodeId == replica.NodeId && m.InstanceId == replica.InstanceId).Address!);
