@@ -1,0 +1,42 @@
+using System.Diagnostics;
+using AspireElection.Faults;
+using AspireElection.Hosting;
+
+namespace AspireElection.Stores.Tests.Partitions;
+
+/// <summary>Runs each store at its documented limit, with the default options.</summary>
+[FullTier]
+[Collection(ExclusiveMachine.Name)]
+public sealed class PartitionLimitTests
+{
+    [Theory]
+    [InlineData("redis", 4096)]
+    [InlineData("postgres", 4096)]
+    [InlineData("mariadb", 512)]
+    [InlineData("sqlite", 512)]
+    [InlineData("file", 512)]
+    public async Task The_most_partitions_that_a_store_allows_run_evenly_and_survive_a_stop(string store, int limit)
+    {
+        await using var hosts = new PartitionHosts(store, limit);
+        await hosts.StartAsync(election => election.AddPartitionedService<PartitionJournal.Service>(limit));
+        var watch = Stopwatch.StartNew();
+        Assert.Equal(limit, StoreCapabilities.Of(hosts.Nodes[0].Store).MaxPartitions);
+
+        await hosts.UntilEvenAsync();
+        Report("Three nodes are even");
+        await hosts.UntilTermsHaveLastedAsync(new ElectionOptions().LeaseDuration * 2);
+        Report("Every term has lasted two lease durations");
+        await hosts.AssertHandoverAsync();
+        Report("Two nodes are even");
+
+        Assert.Empty(hosts.Journal.Overlaps);
+
+        void Report(string step)
+        {
+            TestContext.Current.TestOutputHelper?.WriteLine(
+                $"{store}: {step} after {watch.Elapsed.TotalSeconds:0.0} s; so far {hosts.Journal.Starts} starts " +
+                $"and {hosts.Warnings.Count} warnings. {hosts.Warnings.LastOrDefault()}");
+            watch.Restart();
+        }
+    }
+}
