@@ -48,17 +48,18 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken) =>
         (await pool.QueryAsync(
-            () => [Sql.Command(Read, election, prefix)],
-            row => (row.GetString(0), row.GetString(1)),
+            () => [Sql.Command(Read, election, Escape(prefix))],
+            row => (Unescape(row.GetString(0)), Unescape(row.GetString(1))),
             cancellationToken))
             .ToDictionary();
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        RunFencedAsync(term, () => [Sql.ForTerm(term, Write, key, value)], cancellationToken);
+        RunFencedAsync(term, () => [Sql.ForTerm(term, Write, Escape(key), Escape(value))], cancellationToken);
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
+        (log, entry) = (Escape(log), Escape(entry));
         return RunFencedAsync(
             term,
             () => [Sql.ForTerm(term, Append, log, entry), Sql.Command(Trim, term.Election, log, (long)keep)],
@@ -67,7 +68,18 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
 
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
         string election, string log, CancellationToken cancellationToken) =>
-        await pool.QueryAsync(() => [Sql.Command(ReadLog, election, log)], row => row.GetString(0), cancellationToken);
+        await pool.QueryAsync(
+            () => [Sql.Command(ReadLog, election, Escape(log))], row => Unescape(row.GetString(0)), cancellationToken);
+
+    /// <summary>
+    /// PostgreSQL rejects NUL in text. The escape character is the noncharacter U+FFFF, so ordinary text is stored as
+    /// it is, and a prefix remains a prefix.
+    /// </summary>
+    private static string Escape(string text) =>
+        text.Replace("\uFFFF", "\uFFFF1", StringComparison.Ordinal).Replace("\0", "\uFFFF0", StringComparison.Ordinal);
+
+    private static string Unescape(string text) =>
+        text.Replace("\uFFFF0", "\0", StringComparison.Ordinal).Replace("\uFFFF1", "\uFFFF", StringComparison.Ordinal);
 
     private async ValueTask RunFencedAsync(
         Term term, Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken)
