@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Outbox;
 
-/// <summary>Stands in for the application: changes an account every second, and adds a message about it.</summary>
+/// <summary>Simulates the application: changes an account every second, and adds a message about it.</summary>
 internal sealed class Depositor(NpgsqlDataSource shop) : BackgroundService
 {
     // The account's row is locked before the message gets its ID, so the messages of one key commit in ID order.

@@ -7,7 +7,7 @@ CREATE TABLE outbox (
     body text NOT NULL,
     PRIMARY KEY (partition, id));
 
--- Stands in for a message broker, and shows which node relayed each message under which fencing token.
+-- Simulates a message broker, and shows which node relayed each message under which fencing token.
 CREATE TABLE deliveries (
     id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     key text NOT NULL,

@@ -16,6 +16,7 @@ internal sealed class OutboxReplicas(PostgresServer postgres, RedisServer? redis
 
     private readonly WorkerProcesses _all = [];
     private readonly List<WorkerProcess> _live = [];
+    private readonly Stopwatch _sinceDeposit = Stopwatch.StartNew();
 
     public OutboxDatabase Database { get; } = new($"{postgres.ConnectionString};{NoTimeouts}");
 
@@ -35,7 +36,6 @@ internal sealed class OutboxReplicas(PostgresServer postgres, RedisServer? redis
     /// <summary>Waits until the live processes, and no others, relay even shares of the partitions.</summary>
     public Task UntilEvenAsync() => UntilAsync("the partitions are relayed evenly", async () =>
     {
-        // The first fenced transaction, which is the migration, has created the table.
         var nodes = await Database.ReadRelayingNodesAsync();
         var counts = _live.Select(process => nodes.Count(node => node == NameOf(process))).ToList();
         return counts.Sum() == OutboxDatabase.Partitions && counts.Max() - counts.Min() <= 1;
@@ -51,12 +51,13 @@ internal sealed class OutboxReplicas(PostgresServer postgres, RedisServer? redis
             deposits: false);
     }
 
-    /// <summary>Kills a process as soon as it is seen in the middle of a batch.</summary>
+    /// <summary>Kills a process as soon as it is seen in the transaction of a batch.</summary>
     public async Task KillAsync(WorkerProcess process)
     {
         await UntilAsync(
             $"{NameOf(process)} is in a transaction",
-            () => Database.HasSessionAsync(NameOf(process), "backend_xid IS NOT NULL AND query ~ 'deliveries|batch'"));
+            () => Database.HasSessionAsync(
+                NameOf(process), "backend_xid IS NOT NULL AND query ~ 'election_fence|batch|deliveries|COMMIT'"));
         _live.Remove(process);
         Signal.Send(process.Id, Signal.Kill);
         await process.WaitForExitAsync();
@@ -148,18 +149,27 @@ internal sealed class OutboxReplicas(PostgresServer postgres, RedisServer? redis
             "DOTNET_TieredPGO=0",
         ]);
 
-    private Task UntilAsync(string description, Func<Task<bool>> condition, bool deposits = true) => Wait.UntilAsync(
-        async () =>
+    private async Task UntilAsync(string description, Func<Task<bool>> condition, bool deposits = true)
+    {
+        var watch = Stopwatch.StartNew();
+        await Wait.UntilAsync(
+            PollAsync, description, () => string.Join('\n', _live.Select(Describe)), TimeSpan.FromMinutes(3));
+        TestContext.Current.TestOutputHelper?.WriteLine($"After {watch.Elapsed.TotalSeconds:0.0} s, {description}.");
+
+        async Task<bool> PollAsync()
         {
             if (_live.Find(process => process.HasExited) is { } exited)
                 Assert.Fail($"{NameOf(exited)} has exited:\n{Describe(exited)}");
-            if (deposits)
+            // More traffic would starve the starting processes on a saturated machine.
+            if (deposits && _sinceDeposit.Elapsed > TimeSpan.FromSeconds(1))
+            {
                 await Database.DepositAsync();
+                _sinceDeposit.Restart();
+            }
+
             return await condition();
-        },
-        description,
-        () => string.Join('\n', _live.Select(Describe)),
-        TimeSpan.FromMinutes(3));
+        }
+    }
 
     private string Describe(WorkerProcess process) => string.Join(
         '\n', process.Output.TakeLast(100).Concat(process.Errors).Select(line => $"{NameOf(process)}: {line}"));

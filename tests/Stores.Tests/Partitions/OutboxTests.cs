@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AspireElection.Partitions;
 using AspireElection.Stores.Tests.Servers;
 
@@ -18,16 +17,16 @@ public sealed class OutboxTests
         await using var redis = store == "redis" ? new RedisServer() : null;
         await Task.WhenAll(postgres.StartAsync(), redis?.StartAsync() ?? Task.CompletedTask);
         await using var replicas = new OutboxReplicas(postgres, redis);
-        var (random, watch) = (new Random(seed), Stopwatch.StartNew());
+        var random = new Random(seed);
         await replicas.StartAsync(3);
 
         for (var round = 0; round < rounds; round++)
         {
-            await UntilEvenAsync("before the freeze");
+            await replicas.UntilEvenAsync();
             await replicas.FreezeBeforeBatchAsync(replicas.Live[random.Next(3)]);
             if (round > 0)
             {
-                await UntilEvenAsync("before the freeze within a batch");
+                await replicas.UntilEvenAsync();
                 await replicas.FreezeWithinBatchAsync(replicas.Live[random.Next(3)]);
             }
 
@@ -44,21 +43,13 @@ public sealed class OutboxTests
             }
         }
 
-        await UntilEvenAsync("after the last rolling update");
+        await replicas.UntilEvenAsync();
         await replicas.UntilRelayedAsync();
         await Task.WhenAll([.. replicas.Live.ToList().Select(replicas.StopAsync)]);
 
         var deliveries = await replicas.Database.AssertDeliveriesAsync();
         var terms = deliveries.DistinctBy(d => (PartitionHash.IndexOf(d.Key, OutboxDatabase.Partitions), d.Token));
-        Report($"{deliveries.Count} messages were relayed in {terms.Count()} terms");
-
-        async Task UntilEvenAsync(string when)
-        {
-            await replicas.UntilEvenAsync();
-            Report($"even {when}");
-        }
-
-        void Report(string text) =>
-            TestContext.Current.TestOutputHelper?.WriteLine($"{watch.Elapsed.TotalSeconds:0.0} s: {text}");
+        TestContext.Current.TestOutputHelper?.WriteLine(
+            $"{deliveries.Count} messages were relayed in {terms.Count()} terms.");
     }
 }

@@ -45,12 +45,15 @@ internal sealed class PartitionJournal
     /// <summary>Reads the checkpoint of the previous owner, replaces it, and then idles.</summary>
     internal sealed class Service(PartitionContext partition, PartitionJournal journal) : IHostedService
     {
+        /// <summary>A checkpoint's name is arbitrary text too.</summary>
+        private string Name => $"owner of {partition.Key[..Math.Min(partition.Key.Length, 3)]}";
+
         public async Task StartAsync(CancellationToken cancellationToken)
         {
             journal.OnStarting(partition);
-            var previous = Checkpoint.Parse(await partition.ReadCheckpointAsync("owner", cancellationToken));
+            var previous = Checkpoint.Parse(await partition.ReadCheckpointAsync(Name, cancellationToken));
             var own = new Checkpoint(partition.Term.Token, partition.Key);
-            await partition.WriteCheckpointAsync("owner", own.ToString(), cancellationToken);
+            await partition.WriteCheckpointAsync(Name, own.ToString(), cancellationToken);
             journal.Running[partition] = previous;
         }
 

@@ -9,6 +9,9 @@ namespace AspireElection.Stores.Tests.Partitions;
 [Collection(ExclusiveMachine.Name)]
 public sealed class PartitionLimitTests
 {
+    /// <summary>Sets a lower count, to find what a machine sustains.</summary>
+    private const string CountVariable = "ELECTION_TEST_PARTITIONS";
+
     [Theory]
     [InlineData("redis", 4096)]
     [InlineData("postgres", 4096)]
@@ -17,9 +20,10 @@ public sealed class PartitionLimitTests
     [InlineData("file", 512)]
     public async Task The_most_partitions_that_a_store_allows_run_evenly_and_survive_a_stop(string store, int limit)
     {
-        await using var hosts = new PartitionHosts(store, limit);
-        await hosts.StartAsync(election => election.AddPartitionedService<PartitionJournal.Service>(limit));
-        var watch = Stopwatch.StartNew();
+        var count = int.TryParse(Environment.GetEnvironmentVariable(CountVariable), out var chosen) ? chosen : limit;
+        await using var hosts = new PartitionHosts(store, count);
+        await hosts.StartAsync(election => election.AddPartitionedService<PartitionJournal.Service>(count));
+        var (watch, cpu) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
         Assert.Equal(limit, StoreCapabilities.Of(hosts.Nodes[0].Store).MaxPartitions);
 
         await hosts.UntilEvenAsync();
@@ -34,8 +38,10 @@ public sealed class PartitionLimitTests
         void Report(string step)
         {
             TestContext.Current.TestOutputHelper?.WriteLine(
-                $"{store}: {step} after {watch.Elapsed.TotalSeconds:0.0} s; so far {hosts.Journal.Starts} starts " +
-                $"and {hosts.Warnings.Count} warnings. {hosts.Warnings.LastOrDefault()}");
+                $"{step} after {watch.Elapsed.TotalSeconds:0.0} s and " +
+                $"{(Environment.CpuUsage.TotalTime - cpu).TotalSeconds:0.0} s of CPU time; so far " +
+                $"{hosts.Journal.Starts} starts of {count} partitions, and {hosts.Warnings.Count} warnings.");
+            cpu = Environment.CpuUsage.TotalTime;
             watch.Restart();
         }
     }

@@ -8,7 +8,7 @@ public sealed class PartitionStoreTests
     private static readonly string[] Keys =
     [
         "", " ", "\0", "a\0b", "😀", "tenant", "Tenant", "tenant ", "é", "e\u0301", "../up", @"C:\dir/file", "..",
-        "plan", "{slot}*%'\"\n", new('k', 1024), new string('k', 1023) + "l",
+        "plan", "\uFFFF0", "{slot}*%'\"\n", new('k', 1024), new string('k', 1023) + "l",
     ];
 
     [Theory]
