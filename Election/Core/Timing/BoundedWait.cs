@@ -36,8 +36,13 @@ internal static class BoundedWait
     }
 
     /// <summary>Waits for the duration or for cancellation, without throwing.</summary>
-    public static Task PauseAsync(this TimeProvider clock, TimeSpan duration, CancellationToken cancellationToken) =>
-        Task.WhenAny(Task.Delay(duration, clock, cancellationToken));
+    /// <remarks>
+    /// <c>Task.WhenAny</c> would observe a canceled delay on the thread pool, outside the context of a simulation.
+    /// </remarks>
+    public static async Task PauseAsync(
+        this TimeProvider clock, TimeSpan duration, CancellationToken cancellationToken) =>
+        await Task.Delay(duration, clock, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>
     /// Waits until the task completes, the limit passes or the token is canceled, without throwing. Returns whether the
@@ -49,7 +54,7 @@ internal static class BoundedWait
         if (task.IsCompleted)
             return true;
         using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(task, Task.Delay(limit, clock, timer.Token));
+        await Task.WhenAny(task, clock.PauseAsync(limit, timer.Token));
         timer.Cancel();
         return task.IsCompleted;
     }
