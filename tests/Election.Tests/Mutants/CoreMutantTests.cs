@@ -29,6 +29,7 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
                 .. CoreMutants.All, .. SharedSessionMutants.All, .. SimulatedStoreMutants.Redis,
                 .. SimulatedStoreMutants.Etcd, .. SimulatedStoreMutants.Files, .. RaftMutants.All,
                 .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
+                .. PartitionMutants.All.Select(m => m.Tested.Mutant),
             ]));
 
     [Fact]
@@ -60,6 +61,18 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
         [.. RecordMutants.Tested.Select(m => m.Mutant)],
         (context, mutant) => RecordMutants.Tested.Where(m => mutant == Mutant.None || m.Mutant == mutant)
             .Select(m => m.RunTest(context)).FirstOrDefault(failure => failure is not null));
+
+    [Fact]
+    public void Every_mutant_of_partitions_is_detected_by_its_checker() => MutantRunner.AssertAllDetected(
+        output,
+        [.. PartitionMutants.All.Select(m => m.Tested.Mutant)],
+        (context, mutant) => mutant == Mutant.None
+            ? PartitionMutants.All.DistinctBy(m => m.Tested.Method).Select(m => m.Tested.RunTest(context))
+                .FirstOrDefault(failure => failure is not null)
+            : PartitionMutants.All.Single(m => m.Tested.Mutant == mutant) is var (tested, checker) &&
+                tested.RunTest(context) is { } found && found.Contains($"{checker}:", StringComparison.Ordinal)
+                ? $"{checker}|-|{found[..Math.Min(found.Length, 300)]}"
+                : null);
 
     private void AssertDetected(IReadOnlyList<Mutant> mutants, string store) =>
         MutantRunner.AssertAllDetected(output, mutants, (context, mutant) =>

@@ -30,7 +30,7 @@ internal sealed class History
     public History(Plan plan)
     {
         _plan = plan;
-        Log = new HistoryLog(Time);
+        Log = new HistoryLog(Time) { ShowsRequests = plan.CreateCandidate is null };
         ThreadId = Environment.CurrentManagedThreadId;
         var random = new SeededRandom(plan.Seed);
         _order = random.Fork(1);
@@ -47,7 +47,7 @@ internal sealed class History
         Register = new FencedRegister(this);
         Nodes =
             [.. plan.Nodes.Select((node, index) => new Node(this, plan, node, index, random.Fork((ulong)index + 10)))];
-        _checkers = Checker.All(this);
+        _checkers = plan.CreateCandidate is null ? Checker.All(this) : [];
         if (Server is RecordServer records)
             _checkers = [.. _checkers, new LeaseRecordIsRespected(this, records.Changes)];
         if (plan.SideElectionCount == 0)
@@ -125,11 +125,13 @@ internal sealed class History
 
     public Failure? Run()
     {
-        var before = SynchronizationContext.Current;
         try
         {
-            Schedule();
-            RunEventLoop();
+            foreach (var node in Nodes.Where(node => node.Plan.StartsAt >= 0))
+                Time.At(node.Plan.StartsAt, node.Start);
+            foreach (var fault in _plan.Faults)
+                Schedule(fault.Copy());
+            RunUntil(_plan.ConvergenceDeadline);
             foreach (var checker in _checkers)
             {
                 if (Failure is null)
@@ -140,11 +142,28 @@ internal sealed class History
         {
             foreach (var node in Nodes)
                 node.UnregisterTelemetry();
-            SynchronizationContext.SetSynchronizationContext(before);
         }
 
         return Failure;
     }
+
+    /// <summary>Continues the history until the given time, unless it ends or fails earlier.</summary>
+    public void RunUntil(long time)
+    {
+        var before = SynchronizationContext.Current;
+        _hasEnded = Failure is not null;
+        Time.At(time, End);
+        try
+        {
+            RunEventLoop();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(before);
+        }
+    }
+
+    public void Schedule(Fault fault) => Time.At(fault.At, () => Inject(fault));
 
     /// <summary>Ends the simulated history with an invariant violation. Only the first violation is kept.</summary>
     public void Fail(string checker, string message)
@@ -286,23 +305,6 @@ internal sealed class History
         Log.Note($"node {period.Node.Index} ended term {period.Token}: {period.Leadership.EndedBecause}");
         foreach (var checker in _checkers)
             checker.OnLeadershipEnded(period);
-    }
-
-    private void Schedule()
-    {
-        foreach (var node in Nodes)
-        {
-            if (node.Plan.StartsAt >= 0)
-                Time.At(node.Plan.StartsAt, node.Start);
-        }
-
-        foreach (var fault in _plan.Faults)
-        {
-            var copy = fault.Copy();
-            Time.At(fault.At, () => Inject(copy));
-        }
-
-        Time.At(_plan.ConvergenceDeadline, End);
     }
 
     private void Inject(Fault fault)

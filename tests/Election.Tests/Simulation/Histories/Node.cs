@@ -191,6 +191,13 @@ internal sealed class Node
     {
         var options = CreateOptions(_priority);
         var store = _history.Server.CreateClient(Connection!);
+        if (_plan.CreateCandidate is { } create)
+        {
+            _candidates.Add(Candidate = create(this, store, options, random));
+            _ = Candidate.StartAsync();
+            return;
+        }
+
         Work = new LeaderWork(_history, this, _plan, random);
         options.WhileLeading.Add(Work.WriteAsync);
         var candidate = new Candidate(Election, store, options, null, host.Clock, host.Threads, random);

@@ -72,6 +72,9 @@ internal sealed record Plan(
     /// <summary>The number of additional elections in which each process participates.</summary>
     public int SideElectionCount { get; init; }
 
+    /// <summary>Replaces the standard application of each process, and with it the standard checkers.</summary>
+    public Func<Node, IElectionStore, ElectionOptions, SeededRandom, Candidate>? CreateCandidate { get; init; }
+
     /// <summary>
     /// The time by which the election must have converged. The simulated history ends then at the latest.
     /// </summary>

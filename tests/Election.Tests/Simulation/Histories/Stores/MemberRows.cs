@@ -19,5 +19,7 @@ internal sealed class MemberRows
 
     public IReadOnlyList<Member> List() => _rows.Ranked();
 
+    public int RemoveOlderThan(DateTimeOffset time) => _rows.RemoveAll(m => m.LastHeartbeat < time);
+
     public bool Remove(CandidateId id) => _rows.RemoveAll(m => m.Id == id) > 0;
 }

@@ -6,7 +6,10 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// The base class of simulated store clients. It provides requests with timeouts, membership and the ledger.
 /// </summary>
 internal abstract class StoreClient(
-    Connection connection, Func<MemberRows> members, Func<Ledger> ledger, Func<DateTimeOffset> serverTime)
+    Connection connection,
+    Func<string, MemberRows> members,
+    Func<string, Ledger> ledger,
+    Func<DateTimeOffset> serverTime)
     : IElectionStore, IStoreCapabilities
 {
     protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
@@ -35,25 +38,30 @@ internal abstract class StoreClient(
     public virtual async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(
         Member self, CancellationToken cancellationToken) =>
         await RequestAsync(
-            "heartbeat", () => members().Heartbeat(self, serverTime()), RequestTimeout, cancellationToken);
+            "heartbeat", () => members(self.Election).Heartbeat(self, serverTime()), RequestTimeout, cancellationToken);
 
     public virtual async ValueTask<IReadOnlyList<Member>> ListAsync(
         string election, CancellationToken cancellationToken) =>
-        await RequestAsync("list", () => members().List(), RequestTimeout, cancellationToken);
+        await RequestAsync("list", () => members(election).List(), RequestTimeout, cancellationToken);
 
     public virtual async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        await RequestAsync("leave", () => members().Remove(id), RequestTimeout, cancellationToken);
+        await RequestAsync("leave", () => members(election).Remove(id), RequestTimeout, cancellationToken);
 
-    public ValueTask<int> RemoveStaleAsync(
+    public async ValueTask<int> RemoveStaleAsync(
         string election, TimeSpan nodeTimeout, CancellationToken cancellationToken) =>
-        throw new NotSupportedException("The simulation never removes members.");
+        await RequestAsync(
+            "remove stale members",
+            () => members(election).RemoveOlderThan(serverTime() - nodeTimeout),
+            RequestTimeout,
+            cancellationToken);
 
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken) =>
-        await RequestAsync("read", () => ledger().Read(prefix), RequestTimeout, cancellationToken);
+        await RequestAsync("read", () => ledger(election).Read(prefix), RequestTimeout, cancellationToken);
 
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        await RequestAsync("write", () => ledger().Write(term, key, value), RequestTimeout, cancellationToken);
+        await RequestAsync(
+            "write", () => ledger(term.Election).Write(term, key, value), RequestTimeout, cancellationToken);
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>
         throw new NotSupportedException("The simulation never appends to a log.");

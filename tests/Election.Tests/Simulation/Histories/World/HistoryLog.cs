@@ -16,6 +16,9 @@ internal sealed class HistoryLog(TrueTime time)
     /// <summary>An order-dependent hash of all log entries so far.</summary>
     public ulong Hash { get; private set; } = 14695981039346656037;
 
+    /// <summary>Whether requests are kept for display. They are part of the hash either way.</summary>
+    public bool ShowsRequests { get; init; } = true;
+
     /// <summary>Adds a scheduling step of a simulated process to the log's hash without creating a log entry.</summary>
     public void OnStep(int node) => Mix((ulong)time.Now * 31 + (ulong)node);
 
@@ -41,7 +44,8 @@ internal sealed class HistoryLog(TrueTime time)
 
     private void Add(Entry entry)
     {
-        _last[_count++ % Capacity] = entry;
+        if (ShowsRequests || entry.Node < 0)
+            _last[_count++ % Capacity] = entry;
         Mix((ulong)entry.At);
         Mix((ulong)entry.Node);
         foreach (var character in entry.Text)

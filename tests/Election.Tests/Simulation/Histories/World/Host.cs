@@ -45,6 +45,9 @@ internal sealed class Host : SynchronizationContext, ISimulatedContext
     /// <summary>When the process last resumed from a pause, in true time.</summary>
     public long RunningSince { get; private set; }
 
+    /// <summary>When PostgreSQL last ended one of the process's sessions before its idle timeout.</summary>
+    public long LostLocksAt { get; set; } = long.MinValue;
+
     public bool HasReadyWork => IsRunning && _head < _ready.Count;
 
     /// <summary>The total true time for which the simulated machine has been suspended.</summary>

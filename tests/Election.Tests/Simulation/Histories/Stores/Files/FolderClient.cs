@@ -16,7 +16,7 @@ internal sealed class FolderClient : StoreClient, ILeaseFolder
     private readonly HashSet<FolderFile> _locked = [];
 
     public FolderClient(FolderServer server, Connection connection, History history)
-        : base(connection, () => server.Members, () => server.Ledger, () => server.UtcNow)
+        : base(connection, _ => server.Members, _ => server.Ledger, () => server.UtcNow)
     {
         (_server, _history) = (server, history);
         _lease = new FileLease(this, connection.Host.Clock);

@@ -17,11 +17,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     private readonly Observations _observers;
 
     public SessionClient(SessionServer server, Connection connection)
-        : base(
-            connection,
-            () => server.Tables.MembersOf(History.Election),
-            () => server.Tables.Ledger,
-            () => server.UtcNow)
+        : base(connection, server.Tables.MembersOf, server.Tables.LedgerOf, () => server.UtcNow)
     {
         _server = server;
         var errors = new PostgresErrors("Host=simulated;Username=sim");
@@ -50,22 +46,6 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
 
     public override ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) =>
         _leases.ReleaseAsync(term);
-
-    public override async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(
-        Member self, CancellationToken cancellationToken) =>
-        await RequestAsync(
-            "heartbeat",
-            () => _server.Tables.MembersOf(self.Election).Heartbeat(self, _server.UtcNow),
-            RequestTimeout,
-            cancellationToken);
-
-    public override async ValueTask<IReadOnlyList<Member>> ListAsync(
-        string election, CancellationToken cancellationToken) =>
-        await RequestAsync("list", () => _server.Tables.MembersOf(election).List(), RequestTimeout, cancellationToken);
-
-    public override async ValueTask LeaveAsync(string election, CandidateId id, CancellationToken cancellationToken) =>
-        await RequestAsync(
-            "leave", () => _server.Tables.MembersOf(election).Remove(id), RequestTimeout, cancellationToken);
 
     public override IAsyncEnumerable<Sighting> ObserveAsync(string election, CancellationToken cancellationToken) =>
         _observers.ObserveAsync(election, cancellationToken);

@@ -290,6 +290,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
     /// </summary>
     private void RecordLockLoss(Backend backend, string cause)
     {
+        backend.Client.Owner.Host.LostLocksAt = History.Time.Now;
         foreach (var election in History.Elections.Where(e => Tables.HolderOf(e) == backend.Pid))
         {
             if (election == History.Election)

@@ -27,6 +27,7 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
     private readonly Dictionary<(string Election, CandidateId Id), (int Priority, int Backend)> _waiters = [];
     private readonly Dictionary<string, TermRow> _rows = [];
     private readonly Dictionary<string, MemberRows> _members = [];
+    private readonly Dictionary<string, Ledger> _ledgers = [];
 
     /// <summary>
     /// The previous term row for each asynchronous commit that may not be flushed to disk yet, oldest first.
@@ -39,13 +40,14 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
     /// </summary>
     private (int Number, long CreatedAt) _crashMarker;
 
-    public Ledger Ledger { get; private set; } = new(history);
-
     /// <summary>The election whose row is locked by another client, if any.</summary>
     public string? LockedRow { get; set; }
 
     public MemberRows MembersOf(string election) =>
         _members.TryGetValue(election, out var rows) ? rows : _members[election] = new MemberRows();
+
+    public Ledger LedgerOf(string election) =>
+        _ledgers.TryGetValue(election, out var ledger) ? ledger : _ledgers[election] = new Ledger(history);
 
     public TermRow? RowOf(string election) => _rows.GetValueOrDefault(election);
 
@@ -177,7 +179,7 @@ internal sealed class SessionTables(History history, Func<int, bool> isOpen, Fun
         _crashMarker = (_crashMarker.Number + 1, 0);
         _rows.Clear();
         _members.Clear();
-        Ledger = new Ledger(history);
+        _ledgers.Clear();
     }
 
     private void Write(string election, TermRow row, bool durable, long now)

@@ -12,11 +12,11 @@ internal sealed class RedisClient
     private static readonly RedisScript[] s_scripts =
     [
         RedisScript.Acquire, RedisScript.Renew, RedisScript.Release, RedisScript.Withdraw, RedisScript.ReadState,
-        RedisScript.Heartbeat, RedisScript.Leave, RedisScript.Write,
+        RedisScript.Heartbeat, RedisScript.Leave, RedisScript.Write, RedisScript.RemoveStale,
     ];
 
     private static readonly string[] s_names =
-        ["acquire", "renew", "release", "withdraw", "poll", "heartbeat", "leave", "write"];
+        ["acquire", "renew", "release", "withdraw", "poll", "heartbeat", "leave", "write", "remove stale members"];
 
     private readonly SimulatedRedis _server;
     private readonly IDatabase _database;

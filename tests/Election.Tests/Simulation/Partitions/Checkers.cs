@@ -1,0 +1,16 @@
+namespace AspireElection.Tests.Simulation.Partitions;
+
+/// <summary>The names under which the simulation of partitions reports a violation.</summary>
+internal static class Checkers
+{
+    public const string AtMostOneOwner = nameof(AtMostOneOwner);
+    public const string WorkEndsBeforeHandover = nameof(WorkEndsBeforeHandover);
+    public const string MaxPerNodeHolds = nameof(MaxPerNodeHolds);
+    public const string EveryPartitionRuns = nameof(EveryPartitionRuns);
+    public const string CountsAreEven = nameof(CountsAreEven);
+    public const string NothingMovesAtRest = nameof(NothingMovesAtRest);
+    public const string FewestMoves = nameof(FewestMoves);
+
+    /// <summary>An expectation of one scenario.</summary>
+    public const string Scenario = nameof(Scenario);
+}

@@ -1,0 +1,11 @@
+namespace AspireElection.Tests.Simulation.Partitions;
+
+/// <summary>Runs <see cref="PartitionHistoriesTests"/> with many more seeds.</summary>
+[FullTier]
+[Collection(ExclusiveCpu.Name)]
+public sealed class LongPartitionHistoriesTests
+{
+    [Fact]
+    public void Many_random_histories_of_partitions_satisfy_every_invariant() =>
+        Seeds.Run(1000, seed => RandomHistory.Run(seed, Seeds.StoreOf(seed)));
+}

@@ -1,0 +1,16 @@
+namespace AspireElection.Tests.Simulation.Partitions;
+
+/// <summary>Runs partitioned services through random faults. See <see cref="Seeds"/> for more seeds.</summary>
+public sealed class PartitionHistoriesTests
+{
+    [Fact]
+    public void Random_histories_of_partitions_satisfy_every_invariant() =>
+        Seeds.Run(12, seed => RandomHistory.Run(seed, Seeds.StoreOf(seed)));
+
+    [Fact]
+    public void A_seed_replays_the_same_history_of_partitions() => Seeds.Run(3, seed =>
+    {
+        if (RandomHistory.Run(seed, Seeds.StoreOf(seed)) != RandomHistory.Run(seed, Seeds.StoreOf(seed)))
+            Assert.Fail("The two runs differ.");
+    });
+}

@@ -1,0 +1,53 @@
+using AspireElection.Tests.Simulation.Histories;
+using Xunit.Sdk;
+
+namespace AspireElection.Tests.Simulation.Partitions;
+
+/// <summary>Repeats a simulation for consecutive seeds, which rotate through the simulated stores.</summary>
+/// <remarks>
+/// <c>PARTITION_SEEDS</c> sets the number of seeds of every test, and <c>FIRST_SEED</c> the first one. The simulated
+/// file store and etcd have only one election, so they cannot run partitions.
+/// </remarks>
+internal static class Seeds
+{
+    private const int MaxFailures = 8;
+
+    private static readonly StoreKind[] s_stores = [StoreKind.Lease, StoreKind.Session, StoreKind.Records];
+
+    public static StoreKind StoreOf(ulong seed) => s_stores[seed % (ulong)s_stores.Length];
+
+    /// <summary>Runs a scenario once on each store, and ten times in the full tier.</summary>
+    public static void Run(Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) =>
+        Run(TimingBounds.Enforced ? 30UL : 3UL, seed =>
+        {
+            using var cluster = new Cluster(configure(new ClusterSetup(seed, StoreOf(seed))));
+            scenario(cluster);
+        });
+
+    /// <summary>Fails with the first line of each failure, followed by the events of the first.</summary>
+    public static void Run(ulong count, Action<ulong> simulate)
+    {
+        var first = HistoriesTests.FromEnvironment("FIRST_SEED", 1);
+        var end = first + HistoriesTests.FromEnvironment("PARTITION_SEEDS", count);
+        List<(ulong Seed, string Text)> failures = [];
+        for (var seed = first; seed < end && failures.Count < MaxFailures; seed++)
+        {
+            try
+            {
+                simulate(seed);
+            }
+            catch (FailException failure)
+            {
+                failures.Add((seed, failure.Message));
+            }
+        }
+
+        if (failures.Count == 0)
+            return;
+        var summary =
+            failures.Select(f => $"seed {f.Seed} ({StoreOf(f.Seed)}): {f.Text.Split(Environment.NewLine)[0]}");
+        Assert.Fail(string.Join(
+            Environment.NewLine,
+            [.. summary, $"To replay, set PARTITION_SEEDS=1 FIRST_SEED={failures[0].Seed}", failures[0].Text]));
+    }
+}
