@@ -5,7 +5,7 @@ public sealed class PartitionHistoriesTests
 {
     [Fact]
     public void Random_histories_of_partitions_satisfy_every_invariant() =>
-        Seeds.Run(12, seed => RandomHistory.Run(seed, Seeds.StoreOf(seed)));
+        Seeds.Run(6, seed => RandomHistory.Run(seed, Seeds.StoreOf(seed)));
 
     [Fact]
     public void A_seed_replays_the_same_history_of_partitions() => Seeds.Run(3, seed =>

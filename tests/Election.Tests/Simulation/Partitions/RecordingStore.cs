@@ -11,6 +11,7 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
     private const string PlanKey = "plan";
 
     private readonly Dictionary<string, string?> _reports = [];
+    private readonly HashSet<string> _planElections = [];
 
     public string Kind => store.Kind;
 
@@ -30,6 +31,13 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
 
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
     {
+        // Planners that start together in one process wait on a semaphore, which resumes outside the simulation.
+        if (PartitionElections.IsPlan(candidacy.Election) && _planElections.Add(candidacy.Election))
+        {
+            var delay = candidacy.LeaseDuration * (_planElections.Count - 1) / 4;
+            await Task.Delay(delay, host.Clock, cancellationToken);
+        }
+
         var grant = await store.AcquireAsync(candidacy, cancellationToken);
         TrustedSince[grant.Term] = cluster.Now - host.Clock.InTrueTime(host.Clock.GetTimestamp() - grant.AnchoredAt);
         return grant;

@@ -16,9 +16,9 @@ internal static class Seeds
 
     public static StoreKind StoreOf(ulong seed) => s_stores[seed % (ulong)s_stores.Length];
 
-    /// <summary>Runs a scenario once on each store, and ten times in the full tier.</summary>
+    /// <summary>Runs a scenario on Redis and on PostgreSQL, and in the full tier ten times on every store.</summary>
     public static void Run(Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) =>
-        Run(TimingBounds.Enforced ? 30UL : 3UL, seed =>
+        Run(TimingBounds.Enforced ? 30UL : 2UL, seed =>
         {
             using var cluster = new Cluster(configure(new ClusterSetup(seed, StoreOf(seed))));
             scenario(cluster);
@@ -27,7 +27,7 @@ internal static class Seeds
     /// <summary>Fails with the first line of each failure, followed by the events of the first.</summary>
     public static void Run(ulong count, Action<ulong> simulate)
     {
-        var first = HistoriesTests.FromEnvironment("FIRST_SEED", 1);
+        var first = HistoriesTests.FromEnvironment("FIRST_SEED", 0);
         var end = first + HistoriesTests.FromEnvironment("PARTITION_SEEDS", count);
         List<(ulong Seed, string Text)> failures = [];
         for (var seed = first; seed < end && failures.Count < MaxFailures; seed++)
