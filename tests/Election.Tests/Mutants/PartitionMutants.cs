@@ -29,7 +29,8 @@ internal static class PartitionMutants
                 new Edit(
                     LocalPartitions,
                     "if (lease.IsHeld) return true;",
-                    "if (lease.IsHeld) return plan.Assignments[position.Slot].Owner == service.Self;"))),
+                    "if (lease.IsHeld) return plan.Assignments[position.Slot] is var slot && " +
+                    "(slot.IsMoving || slot.Owner == service.Self);"))),
         InMoveTests(
             nameof(MoveTests.A_join_moves_only_the_share_of_the_new_node),
             Checkers.CountsAreEven,
@@ -51,8 +52,8 @@ internal static class PartitionMutants
         InReportedFailureTests(
             nameof(ReportedFailureTests.While_scaling_the_old_owner_drains_before_the_new_one_starts),
             Checkers.WorkEndsBeforeHandover,
-            new("the term does not wait for the service", "the new owner starts while the old one drains",
-                new Edit(PartitionLease, "await Worker.RunAsync(partition);", "_ = Worker.RunAsync(partition);"),
+            new("a handover does not wait for the service", "the new owner starts while the old one drains",
+                new Edit("Core/Leading/LeaderLoop.cs", "IsDrained => _work.IsCompleted &&", "IsDrained =>"),
                 // Otherwise the simulated service would stop as soon as its term ends.
                 new Edit("Core/Leadership.cs", "Lost => _lost.Token;", "Lost => CancellationToken.None;"))),
         InReportedFailureTests(
