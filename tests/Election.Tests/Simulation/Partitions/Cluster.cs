@@ -42,8 +42,6 @@ internal sealed class Cluster : IDisposable
 
     public ClusterProcess? Planner => Processes.Find(process => process.Host.IsRunning && process.IsPlanner);
 
-    public int PlanWrites { get; private set; }
-
     /// <summary>When a service last started or stopped, or a plan was last written.</summary>
     public long ActiveAt { get; set; }
 
@@ -101,7 +99,7 @@ internal sealed class Cluster : IDisposable
 
     public void OnPlanWritten(int node, string json)
     {
-        (PlanWrites, ActiveAt) = (PlanWrites + 1, Now);
+        ActiveAt = Now;
         var plan = PlanFormat.Read(json)!;
         var slots = plan.Assignments.Select(a => $"{a.Owner?.NodeId}{(a.IsMoving ? '>' : '/')}{a.Successor?.NodeId}");
         History.Log.Note($"node {node} plans {string.Join(' ', slots)}{(plan.IsRecovering ? " (recovering)" : "")}");

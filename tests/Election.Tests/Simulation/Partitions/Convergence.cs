@@ -21,15 +21,18 @@ internal sealed class Convergence(Cluster cluster)
     public int Settle()
     {
         var (startedAt, starts) = (cluster.Now, cluster.Ownership.Starts);
+        var withoutPlannerAt = startedAt;
         var (notRunning, uneven, isCalm) = (default(string), default(string), false);
         while (cluster.Now - startedAt < cluster.Ticks(MaxLeases) && !(isCalm && (notRunning ?? uneven) is null))
         {
             cluster.Run(StepLeases);
             (notRunning, uneven) = (FindNotRunning(), FindUneven());
-            isCalm = cluster.Now - Math.Max(startedAt, cluster.ActiveAt) >= cluster.Ticks(CalmLeases);
+            if (cluster.Planner is null)
+                withoutPlannerAt = cluster.Now;
+            isCalm = cluster.Now - Math.Max(withoutPlannerAt, cluster.ActiveAt) >= cluster.Ticks(CalmLeases);
         }
 
-        cluster.Require(isCalm, Checkers.NothingMovesAtRest, "partitions or the plan still change");
+        cluster.Require(isCalm, Checkers.NothingMovesAtRest, "the cluster still changes, or has no planner");
         cluster.Require(notRunning is null, Checkers.EveryPartitionRuns, notRunning!);
         cluster.Require(uneven is null, Checkers.CountsAreEven, uneven!);
         var activeAt = cluster.ActiveAt;

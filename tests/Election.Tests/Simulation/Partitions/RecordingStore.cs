@@ -39,6 +39,8 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
         }
 
         var grant = await store.AcquireAsync(candidacy, cancellationToken);
+        if (PartitionElections.IsPlan(candidacy.Election))
+            cluster.History.Log.Note($"node {host.Node} becomes the planner");
         TrustedSince[grant.Term] = cluster.Now - host.Clock.InTrueTime(host.Clock.GetTimestamp() - grant.AnchoredAt);
         return grant;
     }
