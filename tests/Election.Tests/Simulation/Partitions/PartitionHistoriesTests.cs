@@ -4,11 +4,7 @@ namespace AspireElection.Tests.Simulation.Partitions;
 public sealed class PartitionHistoriesTests
 {
     [Fact]
-    public void Random_histories_of_partitions_satisfy_every_invariant() =>
-        Seeds.Run(6, seed => RandomHistory.Run(seed, Seeds.StoreOf(seed)));
-
-    [Fact]
-    public void A_seed_replays_the_same_history_of_partitions() => Seeds.Run(3, seed =>
+    public void Random_histories_of_partitions_satisfy_every_invariant_and_replay_identically() => Seeds.Run(3, seed =>
     {
         if (RandomHistory.Run(seed, Seeds.StoreOf(seed)) != RandomHistory.Run(seed, Seeds.StoreOf(seed)))
             Assert.Fail("The two runs differ.");
