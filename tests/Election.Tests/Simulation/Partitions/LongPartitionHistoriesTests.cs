@@ -7,5 +7,5 @@ public sealed class LongPartitionHistoriesTests
 {
     [Fact]
     public void Many_random_histories_of_partitions_satisfy_every_invariant() =>
-        Seeds.Run(300, seed => RandomHistory.Run(seed, Seeds.StoreOf(seed)));
+        Seeds.Run(600, seed => RandomHistory.Run(seed, Seeds.StoreOf(seed)));
 }
