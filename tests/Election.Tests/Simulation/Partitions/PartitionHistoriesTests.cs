@@ -1,0 +1,12 @@
+namespace AspireElection.Tests.Simulation.Partitions;
+
+/// <summary>Runs partitioned services through random faults. See <see cref="Seeds"/> for more seeds.</summary>
+public sealed class PartitionHistoriesTests
+{
+    [Fact]
+    public void Random_histories_of_partitions_satisfy_every_invariant_and_replay_identically() => Seeds.Run(3, seed =>
+    {
+        if (RandomHistory.Run(seed, Seeds.StoreOf(seed)) != RandomHistory.Run(seed, Seeds.StoreOf(seed)))
+            Assert.Fail("The two runs differ.");
+    });
+}
