@@ -10,7 +10,7 @@ namespace AspireElection.Jobs;
 internal sealed class LeaderJobs(
     IReadOnlyList<JobRun> jobs, ILedger ledger, TimeProvider clock, TimeSpan retryPeriod, ILogger logger)
 {
-    private volatile IReadOnlyList<JobLane> _lanes = [];
+    private volatile List<JobLane> _lanes = [];
     private volatile IReadOnlyList<(JobRun Job, JobControl Control)> _controls = [];
     private volatile Leadership? _leadership;
     private volatile JobCommandPoller? _poller;

@@ -14,6 +14,7 @@ internal sealed class PartitionNode
     private readonly Roster _roster;
     private readonly PartitionCommands _commands;
     private readonly PlanningRole _planning;
+    private readonly Departure _departure;
     private readonly NodeLog _log;
     private readonly WakeSignal _wake;
     private readonly CancellationTokenSource _stopping = new();
@@ -33,6 +34,7 @@ internal sealed class PartitionNode
         _roster = new Roster(Clock, Service.Self);
         _commands = new PartitionCommands(Service, node.JobClient.Operator.Store);
         _planning = new PlanningRole(Service, _ledger, _roster, _wake.Set);
+        _departure = new Departure(Service, _wake.Set);
         _log = new NodeLog(Service);
         _map = new(MapBuilder.Build(Service.Name, null, [], isPaused: false));
         Local = new LocalPartitions(Service, _commands, _wake.Set);
@@ -94,6 +96,8 @@ internal sealed class PartitionNode
     /// <summary>Hands all partitions to their successors, and leaves the member list.</summary>
     public async Task StopAsync()
     {
+        if (IsCurrent && Local.OwnedCount > 0)
+            await _departure.WaitAsync();
         _isLeaving = true;
         _wake.Set();
         // The reports continue during the drain, so that the planner does not take it for a crash.
@@ -131,6 +135,8 @@ internal sealed class PartitionNode
                 // The application's logger threw. Ending the loop would leave the partitions without a plan.
             }
 
+            if (IsCurrent && (_departure.IsPending || Clock.GetElapsedTime(_roster.ChangedAt) < Times.FastPeriod))
+                dueAt = Math.Min(dueAt, Clock.After(Times.FastTick));
             plannerDueAt = _planning.DueAt;
             if (await _wake.WaitUntilAsync(Math.Min(dueAt, plannerDueAt)))
                 await Clock.PauseAsync(Clock.Until(notBefore).ForTimer(), stopping);
@@ -142,7 +148,8 @@ internal sealed class PartitionNode
     private async Task TickAsync(bool isRegular, CancellationToken stopping)
     {
         PollSchedule();
-        var needsStore = isRegular || NeedsEarlyTick();
+        var isDeparting = _departure.IsPending;
+        var needsStore = isRegular || (isDeparting && _departure.IsDue) || NeedsEarlyTick();
         var error = needsStore ? await TryAsync(ExchangeAsync, Times.RequestTimeout, stopping) : null;
         if (needsStore)
             IsCurrent = error is null;
@@ -156,6 +163,8 @@ internal sealed class PartitionNode
             AppliedVersion = plan.Version;
         }
 
+        if (isDeparting && needsStore)
+            _departure.Check(_ledger.Plan, IsCurrent ? _roster : null);
         if (NeedsEarlyTick())
             _wake.Set();
         if (needsStore && !stopping.IsCancellationRequested)

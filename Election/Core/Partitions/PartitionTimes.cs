@@ -8,6 +8,15 @@ internal sealed class PartitionTimes(ElectionDurations election, PartitionOption
     /// <summary>How often a node reports its partitions, and so learns of the other nodes and of a new plan.</summary>
     public TimeSpan Tick => election.RetryPeriod / 2;
 
+    /// <summary>The tick just after a node has joined or left, when new successors have to join their queues.</summary>
+    public TimeSpan FastTick => Tick / 4;
+
+    /// <summary>How long the fast tick lasts after such a change.</summary>
+    public TimeSpan FastPeriod => Tick * 2;
+
+    /// <summary>How long a stopping node waits for a node that has just joined.</summary>
+    public TimeSpan MaxDepartureDelay => TimeSpan.FromSeconds(Math.Min(Tick.TotalSeconds, 1) * 2.5);
+
     /// <summary>The least time between two reports, so that a burst of changes becomes a few requests.</summary>
     public TimeSpan MinTick => Tick / 20;
 

@@ -24,4 +24,10 @@ internal static class PartitionMembers
 
         return holder;
     }
+
+    /// <summary>Whether exactly one node, apart from the owner, is in the queue for a slot.</summary>
+    public static bool HasOnlyWaiter(
+        this IReadOnlyList<PartitionMember> members, int slot, CandidateId waiter, CandidateId owner) =>
+        members.All(member =>
+            member.Id == owner || (member.Report.StateOf(slot) is SlotState.Waiting) == (member.Id == waiter));
 }

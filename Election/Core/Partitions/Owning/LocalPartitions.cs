@@ -161,9 +161,7 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
             plan.Assignments[position.Slot] is not { IsMoving: true } planned || planned.Owner != service.Self ||
             roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
             return false;
-        return roster.Responsive.All(member =>
-            member.Id == service.Self ||
-            (member.Report.StateOf(position.Slot) is SlotState.Waiting) == (member.Id == successor.Id));
+        return roster.Responsive.HasOnlyWaiter(position.Slot, successor.Id, service.Self);
     }
 
     private sealed record KeyIndex(IReadOnlyList<string?> Keys, Dictionary<string, (int Slot, int Index)> Positions)
