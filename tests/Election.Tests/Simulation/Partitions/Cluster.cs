@@ -86,6 +86,12 @@ internal sealed class Cluster : IDisposable
         ThrowIfFailed();
     }
 
+    /// <summary>
+    /// On a record store, a lost reply holds up later requests until it times out, which can exceed a short lease.
+    /// </summary>
+    public void OutlastLostRequests() =>
+        Run(Setup.Store == StoreKind.Records ? RequestTimeout.Max / History.Plan.LeaseDuration : 0);
+
     /// <inheritdoc cref="Convergence.Settle"/>
     public int Settle() => new Convergence(this).Settle();
 

@@ -63,6 +63,7 @@ public sealed class MoveTests
                 cluster.Schedule(FaultKind.Partition, process.Index, duration: 1.5);
             cluster.Wipe();
             cluster.Run(1.5);
+            cluster.OutlastLostRequests();
             cluster.Settle();
         });
 

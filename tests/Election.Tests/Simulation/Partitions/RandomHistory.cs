@@ -29,6 +29,7 @@ internal static class RandomHistory
             AddEvent(cluster, random, random.Between(0.0, leases), random.Next(nodes));
         var faultsEnd = faults.Select(fault => fault.EndsAt).DefaultIfEmpty().Max() / (double)cluster.Ticks(1);
         cluster.Run(Math.Max(leases + 2, faultsEnd + 0.1));
+        cluster.OutlastLostRequests();
         cluster.KeySourceFails = false;
         if (cluster.Available.Count == 0)
             cluster.Start(nodes);

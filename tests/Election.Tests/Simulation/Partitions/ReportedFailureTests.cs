@@ -117,6 +117,7 @@ public sealed class ReportedFailureTests
             cluster.History.Schedule(
                 new Fault(kind, cluster.Now, cluster.Ticks(0.2), 0b111, cluster.Ticks(0.1), Probability: 1));
             cluster.Run(0.2);
+            cluster.OutlastLostRequests();
             cluster.Settle();
         });
 
