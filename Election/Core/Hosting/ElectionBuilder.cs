@@ -215,7 +215,7 @@ public sealed class ElectionBuilder
     /// </summary>
     /// <remarks>
     /// A node migrates when it calls <see cref="Candidate.WaitForJobAsync"/>, or otherwise when it first becomes the
-    /// leader or starts partitioned work. A failure is retried after a delay that doubles from 1 to 30 seconds.
+    /// leader or its partitions need it. A failure is retried after a delay that doubles from 1 to 30 seconds.
     /// </remarks>
     /// <param name="migrate">
     /// Applies the migrations. Must be idempotent: it is called on every start and must apply only what is pending.

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
@@ -6,6 +7,9 @@ namespace AspireElection.Partitions;
 /// <summary>Starts, stops and queries the partitioned services of one candidate.</summary>
 internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<PartitionDefinition> definitions)
 {
+    private static readonly TimeSpan MigrationPollPeriod = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxWaitForLeader = TimeSpan.FromSeconds(4);
+
     private readonly Lock _gate = new();
     private bool _isStarted;
     private bool _isStopped;
@@ -27,9 +31,9 @@ internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<Partiti
             if (_isStarted || _isStopped || Nodes.Count == 0)
                 return;
             _isStarted = true;
-            // Partitions must not wait for a leader of this build to migrate.
             var migrator = candidate.JobClient.Migrator;
-            migrator?.Start();
+            if (migrator is not null)
+                _ = DetachedTask.Start(() => EnsureMigratedAsync(migrator, candidate.Lifetime.Stopping));
             foreach (var node in Nodes)
                 node.Start(migrator?.Recorded ?? Task.CompletedTask);
         }
@@ -71,5 +75,25 @@ internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<Partiti
 
         return await new PartitionReader(context.Store, context.Election, service, context.Clock)
             .ReadAsync(commands ?? JobCommands.None, cancellationToken);
+    }
+
+    /// <summary>
+    /// Gives the leader time to migrate. After that this node does it, because the leader may be of another build.
+    /// </summary>
+    private async Task EnsureMigratedAsync(Migrator migrator, CancellationToken stopping)
+    {
+        var clock = candidate.Context.Clock;
+        var waitsUntil = clock.After(MaxWaitForLeader);
+        while (!await migrator.Recorded.CompletesWithinAsync(MigrationPollPeriod, clock, stopping) &&
+            !stopping.IsCancellationRequested)
+        {
+            if (clock.GetTimestamp() >= waitsUntil)
+            {
+                migrator.Start();
+                return;
+            }
+
+            await Task.WhenAny(migrator.Reader.ReadAsync(null, stopping));
+        }
     }
 }
