@@ -37,7 +37,8 @@ internal sealed class NodeLabels(ElectionContext context)
         return Qualify(id);
     }
 
-    private static string Qualify(CandidateId id) =>
+    /// <summary>Returns the node ID with the end of the incarnation, such as <c>vm#1a2b3c</c>.</summary>
+    public static string Qualify(CandidateId id) =>
         id.Incarnation.Length == 0
             ? id.NodeId
             : $"{id.NodeId}#{id.Incarnation[^Math.Min(SuffixLength, id.Incarnation.Length)..]}";

@@ -32,7 +32,7 @@ internal sealed class PartitionNode
         _wake = new WakeSignal(Clock, Context.Times.ClockCheckInterval);
         _ledger = new PlanLedger(Context.Store, Service.PlanElection, Clock);
         _roster = new Roster(Clock, Service.Self);
-        _commands = new PartitionCommands(Service, node.JobClient.Operator.Store);
+        _commands = new PartitionCommands(Service, node.JobClient.Operator.Store, _stopping.Token);
         _planning = new PlanningRole(Service, _ledger, _roster, _wake.Set);
         _departure = new Departure(Service, _wake.Set);
         _log = new NodeLog(Service);
@@ -204,8 +204,8 @@ internal sealed class PartitionNode
             await _ledger.ReadAsync(limit);
         }
 
-        if (_planning.Leadership is { } leadership)
-            _commands.Register(leadership.Resigning);
+        if (IsPlanner)
+            _commands.Register();
         await _planning.RunOnceAsync(limit);
     }
 
@@ -241,6 +241,7 @@ internal sealed class PartitionNode
         if (!isRegular || _isLeaving)
             return;
         _log.OnTick(error is null ? Local.FindError() : Context.Health.Describe(error));
+        _log.OnLost(Local.TakeLostCount());
         _log.OnOwned(Local.OwnedCount, Local.KeyCount);
         if (IsPlanner && plan is not null)
             _log.OnShortage(MapBuilder.FindShortage(plan, members));

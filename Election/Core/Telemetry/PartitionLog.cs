@@ -21,8 +21,8 @@ internal static partial class PartitionLog
     public static partial void KeySourceFailed(ILogger logger, string election, string service, Exception exception);
 
     [LoggerMessage(94, LogLevel.Warning,
-        "Election '{Election}': the store lost the plan of '{Service}'. It was re-created, and partitions with an " +
-        "unknown owner wait {Seconds:0.#} s")]
+        "Election '{Election}': the store lost the plan of '{Service}', and probably its checkpoints and job " +
+        "states. The plan was re-created, and partitions with an unknown owner wait {Seconds:0.#} s")]
     public static partial void PlanLost(ILogger logger, string election, string service, double seconds);
 
     [LoggerMessage(95, LogLevel.Warning,
@@ -31,4 +31,9 @@ internal static partial class PartitionLog
 
     [LoggerMessage(96, LogLevel.Warning, "Election '{Election}': '{Service}': {Problem}")]
     public static partial void Shortage(ILogger logger, string election, string service, string problem);
+
+    [LoggerMessage(97, LogLevel.Warning,
+        "Election '{Election}': this node lost {Count} partitions of '{Service}' without a handover, because it " +
+        "could not renew their leases")]
+    public static partial void Lost(ILogger logger, string election, string service, int count);
 }

@@ -145,7 +145,12 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
         if (node.JobClient.Find(job) is not { } run)
-            throw new InvalidOperationException($"Node {node.Id.NodeId} has no job '{job}'.");
+        {
+            throw new InvalidOperationException(node.JobClient.Partitions?.Find(job) is null
+                ? $"Node {node.Id.NodeId} has no job '{job}'."
+                : $"The job '{job}' is partitioned. Assign its partitions, and call the node's {nameof(RunJobAsync)}.");
+        }
+
         var ended = new TaskCompletionSource<JobState>(TaskCreationOptions.RunContinuationsAsynchronously);
         // Ignore a scheduled run of the job that is already in progress.
         var earlierRuns = run.StartedRuns;

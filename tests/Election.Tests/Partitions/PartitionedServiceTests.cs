@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
@@ -137,6 +138,35 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
 
         await second.Node.ResumeJobAsync("Relay");
         await _cluster.UntilCountsAsync(2, 2);
+    }
+
+    [Fact]
+    public async Task A_pause_that_the_store_has_lost_is_stored_again()
+    {
+        var replica = await _cluster.StartAsync("a", 2);
+        await replica.Node.PauseJobAsync("Relay");
+        await replica.UntilMapAsync(map => map.IsPaused);
+
+        await replica.Node.JobClient.Operator.Store.WriteAsync(
+            (term, _, limit) => _cluster.Store.WriteAsync(term, "pause/Relay", "damaged", limit),
+            CancellationToken.None);
+
+        await Wait.UntilAsync(
+            async () => (await JobCommands.ReadOrNoneAsync(_cluster.Store, Replica.Election, CancellationToken.None))
+                .PauseOf("Relay")?.IsPaused == true,
+            "the pause is stored again");
+    }
+
+    [Fact]
+    public async Task Replicas_with_the_same_node_id_share_the_partitions_and_have_distinct_labels()
+    {
+        var replica = await _cluster.StartAsync("vm", 4);
+        await _cluster.StartAsync("vm", 4);
+
+        await _cluster.UntilCountsAsync(2, 2);
+
+        var map = await replica.UntilMapAsync(m => m.Nodes.Count == 2);
+        Assert.Distinct(map.Nodes.Select(node => map.Nodes.LabelOf(node.Id)));
     }
 
     [Fact]

@@ -36,7 +36,7 @@ internal static class PartitionLookup
         if (query.TryGetValue("key", out var key))
             return Describe(map.Find(key.ToString()), map.HasFixedCount ? "The key hashes to partition" : "Partition");
         if (!query.TryGetValue("index", out var text))
-            return Text(note + string.Join('\n', map.Partitions.Select(p => Line("Partition", p))));
+            return Text(note + string.Join('\n', map.Partitions.Select(p => Line(map, "Partition", p))));
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
             ? Describe(map.Partitions.ElementAtOrDefault(index), "Partition")
             : Text("The 'index' parameter must be an integer, at least 0.", StatusCodes.Status400BadRequest);
@@ -46,12 +46,12 @@ internal static class PartitionLookup
             if (partition is null)
                 return Text($"{note}There is no such partition.");
             http.Response.Headers[IndexHeader] = partition.Index.ToString(CultureInfo.InvariantCulture);
-            return Text(note + Line(label, partition));
+            return Text(note + Line(map, label, partition));
         }
     }
 
-    private static string Line(string label, PartitionState partition) =>
-        $"{label} {PartitionText.Key(partition)}: {PartitionText.State(partition)}";
+    private static string Line(PartitionMap map, string label, PartitionState partition) =>
+        $"{label} {PartitionText.Key(partition)}: {PartitionText.State(map, partition)}";
 
     private static IResult Text(string text, int status = StatusCodes.Status200OK) =>
         Results.Text($"{text}\n", "text/plain; charset=utf-8", statusCode: status);

@@ -7,9 +7,10 @@ namespace AspireElection.Dashboard.Partitioning;
 /// <summary>Formats partitions for display. Keys and node names come from the store, so they are sanitized.</summary>
 internal static class PartitionText
 {
-    private const int MaxNodeLength = 128;
+    private const int MaxNodeLength = 135;
 
-    public static string Node(CandidateId node) => UntrustedText.Line(node.NodeId, MaxNodeLength);
+    public static string Node(PartitionMap map, CandidateId node) =>
+        UntrustedText.Line(map.Nodes.LabelOf(node), MaxNodeLength);
 
     /// <summary>Returns the key as one line. A blank key is quoted, because it would be invisible.</summary>
     public static string Key(PartitionState partition, int maxLength = 200) =>
@@ -34,9 +35,9 @@ internal static class PartitionText
     };
 
     /// <summary>Describes the state of a partition, for example <c>running on a, moving to b</c>.</summary>
-    public static string State(PartitionState partition)
+    public static string State(PartitionMap map, PartitionState partition)
     {
-        var successor = partition.Successor is { } next ? Node(next) : null;
+        var successor = partition.Successor is { } next ? Node(map, next) : null;
         if (partition.Owner is not { } owner)
         {
             return partition.Status == PartitionStatus.Assigned && successor is not null
@@ -45,8 +46,8 @@ internal static class PartitionText
         }
 
         var state = partition.Status == PartitionStatus.Owned
-            ? $"owned by {Node(owner)}, not running"
-            : $"{Status(partition.Status)} on {Node(owner)}";
+            ? $"owned by {Node(map, owner)}, {(map.IsPaused ? "paused" : "not running")}"
+            : $"{Status(partition.Status)} on {Node(map, owner)}";
         return partition.IsMoving && successor is not null ? $"{state}, moving to {successor}" : state;
     }
 
@@ -68,6 +69,7 @@ internal static class PartitionText
         int Count(PartitionStatus status) => all.Count(p => p.Status == status);
     }
 
-    public static string Move(PartitionMove move) =>
-        $"{DisplayFormat.Count(move.Count, "partition", "partitions")} from {Node(move.From)} to {Node(move.To)}";
+    public static string Move(PartitionMap map, PartitionMove move) =>
+        $"{DisplayFormat.Count(move.Count, "partition", "partitions")} " +
+        $"from {Node(map, move.From)} to {Node(map, move.To)}";
 }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using AspireElection.Dashboard.Watching;
+using AspireElection.Partitions;
 
 namespace AspireElection.Dashboard.Timeline;
 
@@ -18,7 +19,7 @@ public sealed class NodeColors
     public NodeColors(MonitorSnapshot snapshot) => _nodes = [.. snapshot.History.Select(t => t.Node)
         .Concat(snapshot.Members.Select(m => m.Id.NodeId)).Append(snapshot.Leader?.NodeId ?? "")
         .Append(snapshot.Vacancy?.PreviousLeader?.NodeId ?? "")
-        .Concat(snapshot.Partitioned.SelectMany(s => s.Map?.Nodes ?? []).Select(m => m.Id.NodeId))
+        .Concat(snapshot.Partitioned.SelectMany(s => s.Map?.Nodes.Select(m => s.Map.Nodes.LabelOf(m.Id)) ?? []))
         .Where(n => n.Length > 0).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
     /// <summary>Returns the CSS class of a node's color.</summary>

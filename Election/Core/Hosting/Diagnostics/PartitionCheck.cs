@@ -24,11 +24,13 @@ internal sealed class PartitionCheck(Candidate candidate) : IHealthCheck
 
     private static IEnumerable<string> ProblemsOf(PartitionNode node)
     {
+        if (!node.IsCurrent && node.Service.Context.Health.Error is not null)
+            yield return "The store is unavailable, so partitions stop when their leases expire.";
         var failed = node.Local.GetStates().Count(state => state == SlotState.Failed);
         if (failed > 0)
             yield return string.Create(CultureInfo.InvariantCulture, $"{failed} of this node's partitions failed.");
         var problems = node.Error is { } error
-            ? [$"This node cannot take its partitions: {error.TrimEnd('.')}."]
+            ? [$"This node cannot acquire its partitions: {error.TrimEnd('.')}."]
             : node.Map.Problems;
         foreach (var problem in problems)
             yield return problem;

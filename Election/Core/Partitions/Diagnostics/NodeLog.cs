@@ -31,6 +31,12 @@ internal sealed class NodeLog(PartitionService service)
         _previous = (owned, count);
     }
 
+    public void OnLost(int count)
+    {
+        if (count > 0)
+            PartitionLog.Lost(Context.Logger, Context.Election, service.Name, count);
+    }
+
     /// <param name="error">Why the tick failed or a partition cannot be taken, or null.</param>
     public void OnTick(string? error)
     {

@@ -63,7 +63,11 @@ internal static class MapBuilder
         if (plan.KeyError is { } error)
             yield return $"The key source failed, so the keys stay as they were: {error}";
         foreach (var member in members.Where(m => m.Report.Count != plan.Count))
-            yield return $"{member.Id.NodeId} runs no partitions: {DescribeMismatch(member.Report.Count, plan.Count)}.";
+        {
+            yield return $"{members.LabelOf(member.Id)} runs no partitions: " +
+                $"{DescribeMismatch(member.Report.Count, plan.Count)}.";
+        }
+
         if (FindShortage(plan, members) is { } shortage)
             yield return shortage;
     }

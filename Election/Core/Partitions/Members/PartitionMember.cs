@@ -25,6 +25,10 @@ internal static class PartitionMembers
         return holder;
     }
 
+    /// <summary>Returns the node ID, qualified if several nodes have it, as replicas on one machine do.</summary>
+    public static string LabelOf(this IReadOnlyList<PartitionMember> members, CandidateId node) =>
+        members.Count(member => member.Id.NodeId == node.NodeId) > 1 ? NodeLabels.Qualify(node) : node.NodeId;
+
     /// <summary>Whether exactly one node, apart from the owner, is in the queue for a slot.</summary>
     public static bool HasOnlyWaiter(
         this IReadOnlyList<PartitionMember> members, int slot, CandidateId waiter, CandidateId owner) =>

@@ -14,6 +14,7 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     private volatile KeyIndex _index = new([], []);
     private KeyIndex? _firstIndex;
     private int _admitted;
+    private int _lost;
     private bool _isStopped;
 
     public PartitionCommands Commands => commands;
@@ -130,8 +131,13 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
         return null;
     }
 
-    public void OnTermEnded()
+    /// <summary>Returns how many terms have ended without a handover since the last call.</summary>
+    public int TakeLostCount() => Interlocked.Exchange(ref _lost, 0);
+
+    public void OnTermEnded(Leadership leadership)
     {
+        if (leadership.EndedBecause is LossReason.Expired or LossReason.Lost)
+            Interlocked.Increment(ref _lost);
         Interlocked.Decrement(ref _admitted);
         onChanged();
     }

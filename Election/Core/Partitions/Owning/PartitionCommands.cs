@@ -7,14 +7,15 @@ namespace AspireElection.Partitions;
 
 /// <summary>Reads an operator's commands once for all partitions of a service on this node.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle to free.")]
-internal sealed class PartitionCommands(PartitionService service, JobCommandStore store) : IJobCommandSource
+internal sealed class PartitionCommands(PartitionService service, JobCommandStore store, CancellationToken stopping)
+    : IJobCommandSource
 {
     private volatile JobCommands? _latest;
     private volatile CancellationTokenSource _paused = new();
     private volatile TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isPaused;
     private long _readAt = long.MinValue;
-    private Task _registering = Task.CompletedTask;
+    private Task _writing = Task.CompletedTask;
 
     public string Election => store.Election;
 
@@ -46,6 +47,15 @@ internal sealed class PartitionCommands(PartitionService service, JobCommandStor
         var commands = stored.KeepingPauseOf(name, previous);
         SetPaused(commands.PauseOf(name)?.IsPaused == true);
         _latest = commands;
+        // Otherwise the service would stay paused here, and run on nodes that join later.
+        if (_isPaused && stored.PauseOf(name) is null && commands.PauseOf(name) is { } lost && _writing.IsCompleted)
+        {
+            _writing = WriteAsync(
+                (term, current, limit) => current.PauseOf(name) is null
+                    ? JobCommands.WritePauseAsync(Context.Store, term, name, lost, limit)
+                    : ValueTask.CompletedTask);
+        }
+
         if (commands.PauseOf(name) == previous.PauseOf(name) &&
             commands.RunRequestOf(name) == previous.RunRequestOf(name))
             return false;
@@ -56,11 +66,15 @@ internal sealed class PartitionCommands(PartitionService service, JobCommandStor
     }
 
     /// <summary>Lists the service with the commands, where the page and the nodes of other builds find it.</summary>
-    public void Register(CancellationToken cancellationToken)
+    public void Register()
     {
         var isService = service.Definition.Job.IsService;
-        if (_registering.IsCompleted && _latest?.IsPartitionedService(service.Name) != isService)
-            _registering = RegisterAsync(isService, cancellationToken);
+        if (_writing.IsCompleted && _latest?.IsPartitionedService(service.Name) != isService)
+        {
+            _writing = WriteAsync(
+                (term, _, limit) =>
+                    JobCommands.WritePartitionedAsync(Context.Store, term, service.Name, isService, limit));
+        }
     }
 
     Task<JobCommands> IJobCommandSource.ReadAsync(CancellationToken cancellationToken) =>
@@ -81,14 +95,11 @@ internal sealed class PartitionCommands(PartitionService service, JobCommandStor
             ControlLog.JobResumed(Context.Logger, Context.Election, service.Name);
     }
 
-    private async Task RegisterAsync(bool isService, CancellationToken cancellationToken)
+    private async Task WriteAsync(Func<Term, JobCommands, CancellationToken, ValueTask> write)
     {
         try
         {
-            await store.WriteAsync(
-                (term, _, limit) =>
-                    JobCommands.WritePartitionedAsync(Context.Store, term, service.Name, isService, limit),
-                cancellationToken);
+            await store.WriteAsync(write, stopping);
             Invalidate();
         }
         catch (Exception)
@@ -96,6 +107,7 @@ internal sealed class PartitionCommands(PartitionService service, JobCommandStor
             // A later tick tries again, and the main election reports an outage.
         }
 
-        await Context.Clock.PauseAsync(service.Times.LeaseDuration, cancellationToken);
+        // The next read shows the write, which must not be repeated until then.
+        await Context.Clock.PauseAsync(service.Times.CommandReadPeriod, stopping);
     }
 }

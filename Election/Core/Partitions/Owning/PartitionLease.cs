@@ -142,7 +142,7 @@ internal sealed class PartitionLease
         {
             // If the worker has ended unexpectedly, another node must get the partition.
             _unused = leadership;
-            _local.OnTermEnded();
+            _local.OnTermEnded(leadership);
         }
     }
 }
