@@ -30,7 +30,7 @@ internal sealed class ClusterProcess
                 NullLogger.Instance),
             setup.HasKeySource ? 0 : setup.Partitions,
             setup.HasKeySource ? ListKeysAsync : null,
-            new PartitionOptions { MaxPerNode = setup.MaxPerNode })
+            new PartitionOptions { MaxPerNode = setup.MaxPerNode, SettlingTime = setup.SettlingTime })
         {
             Rotation = index,
         });

@@ -17,6 +17,8 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
 
     public int? MaxPerNode { get; init; }
 
+    public TimeSpan? SettlingTime { get; init; }
+
     /// <summary>How long a service takes to start, in lease durations.</summary>
     public double StartTime { get; init; }
 

@@ -5,12 +5,15 @@ namespace AspireElection.Tests.Simulation.Partitions;
 /// <summary>What one change to a settled cluster may move.</summary>
 public sealed class MoveTests
 {
+    /// <summary>Without a settling time, the moves are planned while the former successors are in the queue.</summary>
     [Fact]
-    public void A_join_moves_only_the_share_of_the_new_node() => RunSettled((cluster, nodes) =>
-    {
-        cluster.Start(nodes);
-        RequireMoves(cluster, cluster.Keys.Count / (nodes + 1));
-    });
+    public void A_join_moves_only_the_share_of_the_new_node() => RunSettled(
+        (cluster, nodes) =>
+        {
+            cluster.Start(nodes);
+            RequireMoves(cluster, cluster.Keys.Count / (nodes + 1));
+        },
+        seed => seed % 2 == 0 ? TimeSpan.Zero : null);
 
     [Fact]
     public void A_stop_moves_only_the_partitions_of_that_node() => RunSettled((cluster, nodes) =>
@@ -67,8 +70,12 @@ public sealed class MoveTests
             cluster.Settle();
         });
 
-    private static void RunSettled(Action<Cluster, int> scenario) => Seeds.Run(
-        setup => setup with { Partitions = new SeededRandom(setup.Seed).Next(5, 20) },
+    private static void RunSettled(Action<Cluster, int> scenario, Func<ulong, TimeSpan?>? settling = null) => Seeds.Run(
+        setup => setup with
+        {
+            Partitions = new SeededRandom(setup.Seed).Next(5, 20),
+            SettlingTime = settling?.Invoke(setup.Seed),
+        },
         cluster =>
         {
             var nodes = cluster.Random.Next(2, 6);
