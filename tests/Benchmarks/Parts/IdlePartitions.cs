@@ -11,15 +11,15 @@ internal sealed class IdlePartitions : IPart
 
     public string Name => "partitions-idle";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(110);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(240);
 
     public async Task MeasureAsync(Run run)
     {
         Subject[] subjects =
         [
-            .. Subject.Wolverines(),
             .. Subject.OnBothStores(NodeKind.Own, Subject.Many),
             .. Subject.OnBothStores(NodeKind.Own, Subject.Few),
+            .. Subject.Wolverines(),
             .. Subject.OnBothStores(NodeKind.Locks, Subject.Few),
         ];
         var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,8 +46,8 @@ internal sealed class IdlePartitions : IPart
 
     private static async Task MeasureAsync(Run run, Cluster cluster)
     {
-        // Wait until tiered compilation has optimized the hot code.
-        await Task.Delay(Elector.LeaseDuration * 3, run.Stop);
+        // Tiered compilation recompiles a method twice, each time after 30 calls, and some run only once a second.
+        await Task.Delay(Elector.LeaseDuration * 9, run.Stop);
         await cluster.MeasureIdleCpuAsync(SampleCount);
         cluster.Add(PartitionNames.Memory, "MB", await Task.WhenAll(cluster.Nodes.Select(n => n.MeasureMemoryAsync())));
     }

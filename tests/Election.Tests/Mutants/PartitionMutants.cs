@@ -21,7 +21,7 @@ internal static class PartitionMutants
             nameof(MoveTests.A_join_moves_only_the_share_of_the_new_node),
             Checkers.FewestMoves,
             new("release with another node in the queue", "the former successor acquires it, so it moves twice",
-                new Edit(LocalPartitions, "return roster.Responsive.All(", "return true || roster.Responsive.All("))),
+                new Edit(LocalPartitions, "return roster.Responsive.Has", "return true || roster.Responsive.Has"))),
         InMoveTests(
             nameof(MoveTests.A_crash_moves_only_the_partitions_of_that_node),
             Checkers.FewestMoves,

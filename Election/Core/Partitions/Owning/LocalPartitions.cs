@@ -1,3 +1,5 @@
+using AspireElection.Timing;
+
 namespace AspireElection.Partitions;
 
 /// <summary>
@@ -9,13 +11,24 @@ namespace AspireElection.Partitions;
 /// <param name="onChanged">Called from any thread when the state of a partition has changed.</param>
 internal sealed class LocalPartitions(PartitionService service, PartitionCommands commands, Action onChanged)
 {
+    /// <summary>How many partitions a node hands over at a time. More would only prolong each one's gap.</summary>
+    private const int MaxHandovers = 16;
+
+    private const int MaxWaves = 8;
+
+    /// <summary>
+    /// A tick waits for the store, so a busy node opens leases more slowly. Thousands of concurrent campaigns would
+    /// delay its renewals until they time out.
+    /// </summary>
+    private const int MaxOpenedPerTick = 128;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
     private volatile KeyIndex _index = new([], []);
     private KeyIndex? _firstIndex;
     private int _admitted;
     private int _lost;
-    private bool _isStopped;
+    private volatile bool _isStopped;
 
     public PartitionCommands Commands => commands;
 
@@ -83,48 +96,59 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
             if (_firstIndex is not { Positions.Count: > 0 })
                 _firstIndex = _index;
             var hasRoom = Volatile.Read(ref _admitted) < service.MaxPerNode;
-            var needsRead = false;
+            var (needsRead, handovers) = (false, _leases.Values.Count(lease => lease.IsHandingOver));
             foreach (var lease in _leases.Values)
             {
                 if (lease.IsFinished)
                     _leases.Remove(lease.Key);
                 else if (!isAvailable || !IsNeeded(lease, plan, roster, hasRoom))
                     _ = lease.CloseAsync(LossReason.Resigned);
-                else if (lease.IsLeaving ||
-                    (lease.IsHeld && lease.Worker.CanMove && IsSuccessorReady(lease, plan, roster)))
+                else if (lease.IsLeaving || (IsReadyToMove(lease, plan, roster) && ++handovers <= MaxHandovers))
                     lease.HandOver();
                 else if (lease.Closing is null)
                     needsRead |= lease.Campaign(intactAt);
             }
 
-            for (var slot = 0; isAvailable && hasRoom && slot < plan.Keys.Count; slot++)
-            {
-                if (NamesThisNode(plan.Assignments[slot]) && plan.Keys[slot] is { } key && !_leases.ContainsKey(key))
-                    _leases[key] = new PartitionLease(service, this, key);
-            }
-
+            if (isAvailable && hasRoom && roster is not null)
+                OpenLeases(plan);
             return needsRead;
         }
     }
 
-    /// <summary>Releases all partitions concurrently, and opens no more.</summary>
-    public Task StopAsync()
+    /// <summary>
+    /// Releases all partitions, and opens no more. The drains overlap, but start in waves, so that a partition keeps
+    /// working instead of waiting behind the handovers of all others.
+    /// </summary>
+    public async Task StopAsync()
     {
+        List<PartitionLease> held, all;
         lock (_gate)
         {
             _isStopped = true;
-            return Task.WhenAll([.. _leases.Values.Select(lease => lease.CloseAsync(LossReason.Stopped))]);
+            (all, held) = ([.. _leases.Values], [.. _leases.Values.Where(lease => lease.IsHeld)]);
+        }
+
+        // The first handover runs alone, because it compiles the code that all of them need.
+        var waves = held.Skip(1).Chunk(Math.Max(MaxHandovers, held.Count / MaxWaves)).Prepend([.. held.Take(1)]);
+        foreach (var wave in waves)
+            await CloseAsync(wave).CompletesWithinAsync(service.Times.WaveInterval, service.Context.Clock);
+        await CloseAsync(all);
+
+        Task CloseAsync(IEnumerable<PartitionLease> leases)
+        {
+            lock (_gate)
+                return Task.WhenAll([.. leases.Select(lease => lease.CloseAsync(LossReason.Stopped))]);
         }
     }
 
     /// <summary>
     /// Counts a term toward this node's maximum. Returns null if there is no room, which happens if the owners of
-    /// several partitions fail together, or if the key has just been removed or the node has entered standby.
+    /// several partitions fail together, or if the key has just been removed or the node stops or enters standby.
     /// </summary>
     public PartitionContext? TryAdmit(string key, Leadership leadership)
     {
         var index = _index.Positions;
-        if (Interlocked.Increment(ref _admitted) <= service.MaxPerNode && service.IsEnabled &&
+        if (Interlocked.Increment(ref _admitted) <= service.MaxPerNode && service.IsEnabled && !_isStopped &&
             index.TryGetValue(key, out var position))
             return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store);
         Interlocked.Decrement(ref _admitted);
@@ -140,6 +164,18 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
             Interlocked.Increment(ref _lost);
         Interlocked.Decrement(ref _admitted);
         onChanged();
+    }
+
+    /// <summary>Each new lease causes another tick when it is first observed, which opens the next ones.</summary>
+    private void OpenLeases(PartitionPlan plan)
+    {
+        for (var (slot, opened) = (0, 0); slot < plan.Keys.Count && opened < MaxOpenedPerTick; slot++)
+        {
+            if (!NamesThisNode(plan.Assignments[slot]) || plan.Keys[slot] is not { } key || _leases.ContainsKey(key))
+                continue;
+            _leases[key] = new PartitionLease(service, this, key);
+            opened++;
+        }
     }
 
     private bool NamesThisNode(Assignment planned) =>
@@ -161,9 +197,9 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     }
 
     /// <summary>With any other node in the queue, the partition could go there and would have to move again.</summary>
-    private bool IsSuccessorReady(PartitionLease lease, PartitionPlan plan, Roster? roster)
+    private bool IsReadyToMove(PartitionLease lease, PartitionPlan plan, Roster? roster)
     {
-        if (!_index.Positions.TryGetValue(lease.Key, out var position) ||
+        if (!lease.IsHeld || !lease.Worker.CanMove || !_index.Positions.TryGetValue(lease.Key, out var position) ||
             plan.Assignments[position.Slot] is not { IsMoving: true } planned || planned.Owner != service.Self ||
             roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
             return false;

@@ -15,6 +15,7 @@ internal sealed class PartitionLease
     private IDisposable? _suspension;
     private long? _seenFreeAt;
     private long? _yieldsUntil;
+    private long _handoverStartedAt;
     private volatile Leadership? _admitted;
     private volatile Leadership? _unused;
     private volatile Exception? _error;
@@ -46,6 +47,10 @@ internal sealed class PartitionLease
     public bool IsFinished => Closing is { IsCompleted: true } && !Worker.IsBusy;
 
     public bool IsHeld => Candidate.IsLeader;
+
+    /// <summary>Whether a handover has just begun. One with a long drain must not hold up the others.</summary>
+    public bool IsHandingOver => _yieldsUntil is not null && Closing is null && Observer.OtherLeader is null &&
+        Clock.GetElapsedTime(_handoverStartedAt) < _service.Times.FastTick;
 
     /// <summary>Why this node cannot take the partition, or null.</summary>
     public string? Error =>
@@ -103,6 +108,8 @@ internal sealed class PartitionLease
     public void HandOver()
     {
         _suspension ??= Candidate.Loop.SuspendCampaign();
+        if (_yieldsUntil is null)
+            _handoverStartedAt = Clock.GetTimestamp();
         // Each tick of the drain extends the wait, so that it is counted from the release.
         _yieldsUntil = Clock.After(_service.Times.ReportTimeout);
         Candidate.Context.Node.LeaderLoop?.Resign(LossReason.Resigned);
