@@ -13,8 +13,8 @@ namespace AspireElection;
 /// <item>The store checks and applies a write atomically.</item>
 /// <item>Logs are bounded: an append keeps only the newest entries.</item>
 /// <item>
-/// The library reserves the keys <c>jobs/…</c>, <c>checkpoints/…</c>, <c>handover</c> and <c>handover/…</c>, and the
-/// log <c>history</c>.
+/// The library reserves the keys <c>jobs/…</c>, <c>checkpoints/…</c>, <c>handover</c> and <c>handover/…</c>, and
+/// the log <c>history</c>.
 /// </item>
 /// <item>
 /// The ledger is meant for small values. The quorum store allows 1,024 characters per name, 262,144 per value and

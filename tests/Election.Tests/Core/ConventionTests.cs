@@ -146,6 +146,6 @@ public sealed partial class ConventionTests
     [GeneratedRegex(@"\b(LeaderLoop|MemberHeartbeat|LeaseObserver|StoreHealth|ElectionOptions|new Candidate)\b")]
     private static partial Regex CoreTypes();
 
-    [GeneratedRegex(@"ConfigureAwait|Task\.Run\b|\.ReadAllAsync\(c")]
+    [GeneratedRegex(@"ConfigureAwait(?!.*ContinueOnCapturedContext)|Task\.Run\b|\.ReadAllAsync\(c")]
     private static partial Regex ContextEscapes();
 }

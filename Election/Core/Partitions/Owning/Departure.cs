@@ -8,8 +8,8 @@ namespace AspireElection.Partitions;
 /// </summary>
 internal sealed class Departure(PartitionService service, Action wake)
 {
-    private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _checked = new();
+    private readonly TaskCompletionSource _ready = new();
     private volatile bool _isRequested;
 
     /// <summary>Whether the node's loop is to call <see cref="Check"/>, and to tick faster.</summary>
