@@ -11,9 +11,7 @@ namespace AspireElection.Partitions;
 /// <param name="onChanged">Called from any thread when the state of a partition has changed.</param>
 internal sealed class LocalPartitions(PartitionService service, PartitionCommands commands, Action onChanged)
 {
-    /// <summary>How many partitions a node hands over at a time. More would only prolong each one's gap.</summary>
-    private const int MaxHandovers = 16;
-
+    private const int MinWaveSize = 16;
     private const int MaxWaves = 8;
 
     /// <summary>
@@ -37,6 +35,12 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     public int OwnedCount => Math.Min(Volatile.Read(ref _admitted), service.MaxPerNode);
 
     public int KeyCount => _index.Positions.Count;
+
+    /// <summary>
+    /// How many partitions are handed over at a time. More would prolong each one's gap, and fewer would take too many
+    /// ticks on a busy node.
+    /// </summary>
+    private int WaveSize => Math.Max(MinWaveSize, OwnedCount / MaxWaves);
 
     public bool WasAddedLater(string key) => _firstIndex?.Positions.ContainsKey(key) == false;
 
@@ -103,7 +107,7 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
                     _leases.Remove(lease.Key);
                 else if (!isAvailable || !IsNeeded(lease, plan, roster, hasRoom))
                     _ = lease.CloseAsync(LossReason.Resigned);
-                else if (lease.IsLeaving || (IsReadyToMove(lease, plan, roster) && ++handovers <= MaxHandovers))
+                else if (lease.IsLeaving || (IsReadyToMove(lease, plan, roster) && ++handovers <= WaveSize))
                     lease.HandOver();
                 else if (lease.Closing is null)
                     needsRead |= lease.Campaign(intactAt);
@@ -129,7 +133,7 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
         }
 
         // The first handover runs alone, because it compiles the code that all of them need.
-        var waves = held.Skip(1).Chunk(Math.Max(MaxHandovers, held.Count / MaxWaves)).Prepend([.. held.Take(1)]);
+        var waves = held.Skip(1).Chunk(WaveSize).Prepend([.. held.Take(1)]);
         foreach (var wave in waves)
             await CloseAsync(wave).CompletesWithinAsync(service.Times.WaveInterval, service.Context.Clock);
         await CloseAsync(all);
