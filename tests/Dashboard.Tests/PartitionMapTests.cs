@@ -41,7 +41,7 @@ public sealed class PartitionMapTests(RedisRun run)
         await app.GetElection("tenants").PauseJobAsync("sync");
 
         await AspireRun.Expect(page.Page.Locator(".partitions [data-state=paused]")).ToBeVisibleAsync();
-        await AspireRun.Expect(answer).ToHaveTextAsync("Partition tenant-70: owned by a, not running");
+        await AspireRun.Expect(answer).ToHaveTextAsync("Partition tenant-70: owned by a, paused");
         await AspireRun.Expect(map.Locator(".marker rect")).ToHaveAttributeAsync("y", "1.7");
         await AspireRun.Expect(key).ToBeFocusedAsync();
         await AspireRun.Expect(key).ToHaveValueAsync("tenant-70");
