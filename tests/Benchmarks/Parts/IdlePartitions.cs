@@ -32,8 +32,11 @@ internal sealed class IdlePartitions : IPart
             {
                 await cluster.StartNodesAsync(1);
                 await cluster.StartNodesAsync(Cluster.Size - 1);
-                started.SetResult();
+                // A peer may take a minute to settle, which it spends waiting rather than computing.
+                if (!subject.IsOwn)
+                    started.SetResult();
                 await cluster.StartAsync(Cluster.Size);
+                started.TrySetResult();
                 await allStarted.Task;
                 await MeasureAsync(run, cluster);
             }));
