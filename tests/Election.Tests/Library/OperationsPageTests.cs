@@ -5,6 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using AspireElection.Partitions;
 using AspireElection.Telemetry;
 using AspireElection.Tests.Core;
 using AspireElection.Tests.Mutants;
@@ -34,6 +35,7 @@ public sealed partial class OperationsPageTests
     public void Every_metric_instrument_is_documented_with_its_kind_and_unit()
     {
         RuntimeHelpers.RunClassConstructor(typeof(ElectionTelemetry).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(PartitionMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(Alerts).TypeHandle);
         var instruments = new SortedSet<string>(StringComparer.Ordinal);
         using var listener = new MeterListener
