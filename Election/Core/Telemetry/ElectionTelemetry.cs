@@ -19,7 +19,6 @@ public sealed class ElectionTelemetry
 
     internal static readonly Meter Meter = new(Name);
     private static readonly ActivitySource Source = new(Name);
-    private static readonly HashSet<ElectionTelemetry> Instances = [];
 
     private static readonly Counter<long> Transitions = Meter.CreateCounter<long>(
         "election.transitions", "{transition}", "Number of times this node gained or lost leadership, by reason");
@@ -63,75 +62,35 @@ public sealed class ElectionTelemetry
         "{change}",
         "Number of times a quorum lost or regained its majority, or its count of unreachable peers changed");
 
-    private readonly Candidate _candidate;
-    private readonly string _store;
-    private readonly bool _tagsElectionName;
     private readonly bool _isMuted;
     private long _previousTerm;
     private TimeSpan _timeAsLeader;
     private TimeSpan _reportedTimeAsLeader;
 
-    static ElectionTelemetry()
-    {
-        Meter.CreateObservableGauge(
-            "election.is_leader",
-            () => Observe(t => t.Snapshot.IsLeader ? 1L : 0L, leads => leads.Sum()),
-            null,
-            "1 if this node is the leader, otherwise 0");
-        // Only leaders report the term, so that its sum over all nodes is still the current term.
-        Meter.CreateObservableGauge(
-            "election.term",
-            () => Observe(t => t.Snapshot.Term, terms => terms.Max(), t => t._candidate.IsLeader),
-            null,
-            "Current term, reported only by the leader");
-        Meter.CreateObservableCounter(
-            "election.led",
-            () => Observe(t => t.SecondsAsLeader, led => led.Sum()),
-            "s",
-            "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
-        Meter.CreateObservableGauge(
-            "election.lease.remaining",
-            () => Observe(t => t.Snapshot.LeaseRemaining.TotalSeconds, left => left.Min()),
-            "s",
-            "Time until the leader's lease expires");
-        Meter.CreateObservableGauge(
-            "election.members",
-            () => Observe(t => (long)t.Snapshot.Members.Count, members => members.Sum()),
-            "{member}",
-            "Number of members in the election");
-        Meter.CreateObservableGauge(
-            "election.standby",
-            () => Observe(t => t._candidate.Standby ? 1L : 0L, standby => standby.Sum()),
-            null,
-            "1 if this node is on standby, otherwise 0");
-        Meter.CreateObservableGauge(
-            "election.job.paused",
-            ObservePausedJobs,
-            null,
-            "1 if the job is paused, otherwise 0, reported only by the leader");
-    }
+    static ElectionTelemetry() => ElectionGauges.Create(Meter);
 
     internal ElectionTelemetry(Candidate candidate, string store, bool tagsElectionName, bool isMuted)
     {
-        _candidate = candidate;
-        _store = store;
-        _tagsElectionName = tagsElectionName;
+        Candidate = candidate;
+        Store = store;
+        TagsElectionName = tagsElectionName;
         _isMuted = isMuted;
     }
 
+    internal Candidate Candidate { get; }
+
+    /// <summary>The kind of the store.</summary>
+    internal string Store { get; }
+
+    internal bool TagsElectionName { get; }
+
     internal void Register()
     {
-        if (_isMuted)
-            return;
-        lock (Instances)
-            Instances.Add(this);
+        if (!_isMuted)
+            ElectionGauges.Add(this);
     }
 
-    internal void Unregister()
-    {
-        lock (Instances)
-            Instances.Remove(this);
-    }
+    internal void Unregister() => ElectionGauges.Remove(this);
 
     /// <summary>
     /// Keeps store calls out of any trace while the node waits in the queue, which can take days. The failover that a
@@ -179,7 +138,7 @@ public sealed class ElectionTelemetry
     {
         Count(Transitions, CreateTags("reason", "elected"));
         if (succession.Leaderless is { } gap)
-            Record(LeaderlessDuration, gap, Tags(_tagsElectionName));
+            Record(LeaderlessDuration, gap, Tags(TagsElectionName));
         var previousTerm = succession.Previous?.Term ?? 0;
         Volatile.Write(ref _previousTerm, previousTerm);
         // The span starts when the lease became free, because the campaign itself may have waited for days.
@@ -212,9 +171,9 @@ public sealed class ElectionTelemetry
         Record(JobDuration, duration, tags);
     }
 
-    internal void ChangeDropped() => Count(FanOutDropped, Tags(_tagsElectionName));
+    internal void ChangeDropped() => Count(FanOutDropped, Tags(TagsElectionName));
 
-    internal void ClockJumped() => Count(ClockJumps, Tags(_tagsElectionName));
+    internal void ClockJumped() => Count(ClockJumps, Tags(TagsElectionName));
 
     /// <summary>Counts an announcement that was dropped because a listener was too slow.</summary>
     internal static void AnnouncementDropped(string election) =>
@@ -246,17 +205,9 @@ public sealed class ElectionTelemetry
         tags.Add("election.sink", sink);
         // A term does not identify its store, so the store tag comes from the term's candidate and is omitted once that
         // candidate has stopped.
-        if (FindStoreKind(term) is { } store)
+        if (ElectionGauges.FindStoreKind(term) is { } store)
             tags.Add("election.store", store);
         StaleWrites.Add(1, tags);
-    }
-
-    private static string? FindStoreKind(Term term)
-    {
-        lock (Instances)
-            return Instances.FirstOrDefault(t =>
-                t._candidate.Id == term.Candidate && t._candidate.Election == term.Election)
-                ?._store;
     }
 
     /// <summary>Returns the lowercase name of a loss reason, as used in logs and telemetry attributes.</summary>
@@ -276,19 +227,17 @@ public sealed class ElectionTelemetry
         activity?.SetTag("error.type", exception.GetType().FullName);
     }
 
-    private ElectionSnapshot Snapshot => _candidate.Snapshot();
-
     /// <summary>
     /// Gets the total time this node has been the leader. The value never decreases, because a metrics backend would
     /// treat that as a process restart.
     /// </summary>
-    private double SecondsAsLeader
+    internal double SecondsAsLeader
     {
         get
         {
             lock (this)
             {
-                var led = _timeAsLeader + (_candidate.Leadership?.Age ?? TimeSpan.Zero);
+                var led = _timeAsLeader + (Candidate.Leadership?.Age ?? TimeSpan.Zero);
                 return (_reportedTimeAsLeader = led > _reportedTimeAsLeader ? led : _reportedTimeAsLeader).TotalSeconds;
             }
         }
@@ -300,46 +249,9 @@ public sealed class ElectionTelemetry
     /// </summary>
     private ActivityContext GetFailoverContext(long term)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{_store}/{_candidate.Election}/{term}"));
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{Store}/{Candidate.Election}/{term}"));
         return new(
             ActivityTraceId.CreateFromBytes(hash.AsSpan(0, 16)), default, ActivityTraceFlags.Recorded, isRemote: true);
-    }
-
-    /// <summary>
-    /// Yields one measurement per election. Elections that are not tagged with their name are aggregated per node and
-    /// store.
-    /// </summary>
-    private static IEnumerable<Measurement<T>> Observe<T>(
-        Func<ElectionTelemetry, T> value,
-        Func<IEnumerable<T>, T> aggregate,
-        Func<ElectionTelemetry, bool>? filter = null)
-        where T : struct
-    {
-        ElectionTelemetry[] live;
-        lock (Instances)
-            live = [.. Instances.Where(t => filter?.Invoke(t) != false)];
-        foreach (var one in live.Where(t => t._tagsElectionName))
-            yield return new Measurement<T>(value(one), one.Tags(true));
-        foreach (var many in live.Where(t => !t._tagsElectionName).GroupBy(t => (t._store, t._candidate.Id.NodeId)))
-            yield return new Measurement<T>(aggregate(many.Select(value)), many.First().Tags(false));
-    }
-
-    /// <summary>Jobs of the same name in elections that are not tagged with their name are summed.</summary>
-    private static IEnumerable<Measurement<long>> ObservePausedJobs()
-    {
-        ElectionTelemetry[] leaders;
-        lock (Instances)
-            leaders = [.. Instances.Where(t => t._candidate.IsLeader)];
-        return leaders
-            .SelectMany(t => (t._candidate.JobClient.Jobs?.Controls ?? []).Select(c => (Leader: t, c.Job, c.Control)))
-            .GroupBy(j => (
-                j.Leader._tagsElectionName ? j.Leader._candidate.Election : null,
-                j.Leader._store,
-                j.Leader._candidate.Id.NodeId,
-                j.Job.Name))
-            .Select(same => new Measurement<long>(
-                same.Count(j => j.Control.Latest.IsPaused),
-                same.First().Leader.CreateTags("election.job", same.Key.Name)));
     }
 
     /// <summary>
@@ -384,23 +296,23 @@ public sealed class ElectionTelemetry
             histogram.Record(duration.TotalSeconds, tags);
     }
 
-    private TagList Tags(bool includeElectionName)
+    internal TagList Tags(bool includeElectionName)
     {
         TagList tags = default;
         if (includeElectionName)
-            tags.Add("election.name", _candidate.Election);
-        tags.Add("election.store", _store);
-        tags.Add("election.node.id", _candidate.Id.NodeId);
+            tags.Add("election.name", Candidate.Election);
+        tags.Add("election.store", Store);
+        tags.Add("election.node.id", Candidate.Id.NodeId);
         return tags;
     }
 
     internal TagList CreateTags(string key, string value)
     {
-        var tags = Tags(_tagsElectionName);
+        var tags = Tags(TagsElectionName);
         tags.Add(key, value);
         return tags;
     }
 
     private TagList CreateTags(Exception? error) =>
-        error is null ? Tags(_tagsElectionName) : CreateTags("error.type", error.GetType().FullName!);
+        error is null ? Tags(TagsElectionName) : CreateTags("error.type", error.GetType().FullName!);
 }

@@ -1,0 +1,108 @@
+using System.Diagnostics.Metrics;
+
+namespace AspireElection.Telemetry;
+
+/// <summary>Defines the observable instruments, which report the state of all running candidates.</summary>
+internal static class ElectionGauges
+{
+    private static readonly HashSet<ElectionTelemetry> Instances = [];
+
+    public static void Create(Meter meter)
+    {
+        meter.CreateObservableGauge(
+            "election.is_leader",
+            () => Observe(t => t.Candidate.Snapshot().IsLeader ? 1L : 0L, leads => leads.Sum()),
+            null,
+            "1 if this node is the leader, otherwise 0");
+        // Only leaders report the term, so that its sum over all nodes is still the current term.
+        meter.CreateObservableGauge(
+            "election.term",
+            () => Observe(t => t.Candidate.Snapshot().Term, terms => terms.Max(), t => t.Candidate.IsLeader),
+            null,
+            "Current term, reported only by the leader");
+        meter.CreateObservableCounter(
+            "election.led",
+            () => Observe(t => t.SecondsAsLeader, led => led.Sum()),
+            "s",
+            "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
+        meter.CreateObservableGauge(
+            "election.lease.remaining",
+            () => Observe(t => t.Candidate.Snapshot().LeaseRemaining.TotalSeconds, left => left.Min()),
+            "s",
+            "Time until the leader's lease expires");
+        meter.CreateObservableGauge(
+            "election.members",
+            () => Observe(t => (long)t.Candidate.Snapshot().Members.Count, members => members.Sum()),
+            "{member}",
+            "Number of members in the election");
+        meter.CreateObservableGauge(
+            "election.standby",
+            () => Observe(t => t.Candidate.Standby ? 1L : 0L, standby => standby.Sum()),
+            null,
+            "1 if this node is on standby, otherwise 0");
+        meter.CreateObservableGauge(
+            "election.job.paused",
+            ObservePausedJobs,
+            null,
+            "1 if the job is paused, otherwise 0, reported only by the leader");
+    }
+
+    public static void Add(ElectionTelemetry telemetry)
+    {
+        lock (Instances)
+            Instances.Add(telemetry);
+    }
+
+    public static void Remove(ElectionTelemetry telemetry)
+    {
+        lock (Instances)
+            Instances.Remove(telemetry);
+    }
+
+    /// <summary>Returns the kind of store of a term's candidate, or null if that candidate has stopped.</summary>
+    public static string? FindStoreKind(Term term)
+    {
+        lock (Instances)
+        {
+            return Instances
+                .FirstOrDefault(t => t.Candidate.Id == term.Candidate && t.Candidate.Election == term.Election)?.Store;
+        }
+    }
+
+    /// <summary>
+    /// Yields one measurement per election. Elections that are not tagged with their name are aggregated per node and
+    /// store.
+    /// </summary>
+    private static IEnumerable<Measurement<T>> Observe<T>(
+        Func<ElectionTelemetry, T> value,
+        Func<IEnumerable<T>, T> aggregate,
+        Func<ElectionTelemetry, bool>? filter = null)
+        where T : struct
+    {
+        ElectionTelemetry[] live;
+        lock (Instances)
+            live = [.. Instances.Where(t => filter?.Invoke(t) != false)];
+        foreach (var one in live.Where(t => t.TagsElectionName))
+            yield return new Measurement<T>(value(one), one.Tags(true));
+        foreach (var many in live.Where(t => !t.TagsElectionName).GroupBy(t => (t.Store, t.Candidate.Id.NodeId)))
+            yield return new Measurement<T>(aggregate(many.Select(value)), many.First().Tags(false));
+    }
+
+    /// <summary>Jobs of the same name in elections that are not tagged with their name are summed.</summary>
+    private static IEnumerable<Measurement<long>> ObservePausedJobs()
+    {
+        ElectionTelemetry[] leaders;
+        lock (Instances)
+            leaders = [.. Instances.Where(t => t.Candidate.IsLeader)];
+        return leaders
+            .SelectMany(t => (t.Candidate.JobClient.Jobs?.Controls ?? []).Select(c => (Leader: t, c.Job, c.Control)))
+            .GroupBy(j => (
+                j.Leader.TagsElectionName ? j.Leader.Candidate.Election : null,
+                j.Leader.Store,
+                j.Leader.Candidate.Id.NodeId,
+                j.Job.Name))
+            .Select(same => new Measurement<long>(
+                same.Count(j => j.Control.Latest.IsPaused),
+                same.First().Leader.CreateTags("election.job", same.Key.Name)));
+    }
+}
