@@ -1,5 +1,5 @@
 using AspireElection.Stores;
-using Microsoft.Extensions.Logging;
+using AspireElection.Telemetry;
 
 namespace AspireElection.Migrations;
 
@@ -21,21 +21,8 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
     public Candidate CreateCandidate()
     {
         var context = node.Context;
-        var migrationOptions = new ElectionOptions
-        {
-            NodeId = node.Id.NodeId,
-            InstanceId = options.InstanceId,
-            LeaseDuration = context.Times.LeaseDuration,
-            RenewPeriod = context.Times.RenewPeriod,
-            Margin = context.Times.Margin,
-            RetryPeriod = context.Times.RetryPeriod,
-            DrainLimit = context.Times.DrainLimit,
-            NodeTimeout = options.NodeTimeout,
-            FailoverOnProcessExit = options.FailoverOnProcessExit,
-            // The migration election inherits FailoverOnDisconnect only if it is false: a Redis connection reset should
-            // not interrupt a migration.
-            FailoverOnDisconnect = options.FailoverOnDisconnect == false ? false : null,
-        };
+        var migrationOptions = SideCandidateOptions.Of(node);
+        (migrationOptions.InstanceId, migrationOptions.NodeTimeout) = (options.InstanceId, options.NodeTimeout);
         var candidate = new Candidate(
             name,
             context.Store,
@@ -47,28 +34,5 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             CandidatePurpose.Migrations);
         candidate.Context.OnCampaignEnded = context.OnCampaignEnded;
         return candidate;
-    }
-
-    /// <summary>
-    /// Suppresses the migration election's informational messages, because a second "became leader" in the log would
-    /// look like a change of leader.
-    /// </summary>
-    private sealed class WarningsOnlyLogger(ILogger logger) : ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => logger.BeginScope(state);
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning && logger.IsEnabled(logLevel);
-
-        public void Log<TState>(
-            LogLevel logLevel,
-            EventId eventId,
-            TState state,
-            Exception? exception,
-            Func<TState, Exception?, string> formatter)
-        {
-            if (IsEnabled(logLevel))
-                logger.Log(logLevel, eventId, state, exception, formatter);
-        }
     }
 }

@@ -6,20 +6,7 @@ namespace AspireElection.Partitions;
 internal sealed class PartitionService(Candidate node, PartitionDefinition definition)
 {
     private readonly string _prefix = PartitionElections.PrefixOf(node.Election, definition.Name);
-
-    private readonly ElectionOptions _options = new()
-    {
-        NodeId = node.Id.NodeId,
-        InstanceId = null,
-        LeaseDuration = node.Context.Times.LeaseDuration,
-        RenewPeriod = node.Context.Times.RenewPeriod,
-        Margin = node.Context.Times.Margin,
-        RetryPeriod = node.Context.Times.RetryPeriod,
-        DrainLimit = node.Context.Times.DrainLimit,
-        FailoverOnProcessExit = node.Loop.Failover.Mode.OnProcessExit,
-        // True is not inherited, because on Redis it costs a connection and a thread per lease.
-        FailoverOnDisconnect = node.Loop.Failover.Mode.OnDisconnect == false ? false : null,
-    };
+    private readonly ElectionOptions _options = SideCandidateOptions.Of(node);
 
     /// <summary>The context of the main election.</summary>
     public ElectionContext Context => node.Context;

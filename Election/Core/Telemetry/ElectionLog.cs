@@ -8,6 +8,8 @@ namespace AspireElection.Telemetry;
 /// </summary>
 internal static partial class ElectionLog
 {
+    public const int WorkOutlivesTermId = 9, LedgerUnreadableId = 38;
+
     [LoggerMessage(1, LogLevel.Information, "Election '{Election}': {Node} became leader with term {Term}")]
     public static partial void BecameLeader(ILogger logger, string node, string election, long term);
 
@@ -42,7 +44,7 @@ internal static partial class ElectionLog
         EventName = "StoreIsBack")]
     public static partial void StoreRecovered(ILogger logger, string store, string election, double seconds);
 
-    [LoggerMessage(9, LogLevel.Warning,
+    [LoggerMessage(WorkOutlivesTermId, LogLevel.Warning,
         "Election '{Election}': work of term {Term} is still running after the drain limit of {Seconds:0.0} s: {Work}. "
         + "It may overlap with the next leader, and only writes that carry the fencing token are refused. "
         + "Observe the cancellation token, or raise DrainLimit")]
@@ -74,7 +76,7 @@ internal static partial class ElectionLog
     public static partial void JobStateNotWritten(ILogger logger, string job, string election, Exception? exception);
 
     [LoggerMessage(
-        38,
+        LedgerUnreadableId,
         LogLevel.Error,
         "Election '{Election}': no job or hosted service starts until the ledger can be read: {Reason}")]
     public static partial void LedgerUnreadable(ILogger logger, string election, string reason);

@@ -1,4 +1,5 @@
 using AspireElection.Stores;
+using AspireElection.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Partitions;
@@ -10,28 +11,22 @@ namespace AspireElection.Partitions;
 /// <param name="logger">The election's logger.</param>
 /// <param name="service">The name of the partitioned service.</param>
 /// <param name="key">The partition's key, or null for the planning election.</param>
-internal sealed class PartitionLogger(ILogger logger, string service, string? key) : ILogger
+internal sealed class PartitionLogger(ILogger logger, string service, string? key) : WarningsOnlyLogger(logger)
 {
-    private const int WorkOutlivesTerm = 9;
-
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => logger.BeginScope(state);
-
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning && logger.IsEnabled(logLevel);
-
-    public void Log<TState>(
+    public override void Log<TState>(
         LogLevel logLevel,
         EventId eventId,
         TState state,
         Exception? exception,
         Func<TState, Exception?, string> formatter)
     {
-        // The errors without an exception are those of the store, which affect all partitions alike.
-        var isSpecific = eventId.Id == WorkOutlivesTerm || (logLevel >= LogLevel.Error && exception is not null);
-        if (!isSpecific || !IsEnabled(logLevel))
+        // The other errors without an exception are those of the store, which affect all partitions alike.
+        var isSpecific = eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId ||
+            (logLevel >= LogLevel.Error && exception is not null);
+        if (!isSpecific)
             return;
         var subject =
             key is null ? $"The plan of '{service}'" : $"Partition '{UntrustedText.Line(key)}' of '{service}'";
-        logger.Log(logLevel, eventId, state, exception, (inner, error) => $"{subject}: {formatter(inner, error)}");
+        base.Log(logLevel, eventId, state, exception, (inner, error) => $"{subject}: {formatter(inner, error)}");
     }
 }
