@@ -35,6 +35,8 @@ internal sealed class Cluster : IDisposable
 
     public bool KeySourceFails { get; set; }
 
+    public bool KeySourceHangs { get; set; }
+
     /// <summary>All processes that were ever started.</summary>
     public List<ClusterProcess> Processes { get; } = [];
 

@@ -1,6 +1,7 @@
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Simulation.Partitions;
@@ -64,7 +65,9 @@ internal sealed class ClusterProcess
 
     private async Task<IEnumerable<string>> ListKeysAsync(CancellationToken cancellationToken)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(5), Host.Clock, cancellationToken);
+        var duration = _cluster.KeySourceHangs ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(5);
+        await Host.Clock.PauseAsync(duration, cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
         return _cluster.KeySourceFails
             ? throw new InvalidOperationException("The tenant database is unavailable.")
             : _cluster.Keys.ToArray();

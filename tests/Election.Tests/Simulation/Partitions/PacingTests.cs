@@ -1,0 +1,84 @@
+using AspireElection.Partitions;
+
+namespace AspireElection.Tests.Simulation.Partitions;
+
+/// <summary>Tests the steps that a node delays or spreads over time.</summary>
+public sealed class PacingTests
+{
+    [Fact]
+    public void A_node_that_stops_just_after_a_join_gives_its_partitions_only_to_the_newcomer() => Seeds.Run(
+        setup => setup,
+        cluster =>
+        {
+            cluster.StartSettled(3);
+            var share = cluster.Ownership.CountOf(cluster.Processes.Single(process => process.Index == 0));
+            cluster.Start(3);
+            RunUntil(cluster, () => cluster.Available is [_, _, _, { Services: [{ IsCurrent: true }] }]);
+
+            cluster.Stop(0);
+
+            var moves = cluster.Settle();
+            cluster.Require(moves == share, Checkers.FewestMoves, $"{moves} moves instead of {share}");
+        });
+
+    [Fact]
+    public void A_stopping_node_starts_slow_drains_in_waves_within_a_second() => Seeds.Run(
+        setup => setup with { Partitions = 40, DrainTime = 1.9 },
+        cluster =>
+        {
+            cluster.StartSettled(1);
+            var runs = cluster.Ownership.Runs;
+
+            cluster.Stop(0);
+
+            RunUntil(cluster, () => CountDraining() > 0);
+            cluster.Require(CountDraining() < runs.Count, Checkers.Scenario, "all drains started together");
+            cluster.Run(TimeSpan.FromSeconds(1) / cluster.History.Plan.LeaseDuration);
+            cluster.Require(CountDraining() == runs.Count, Checkers.Scenario, $"{CountDraining()} drains started");
+
+            int CountDraining() => runs.Count(run => run.Leadership.Resigning.IsCancellationRequested);
+        });
+
+    [Fact]
+    public void A_node_opens_many_leases_in_several_steps() => Seeds.Run(
+        setup => setup with { Partitions = 150 },
+        cluster =>
+        {
+            cluster.Start(0);
+
+            RunUntil(cluster, () => CountOpen() > 0);
+            cluster.Require(CountOpen() < cluster.Keys.Count, Checkers.Scenario, "all leases were opened together");
+            RunUntil(cluster, () => cluster.Ownership.Starts == cluster.Keys.Count);
+
+            int CountOpen() =>
+                cluster.Processes.Sum(process => cluster.Keys.Count(k => process.Services[0].Local.Find(k) != null));
+        });
+
+    [Fact]
+    public void A_key_source_that_does_not_return_is_reported_after_30_seconds_and_moves_nothing() => Seeds.Run(
+        setup => setup with { Partitions = 4, HasKeySource = true },
+        cluster =>
+        {
+            cluster.StartSettled(1);
+            var (node, starts) = (cluster.Processes.Single().Services[0], cluster.Ownership.Starts);
+
+            cluster.KeySourceHangs = true;
+
+            cluster.Run(TimeSpan.FromSeconds(25) / cluster.History.Plan.LeaseDuration);
+            cluster.Require(!HasTimedOut(node.Map), Checkers.Scenario, "the call timed out early");
+            cluster.Run(TimeSpan.FromSeconds(15) / cluster.History.Plan.LeaseDuration);
+            cluster.Require(HasTimedOut(node.Map), Checkers.Scenario, "the map does not report the timeout");
+            cluster.Require(cluster.Ownership.Starts == starts, Checkers.NothingMovesAtRest, "a partition restarted");
+        });
+
+    private static bool HasTimedOut(PartitionMap map) =>
+        map.Problems.Any(problem => problem.Contains("did not return within 30 s", StringComparison.Ordinal));
+
+    /// <summary>The steps are shorter than the least time between two ticks.</summary>
+    private static void RunUntil(Cluster cluster, Func<bool> condition)
+    {
+        for (var step = 0; step < 2_000 && !condition(); step++)
+            cluster.Run(0.001);
+        cluster.Require(condition(), Checkers.Scenario, "the expected state was not reached");
+    }
+}
