@@ -101,7 +101,7 @@ internal sealed class PartitionNode
         _isLeaving = true;
         _wake.Set();
         // The reports continue during the drain, so that the planner does not take it for a crash.
-        await Task.WhenAll(Local.StopAsync(), _planning.StopAsync());
+        await Task.WhenAll(Local.StopAsync(inWaves: IsCurrent && _roster.HasAvailablePeer), _planning.StopAsync());
         _stopping.Cancel();
         _wake.Set();
         await _loop;

@@ -17,7 +17,7 @@ internal sealed class PartitionTimes(ElectionDurations election, PartitionOption
     /// <summary>How long a stopping node waits for a node that has just joined.</summary>
     public TimeSpan MaxDepartureDelay => TimeSpan.FromSeconds(Math.Min(Tick.TotalSeconds, 1) * 2.5);
 
-    /// <summary>The longest that a stopping node waits for one wave of handovers before it starts the next.</summary>
+    /// <summary>The time between two waves of handovers on a stopping node.</summary>
     public TimeSpan WaveInterval => TimeSpan.FromSeconds(Math.Min(Tick.TotalSeconds, 1) / 10);
 
     /// <summary>The least time between two reports, so that a burst of changes becomes a few requests.</summary>

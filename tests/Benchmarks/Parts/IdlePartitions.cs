@@ -11,17 +11,23 @@ internal sealed class IdlePartitions : IPart
 
     public string Name => "partitions-idle";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(240);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(400);
 
     public async Task MeasureAsync(Run run)
     {
-        Subject[] subjects =
-        [
-            .. Subject.OnBothStores(NodeKind.Own, Subject.Many),
-            .. Subject.OnBothStores(NodeKind.Own, Subject.Few),
-            .. Subject.Wolverines(),
-            .. Subject.OnBothStores(NodeKind.Locks, Subject.Few),
-        ];
+        await MeasureAsync(
+            run,
+            [
+                .. Subject.OnBothStores(NodeKind.Own, Subject.Few),
+                .. Subject.Wolverines(),
+                .. Subject.OnBothStores(NodeKind.Locks, Subject.Few),
+            ]);
+        // While the other clusters start, these would get too little CPU time to keep thousands of leases.
+        await MeasureAsync(run, Subject.OnBothStores(NodeKind.Own, Subject.Many));
+    }
+
+    private static async Task MeasureAsync(Run run, Subject[] subjects)
+    {
         var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var measurements = new List<Task>();
         foreach (var subject in subjects)

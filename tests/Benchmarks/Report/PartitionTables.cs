@@ -20,7 +20,7 @@ internal sealed class PartitionTables(Findings findings)
         - **CPU time** and **memory** are those of the most expensive node, with default options, and exclude the
           server. CPU time is the median of three lease durations after 90 s. At a store's limit it is one lease
           duration after 8 s. Both include background JIT compilation, which is expensive in the first
-          minute. Memory is the whole live heap.
+          minute, and the spinning of idle thread pool threads. Memory is the whole live heap.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.

@@ -25,6 +25,9 @@ internal sealed class Roster(TimeProvider clock, CandidateId? self)
     /// <summary>Whether the store lists a node that no longer reports.</summary>
     public bool HasUnresponsive => _entries.Count > Responsive.Count;
 
+    /// <summary>Whether another node accepts partitions.</summary>
+    public bool HasAvailablePeer => Responsive.Any(member => member.Id != self && member.Report.IsAvailable);
+
     /// <summary>Whether the store lists the node. A node that stops in order removes itself.</summary>
     public bool Lists(CandidateId node) => _entries.ContainsKey(node);
 

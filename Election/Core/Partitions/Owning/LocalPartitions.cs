@@ -119,11 +119,12 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
         }
     }
 
-    /// <summary>
-    /// Releases all partitions, and opens no more. The drains overlap, but start in waves, so that a partition keeps
-    /// working instead of waiting behind the handovers of all others.
-    /// </summary>
-    public async Task StopAsync()
+    /// <summary>Releases all partitions, and opens no more.</summary>
+    /// <param name="inWaves">
+    /// Whether to spread the starts of the drains. Acquiring takes longer than releasing, so a partition would
+    /// otherwise be stopped while its successor is still busy with the earlier ones.
+    /// </param>
+    public async Task StopAsync(bool inWaves)
     {
         List<PartitionLease> held, all;
         lock (_gate)
@@ -134,8 +135,12 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
 
         // The first handover runs alone, because it compiles the code that all of them need.
         var waves = held.Skip(1).Chunk(WaveSize).Prepend([.. held.Take(1)]);
-        foreach (var wave in waves)
-            await CloseAsync(wave).CompletesWithinAsync(service.Times.WaveInterval, service.Context.Clock);
+        foreach (var wave in inWaves ? waves.SkipLast(1) : [])
+        {
+            _ = CloseAsync(wave);
+            await service.Context.Clock.PauseAsync(service.Times.WaveInterval, CancellationToken.None);
+        }
+
         await CloseAsync(all);
 
         Task CloseAsync(IEnumerable<PartitionLease> leases)

@@ -18,8 +18,7 @@ internal sealed class Planner(
     public Leadership Leadership => leadership;
 
     /// <summary>Whether the key source keeps failing here, and another node could try it.</summary>
-    public bool ShouldYield => keys?.KeepsFailing == true &&
-        roster.Responsive.Any(member => member.Id != service.Self && member.Report.IsAvailable);
+    public bool ShouldYield => keys?.KeepsFailing == true && roster.HasAvailablePeer;
 
     /// <summary>When the first plan is due, if the planner is waiting for that.</summary>
     public long DueAt =>

@@ -26,8 +26,8 @@ public sealed class PacingTests
         setup => setup with { Partitions = 40, DrainTime = 1.9 },
         cluster =>
         {
-            cluster.StartSettled(1);
-            var runs = cluster.Ownership.Runs;
+            cluster.StartSettled(2);
+            var runs = cluster.Ownership.Runs.FindAll(run => run.Process.Index == 0);
 
             cluster.Stop(0);
 
