@@ -56,7 +56,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     public async Task The_readme_example_elects_one_leader_and_fails_over_when_it_is_killed(string name, string store)
     {
         await wine.RequireAsync();
-        var program = await BuildReadmeProgramAsync(name, store);
+        var program = await BuildExampleAsync("README.md", name, store);
         using WindowsProcess first =
             wine.Start(program, []), second = wine.Start(program, []), third = wine.Start(program, []);
         WindowsProcess[] nodes = [first, second, third];
@@ -89,6 +89,31 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         ];
     }
 
+    [Fact, FullTier]
+    public async Task Partitions_continue_from_their_checkpoints_after_a_join_and_after_a_kill()
+    {
+        await wine.RequireAsync();
+        var folder = Wine.WindowsPath(Path.Combine(wine.Scratch, "partitions"));
+        var program = await BuildExampleAsync("docs/partitions.md", "FeedShop", $".UseFile(@\"{folder}\")");
+        using var first = wine.Start(program, []);
+        await UntilStartedAsync(first, 8);
+
+        using var second = wine.Start(program, []);
+        await UntilStartedAsync(second, 4);
+        first.Kill();
+        await UntilStartedAsync(second, 8);
+
+        Assert.DoesNotContain(Starts(second), start => start.Groups["position"].Value == "0");
+
+        static IEnumerable<Match> Starts(WindowsProcess node) => PartitionStart().Matches(node.Output);
+
+        static Task UntilStartedAsync(WindowsProcess node, int count) => Wait.UntilAsync(
+            () => Starts(node).DistinctBy(start => start.Groups["index"].Value).Count() >= count,
+            $"{count} partitions have started",
+            () => node.Output,
+            WindowsProcess.Timeout);
+    }
+
     [Fact]
     public async Task NightlyJob_resolves_its_IANA_time_zone_and_starts_when_ICU_is_available()
     {
@@ -116,6 +141,9 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     [GeneratedRegex(@"fencing token is (\d+)")]
     private static partial Regex FencingToken();
 
+    [GeneratedRegex(@"Partition (?<index>\d) of 8 continues at (?<position>\d+)")]
+    private static partial Regex PartitionStart();
+
     /// <summary>
     /// Starts the NightlyJob sample. It needs no response from its database to start, so a plain TCP listener can
     /// replace PostgreSQL.
@@ -128,12 +156,12 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     }
 
     /// <summary>
-    /// Builds the README example against the existing assemblies, so the checkout's build output stays untouched.
+    /// Builds a page's first example against the existing assemblies, so the checkout's build output stays untouched.
     /// </summary>
-    private async Task<string> BuildReadmeProgramAsync(string name, string store)
+    private async Task<string> BuildExampleAsync(string page, string name, string store)
     {
         var directory = Directory.CreateDirectory(Path.Combine(wine.Scratch, name)).FullName;
-        var source = CodeBlocks.Read("README.md", "csharp").First();
+        var source = CodeBlocks.Read(page, "csharp").First();
         Assert.Contains(".UseFile()", source, StringComparison.Ordinal);
         await File.WriteAllTextAsync(
             Path.Combine(directory, "Program.cs"), source.Replace(".UseFile()", store, StringComparison.Ordinal));
