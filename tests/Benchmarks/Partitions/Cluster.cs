@@ -133,7 +133,10 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
             return percents.Order().ElementAt(samples / 2);
         })));
         await ReadAsync();
-        if (Timeline.CountMoves(since) is > 0 and var moves)
+        var moves = Timeline.CountMoves(since);
+        if (subject.IsLimit)
+            Add(PartitionNames.IdleMoves, string.Empty, moves);
+        else if (moves > 0)
             run.ReportWarning($"{subject.FigureName(PartitionNames.IdleCpu)}: {moves} partitions moved meanwhile");
     }
 

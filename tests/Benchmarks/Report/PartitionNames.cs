@@ -18,6 +18,7 @@ internal static class PartitionNames
     public const string UpdateMoves = "rolling update: moves per partition";
     public const string UpdateGap = "rolling update: longest gap";
     public const string Overlaps = "overlaps";
+    public const string IdleMoves = "moves while idle";
     public const string IdleOverlaps = "overlaps while idle";
     public const string IdleCpu = "idle CPU time per node";
     public const string Memory = "memory per node";

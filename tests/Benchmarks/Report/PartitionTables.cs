@@ -51,7 +51,7 @@ internal sealed class PartitionTables(Findings findings)
     private static readonly string[] s_limitStores =
         [Names.Redis, Names.Postgres, Names.MariaDb, Names.Sqlite, Names.Files];
 
-    private static readonly string[] s_limitRows = [Limit, StartTime, StopGap, IdleCpu, Overlaps];
+    private static readonly string[] s_limitRows = [Limit, StartTime, StopGap, IdleCpu, IdleMoves, Overlaps];
 
     /// <summary>The tables for which the run has figures, or an empty string.</summary>
     public string Tables => string.Join("\n\n", ((string?[])

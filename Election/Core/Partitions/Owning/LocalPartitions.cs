@@ -12,7 +12,7 @@ namespace AspireElection.Partitions;
 internal sealed class LocalPartitions(PartitionService service, PartitionCommands commands, Action onChanged)
 {
     private const int MinWaveSize = 16;
-    private const int MaxWaves = 8;
+    private const int MaxWaves = 24;
 
     /// <summary>
     /// A tick waits for the store, so a busy node opens leases more slowly. Thousands of concurrent campaigns would
@@ -40,7 +40,7 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     /// How many partitions are handed over at a time. More would prolong each one's gap, and fewer would take too many
     /// ticks on a busy node.
     /// </summary>
-    private int WaveSize => Math.Max(MinWaveSize, OwnedCount / MaxWaves);
+    private int WaveSize => Math.Max(MinWaveSize, (OwnedCount + MaxWaves - 1) / MaxWaves);
 
     public bool WasAddedLater(string key) => _firstIndex?.Positions.ContainsKey(key) == false;
 
