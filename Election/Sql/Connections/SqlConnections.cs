@@ -21,10 +21,15 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan KeptConnectionWait = TimeSpan.FromMilliseconds(25);
 
+    /// <summary>How long disposal waits for abandoned statements, which an unavailable server may never end.</summary>
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
+    private readonly TaskCompletionSource _allClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<TaskCompletionSource<DbConnection>> _waiters = [];
     private DbConnection? _kept;
     private volatile bool _hasKeptOne;
+    private int _openCount;
     private bool _isDisposed;
 
     /// <summary>Whether a statement is waiting for a connection.</summary>
@@ -37,7 +42,7 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns an open connection. Pass it to <see cref="ReturnAsync"/>, or dispose it on error.</summary>
+    /// <summary>Returns an open connection, to pass to <see cref="ReturnAsync"/> or <see cref="CloseAsync"/>.</summary>
     public async Task<DbConnection> RentAsync(CancellationToken cancellationToken)
     {
         var waiter = new TaskCompletionSource<DbConnection>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -71,16 +76,40 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     public async ValueTask ReturnAsync(DbConnection connection)
     {
         if (!TryReuse(connection))
-            await connection.DisposeAsync();
+            await CloseAsync(connection);
     }
 
+    public async ValueTask CloseAsync(DbConnection? connection)
+    {
+        try
+        {
+            if (connection is not null)
+                await connection.DisposeAsync();
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (--_openCount == 0 && _isDisposed)
+                    _allClosed.TrySetResult();
+            }
+        }
+    }
+
+    /// <summary>Waits for the connections that are in use, so that the caller can then delete a SQLite file.</summary>
     public async ValueTask DisposeAsync()
     {
         DbConnection? kept;
         lock (_gate)
+        {
             (kept, _kept, _isDisposed) = (_kept, null, true);
+            if (_openCount == 0)
+                return;
+        }
+
         if (kept is not null)
-            await kept.DisposeAsync();
+            await CloseAsync(kept);
+        await _allClosed.Task.CompletesWithinAsync(CloseTimeout, BootClock.Instance);
     }
 
     /// <returns>Whether the waiter got this connection.</returns>
@@ -91,20 +120,26 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         DbConnection? connection = null;
         try
         {
+            lock (_gate)
+            {
+                _openCount++;
+                ObjectDisposedException.ThrowIf(_isDisposed, typeof(SqlStore));
+            }
+
             connection = target.CreateConnection();
             if (connection.State != ConnectionState.Open)
                 await target.Dialect.OpenAsync(connection, limit.Token);
-            if (waiter.TrySetResult(connection))
-                return true;
-            await ReturnAsync(connection);
         }
         catch (Exception exception)
         {
             waiter.TrySetException(exception);
-            if (connection is not null)
-                await connection.DisposeAsync();
+            await CloseAsync(connection);
+            return false;
         }
 
+        if (waiter.TrySetResult(connection))
+            return true;
+        await ReturnAsync(connection);
         return false;
     }
 

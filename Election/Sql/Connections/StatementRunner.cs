@@ -50,18 +50,20 @@ internal sealed class StatementRunner(SqlTarget target, SqlErrors errors) : IAsy
     private async Task<T> RunAsync<T>(
         DbConnection connection, Func<DbConnection, CancellationToken, Task<T>> statement, CancellationToken abort)
     {
+        T result;
         try
         {
-            var result = await statement(connection, abort);
+            result = await statement(connection, abort);
             // The driver's cancellation may still be on its way, and would hit the connection's next statement.
             abort.ThrowIfCancellationRequested();
-            await _connections.ReturnAsync(connection);
-            return result;
         }
         catch
         {
-            await connection.DisposeAsync();
+            await _connections.CloseAsync(connection);
             throw;
         }
+
+        await _connections.ReturnAsync(connection);
+        return result;
     }
 }

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using AspireElection.Hosting;
 using AspireElection.Stores.Sql;
@@ -56,6 +57,37 @@ public sealed class UseSqlTests : IDisposable
         await using var store = SqlStore.Create(() => new SqliteConnection(ConnectionString));
         foreach (var name in elections)
             Assert.True((await store.ObserveAsync(name, default).FirstAsync()).Released, name);
+    }
+
+    [Fact]
+    public async Task Disposing_the_store_waits_for_an_abandoned_statement_so_that_the_file_can_be_deleted()
+    {
+        using ManualResetEventSlim isOpen = new(), mayContinue = new();
+        var isClosed = false;
+        var store = SqlStore.Create(() =>
+        {
+            var connection = new SqliteConnection(ConnectionString);
+            connection.StateChange += (_, change) =>
+            {
+                isClosed = change.CurrentState == ConnectionState.Closed;
+                isOpen.Set();
+                mayContinue.Wait(TimeSpan.FromMinutes(1));
+            };
+            return connection;
+        });
+        using var abandon = new CancellationTokenSource();
+        var read = store.ReadAsync("shop", string.Empty, abandon.Token).AsTask();
+        await Wait.UntilAsync(() => isOpen.IsSet, "the connection is open");
+        await abandon.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => read);
+
+        var disposal = store.DisposeAsync().AsTask();
+        var hasWaited = !disposal.IsCompleted;
+        mayContinue.Set();
+        await disposal;
+
+        Assert.True(hasWaited);
+        await Wait.UntilAsync(() => Volatile.Read(ref isClosed), "the connection is closed");
     }
 
     [Fact]
