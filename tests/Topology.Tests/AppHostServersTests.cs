@@ -78,7 +78,9 @@ public sealed class AppHostServersTests
         Assert.EndsWith("; using the file store instead", line, StringComparison.Ordinal);
         await host.AddressAsync("worker");
 
-        Assert.Single(host.Folders);
+        // The address is printed before the AppHost has started all its services, one of which creates the folder.
+        await Wait.UntilAsync<string>("the file store's folder", Wait.Startup, () =>
+            Task.FromResult((host.Folders.SingleOrDefault(), "it does not exist")));
         host.Send(Signal.Terminate);
         await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
         Assert.Empty(host.Folders);
