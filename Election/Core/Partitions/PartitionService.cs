@@ -1,4 +1,5 @@
 using AspireElection.Stores;
+using AspireElection.Telemetry;
 
 namespace AspireElection.Partitions;
 
@@ -34,7 +35,7 @@ internal sealed class PartitionService(Candidate node, PartitionDefinition defin
         key is null ? PlanElection : ElectionOf(key),
         Context.Store,
         _options,
-        new PartitionLogger(Context.Logger, Name, key),
+        new WarningsOnlyLogger(new PartitionLogger(Context.Logger, Name, key)),
         Context.Clock,
         Context.Threads,
         Context.Random,

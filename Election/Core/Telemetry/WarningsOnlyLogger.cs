@@ -6,14 +6,14 @@ namespace AspireElection.Telemetry;
 /// Suppresses the informational messages of an election that the library runs for a node, because a second "became
 /// leader" in the log would look like a change of leader.
 /// </summary>
-internal class WarningsOnlyLogger(ILogger logger) : ILogger
+internal sealed class WarningsOnlyLogger(ILogger logger) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => logger.BeginScope(state);
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning && logger.IsEnabled(logLevel);
 
-    public virtual void Log<TState>(
+    public void Log<TState>(
         LogLevel logLevel,
         EventId eventId,
         TState state,

@@ -11,9 +11,14 @@ namespace AspireElection.Partitions;
 /// <param name="logger">The election's logger.</param>
 /// <param name="service">The name of the partitioned service.</param>
 /// <param name="key">The partition's key, or null for the planning election.</param>
-internal sealed class PartitionLogger(ILogger logger, string service, string? key) : WarningsOnlyLogger(logger)
+internal sealed class PartitionLogger(ILogger logger, string service, string? key) : ILogger
 {
-    public override void Log<TState>(
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => logger.BeginScope(state);
+
+    public bool IsEnabled(LogLevel logLevel) => logger.IsEnabled(logLevel);
+
+    public void Log<TState>(
         LogLevel logLevel,
         EventId eventId,
         TState state,
@@ -27,6 +32,6 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
             return;
         var subject =
             key is null ? $"The plan of '{service}'" : $"Partition '{UntrustedText.Line(key)}' of '{service}'";
-        base.Log(logLevel, eventId, state, exception, (inner, error) => $"{subject}: {formatter(inner, error)}");
+        logger.Log(logLevel, eventId, state, exception, (inner, error) => $"{subject}: {formatter(inner, error)}");
     }
 }
