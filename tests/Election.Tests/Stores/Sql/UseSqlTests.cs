@@ -69,9 +69,13 @@ public sealed class UseSqlTests : IDisposable
             var connection = new SqliteConnection(ConnectionString);
             connection.StateChange += (_, change) =>
             {
-                isClosed = change.CurrentState == ConnectionState.Closed;
-                isOpen.Set();
-                mayContinue.Wait(TimeSpan.FromMinutes(1));
+                if (change.CurrentState == ConnectionState.Open)
+                {
+                    isOpen.Set();
+                    mayContinue.Wait(TimeSpan.FromMinutes(1));
+                }
+
+                Volatile.Write(ref isClosed, change.CurrentState == ConnectionState.Closed);
             };
             return connection;
         });
