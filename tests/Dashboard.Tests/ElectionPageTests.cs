@@ -97,8 +97,8 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         await run.AgreeAsync(afterTerm: term);
         await Task.Delay(termLength);
         await admin.Page.Mouse.MoveAsync(0, 0);
-        var members = (await admin.Page.Locator(".tables .table").First.BoundingBoxAsync())!;
-        await Screenshot.TakeAsync(admin.Page, "election-page", height: (int)(members.Y + members.Height));
+        var last = (await admin.Page.Locator("section.partitions").First.BoundingBoxAsync())!;
+        await Screenshot.TakeAsync(admin.Page, "election-page", height: (int)(last.Y + last.Height));
     }
 
     /// <summary>
