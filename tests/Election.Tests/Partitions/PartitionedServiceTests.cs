@@ -144,8 +144,10 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
     public async Task A_pause_that_the_store_has_lost_is_stored_again()
     {
         var replica = await _cluster.StartAsync("a", 2);
+        await _cluster.UntilCountsAsync(2);
         await replica.Node.PauseJobAsync("Relay");
-        await replica.UntilMapAsync(map => map.IsPaused);
+        // Only the stop proves that the node has read the pause: the map may come directly from the store.
+        await _cluster.UntilCountsAsync();
 
         await replica.Node.JobClient.Operator.Store.WriteAsync(
             (term, _, limit) => _cluster.Store.WriteAsync(term, "pause/Relay", "damaged", limit),
