@@ -23,7 +23,14 @@ public sealed class DamagedRecordTests
     {
         _records[RecordWorld.LeaseKey] = text;
         var adapter = new InterceptedRecordStore(_records);
-        await using var replica = await CreateReplica(adapter).StartAsync();
+        await using var replica = CreateReplica(adapter);
+        // A first heartbeat that ended before the first read of the lease would succeed, and would not be retried.
+        adapter.NextWrite = async write =>
+        {
+            await replica.UntilLoggedAsync(problem);
+            return await write();
+        };
+        await replica.StartAsync();
         await replica.UntilLoggedAsync(problem);
         await UntilRetriedAsync(adapter);
         Assert.Contains($"record 'shop.lease' {problem}", Assert.Single(replica.Log, IsAboutAvailability));
