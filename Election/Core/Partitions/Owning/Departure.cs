@@ -6,8 +6,16 @@ namespace AspireElection.Partitions;
 /// Delays the stop of a node until a node that has just joined is in the queue for its partitions. In a rolling update
 /// they would otherwise go to old nodes, and move again with each step.
 /// </summary>
+/// <remarks>
+/// The limits do not shrink with the lease duration, because a healthy record store may hold each read for 50 ms.
+/// </remarks>
 internal sealed class Departure(PartitionService service, Action wake)
 {
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2.5);
+
+    /// <summary>How long an unresponsive store can prolong the shutdown.</summary>
+    private static readonly TimeSpan FirstCheckTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly TaskCompletionSource _checked = new();
     private readonly TaskCompletionSource _ready = new();
     private volatile bool _isRequested;
@@ -20,12 +28,12 @@ internal sealed class Departure(PartitionService service, Action wake)
 
     public async Task WaitAsync()
     {
-        var (clock, limit) = (service.Context.Clock, service.Times.MaxDepartureDelay);
+        var clock = service.Context.Clock;
+        var deadline = clock.After(MaxDelay);
         _isRequested = true;
         wake();
-        // A store that does not respond promptly must not prolong the shutdown.
-        if (await _checked.Task.CompletesWithinAsync(limit / 10, clock))
-            await _ready.Task.CompletesWithinAsync(limit, clock);
+        if (await _checked.Task.CompletesWithinAsync(FirstCheckTimeout, clock))
+            await _ready.Task.CompletesWithinAsync(clock.Until(deadline).ForTimer(), clock);
         _ready.TrySetResult();
     }
 
@@ -40,7 +48,7 @@ internal sealed class Departure(PartitionService service, Action wake)
 
     private bool HasNewcomer(Roster roster) => roster.Responsive.Any(member =>
         member.Id != service.Self && member.Report.IsAvailable &&
-        roster.AvailableFor(member.Id) < service.Times.ReportTimeout);
+        roster.AvailableFor(member.Id) < service.Times.NewcomerPeriod);
 
     /// <summary>The planner may not have seen the new node yet, so this computes the plan that it will write.</summary>
     private bool AreSuccessorsReady(PartitionPlan plan, Roster roster) =>

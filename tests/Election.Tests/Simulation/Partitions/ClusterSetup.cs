@@ -25,12 +25,15 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
     /// <summary>The longest that a service takes to stop, in lease durations. The drain limit is 2.</summary>
     public double DrainTime { get; init; } = 0.02;
 
+    /// <summary>Whether the wall clocks of the nodes always agree. Otherwise the seed decides.</summary>
+    public bool SynchronizesClocks { get; init; }
+
     public Plan CreatePlan()
     {
         const long Millisecond = TimeSpan.TicksPerMillisecond;
         var random = new SeededRandom(Seed).Fork((ulong)Store + 200);
         var leaseDuration = TimeSpan.FromSeconds(random.Pick(2, 10, 10));
-        var wallClocksAgree = random.NextBool(0.5);
+        var wallClocksAgree = random.NextBool(0.5) || SynchronizesClocks;
         var nodes = Enumerable.Range(0, MaxNodes).Select(_ => new NodePlan(
             Priority: 0,
             Rate: random.Between(1.0, 1.095),

@@ -1,25 +1,28 @@
 using AspireElection.Partitions;
+using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Simulation.Partitions;
 
 /// <summary>Tests the steps that a node delays or spreads over time.</summary>
 public sealed class PacingTests
 {
+    /// <summary>
+    /// The counts must not be evened out before the stop. The clocks must agree, because a record store's timestamps
+    /// can otherwise differ by more than the report timeout, and the newcomer's first report then looks stale.
+    /// </summary>
     [Fact]
     public void A_node_that_stops_just_after_a_join_gives_its_partitions_only_to_the_newcomer() => Seeds.Run(
-        setup => setup,
-        cluster =>
-        {
-            cluster.StartSettled(3);
-            var share = cluster.Ownership.CountOf(cluster.Processes.Single(process => process.Index == 0));
-            cluster.Start(3);
-            RunUntil(cluster, () => cluster.Available is [_, _, _, { Services: [{ IsCurrent: true }] }]);
+        setup => setup with { SettlingTime = TimeSpan.FromSeconds(4), SynchronizesClocks = true }, StopJustAfterJoin);
 
-            cluster.Stop(0);
-
-            var moves = cluster.Settle();
-            cluster.Require(moves == share, Checkers.FewestMoves, $"{moves} moves instead of {share}");
-        });
+    [Theory]
+    [InlineData(11UL)]
+    [InlineData(17UL)]
+    [InlineData(29UL)]
+    public void A_stopping_node_waits_for_the_newcomer_although_a_record_store_delays_its_reads(ulong seed)
+    {
+        using var cluster = new Cluster(new ClusterSetup(seed, StoreKind.Records));
+        StopJustAfterJoin(cluster);
+    }
 
     [Fact]
     public void A_stopping_node_starts_slow_drains_in_waves_within_a_second() => Seeds.Run(
@@ -70,6 +73,19 @@ public sealed class PacingTests
             cluster.Require(HasTimedOut(node.Map), Checkers.Scenario, "the map does not report the timeout");
             cluster.Require(cluster.Ownership.Starts == starts, Checkers.NothingMovesAtRest, "a partition restarted");
         });
+
+    private static void StopJustAfterJoin(Cluster cluster)
+    {
+        cluster.StartSettled(3);
+        var share = cluster.Ownership.CountOf(cluster.Processes.Single(process => process.Index == 0));
+        cluster.Start(3);
+        RunUntil(cluster, () => cluster.Available is [_, _, _, { Services: [{ IsCurrent: true }] }]);
+
+        cluster.Stop(0);
+
+        var moves = cluster.Settle();
+        cluster.Require(moves == share, Checkers.FewestMoves, $"{moves} moves instead of {share}");
+    }
 
     private static bool HasTimedOut(PartitionMap map) =>
         map.Problems.Any(problem => problem.Contains("did not return within 30 s", StringComparison.Ordinal));
