@@ -237,6 +237,8 @@ public sealed class ClusterTests : IAsyncLifetime
         await server.UntilResponseContainsAsync(id, "CLUSTER", "NODES");
         await server.ExecuteAsync("CLUSTER", "REPLICATE", id);
         await server.UntilResponseContainsAsync("master_link_status:up", "INFO", "replication");
+        // A replica that knows only its primary when that dies never learns of the other slots, and stays down.
+        await server.UntilResponseContainsAsync($"cluster_slots_ok:{Slots}", "CLUSTER", "INFO");
         return replica;
     }
 
