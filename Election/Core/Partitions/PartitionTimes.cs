@@ -14,9 +14,6 @@ internal sealed class PartitionTimes(ElectionDurations election, PartitionOption
     /// <summary>How long the fast tick lasts after such a change.</summary>
     public TimeSpan FastPeriod => Tick * 2;
 
-    /// <summary>How long a node counts as having just joined. See <see cref="Departure"/> for the minimum.</summary>
-    public TimeSpan NewcomerPeriod => TimeSpan.FromSeconds(Math.Max(ReportTimeout.TotalSeconds, 4));
-
     /// <summary>The time between two waves of handovers on a stopping node.</summary>
     public TimeSpan WaveInterval => TimeSpan.FromSeconds(Math.Min(Tick.TotalSeconds, 1) / 10);
 

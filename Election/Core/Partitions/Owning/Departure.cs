@@ -26,6 +26,9 @@ internal sealed class Departure(PartitionService service, Action wake)
     /// <summary>Whether the loop has yet to read the member list for this departure.</summary>
     public bool IsDue => IsPending && !_checked.Task.IsCompleted;
 
+    /// <summary>How long a node counts as having just joined.</summary>
+    private TimeSpan NewcomerPeriod => TimeSpan.FromSeconds(Math.Max(service.Times.ReportTimeout.TotalSeconds, 4));
+
     public async Task WaitAsync()
     {
         var clock = service.Context.Clock;
@@ -47,8 +50,7 @@ internal sealed class Departure(PartitionService service, Action wake)
     }
 
     private bool HasNewcomer(Roster roster) => roster.Responsive.Any(member =>
-        member.Id != service.Self && member.Report.IsAvailable &&
-        roster.AvailableFor(member.Id) < service.Times.NewcomerPeriod);
+        member.Id != service.Self && member.Report.IsAvailable && roster.AvailableFor(member.Id) < NewcomerPeriod);
 
     /// <summary>The planner may not have seen the new node yet, so this computes the plan that it will write.</summary>
     private bool AreSuccessorsReady(PartitionPlan plan, Roster roster) =>

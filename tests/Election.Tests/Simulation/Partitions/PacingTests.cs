@@ -25,6 +25,28 @@ public sealed class PacingTests
     }
 
     [Fact]
+    public void A_stopping_node_waits_at_most_2500_ms_for_a_newcomer_that_has_crashed() => Seeds.Run(
+        setup => setup,
+        cluster =>
+        {
+            JoinFourthNode(cluster);
+            cluster.Kill(3);
+
+            RequireLeavingAfterStop(cluster, within: TimeSpan.FromSeconds(2.6));
+        });
+
+    [Fact]
+    public void A_stopping_node_waits_at_most_500_ms_for_a_store_that_does_not_respond() => Seeds.Run(
+        setup => setup,
+        cluster =>
+        {
+            cluster.StartSettled(3);
+            cluster.Schedule(FaultKind.Partition, 0, duration: 1);
+
+            RequireLeavingAfterStop(cluster, within: TimeSpan.FromSeconds(0.6));
+        });
+
+    [Fact]
     public void A_stopping_node_starts_slow_drains_in_waves_within_a_second() => Seeds.Run(
         setup => setup with { Partitions = 40, DrainTime = 1.9 },
         cluster =>
@@ -74,12 +96,25 @@ public sealed class PacingTests
             cluster.Require(cluster.Ownership.Starts == starts, Checkers.NothingMovesAtRest, "a partition restarted");
         });
 
-    private static void StopJustAfterJoin(Cluster cluster)
+    private static void JoinFourthNode(Cluster cluster)
     {
         cluster.StartSettled(3);
-        var share = cluster.Ownership.CountOf(cluster.Processes.Single(process => process.Index == 0));
         cluster.Start(3);
         RunUntil(cluster, () => cluster.Available is [_, _, _, { Services: [{ IsCurrent: true }] }]);
+    }
+
+    private static void RequireLeavingAfterStop(Cluster cluster, TimeSpan within)
+    {
+        var node = cluster.Processes.Single(process => process.Index == 0).Services[0];
+        cluster.Stop(0);
+        cluster.Run(within / cluster.History.Plan.LeaseDuration);
+        cluster.Require(node.IsLeaving, Checkers.Scenario, "the node still waits");
+    }
+
+    private static void StopJustAfterJoin(Cluster cluster)
+    {
+        JoinFourthNode(cluster);
+        var share = cluster.Ownership.CountOf(cluster.Processes.Single(process => process.Index == 0));
 
         cluster.Stop(0);
 
