@@ -105,7 +105,7 @@ internal static class RecordFaults
     private static async Task WriteLockHeldAsync(FaultInjection injection)
     {
         await injection.WaitRandomPhaseAsync();
-        await using (await ((SqliteTestbed)injection.Cluster.Testbed).LockAsync("IMMEDIATE"))
+        await using (await ((SqliteTestbed)injection.Cluster.Testbed).BlockWritesAsync())
         {
             var at = RunClock.Now;
             await FaultInjection.WaitAsync(injection.LeaseDuration * 3);

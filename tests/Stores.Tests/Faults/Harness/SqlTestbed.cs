@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using AspireElection.FaultNodes;
 using AspireElection.FaultNodes.Registers;
@@ -7,8 +8,7 @@ using AspireElection.Stores.Sql;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>
-/// A testbed for the SQL store. Leaders write their fencing tokens to a table of the same database, in fenced
-/// transactions.
+/// A testbed for the SQL store. Leaders write their fencing tokens to a table, the register, in fenced transactions.
 /// </summary>
 /// <param name="dialect">The kind of database.</param>
 /// <param name="identity">The type of a column that numbers the rows in the order of their insertion.</param>
@@ -19,7 +19,7 @@ internal abstract class SqlTestbed(SqlDialect dialect, string identity) : Testbe
 
     public override string WorkerStore => "memory";
 
-    /// <summary>Connection string settings that keep the register's clients from waiting long or piling up.</summary>
+    /// <summary>Connection string settings of the register's clients, which must not wait long or pile up.</summary>
     protected abstract string RegisterSettings { get; }
 
     protected SqlLocation Database => new(dialect, ConnectionStringFor(Port ?? 0));
@@ -70,7 +70,9 @@ internal abstract class SqlTestbed(SqlDialect dialect, string identity) : Testbe
         return tokens;
     }
 
-    public override bool IsUnavailable(Exception exception) => exception is DbException or TimeoutException;
+    /// <remarks>MySqlConnector does not wrap a socket error that occurs while it sends a query.</remarks>
+    public override bool IsUnavailable(Exception exception) =>
+        exception is DbException or TimeoutException or SocketException or IOException;
 
     public override Task<IElectionStore> OpenStoreAsync() => Task.FromResult<IElectionStore>(
         SqlStore.Create(Database.CreateConnection, new() { Table = SqlLocation.RecordsTable }));
@@ -79,12 +81,6 @@ internal abstract class SqlTestbed(SqlDialect dialect, string identity) : Testbe
 
     /// <summary>Returns the connection string of a client that reaches the server on the given port.</summary>
     protected abstract string ConnectionStringFor(int port);
-
-    protected Task CreateRegisterAsync()
-    {
-        _lastReadNumber = new();
-        return ExecuteAsync($"CREATE TABLE {SqlRegister.Table} (number {identity} PRIMARY KEY, token bigint NOT NULL)");
-    }
 
     /// <summary>Executes a statement on a new connection, because a pooled one may predate a server restart.</summary>
     protected virtual Task ExecuteAsync(string sql) => ExecuteAsync(Database.ConnectionString, sql);
@@ -96,5 +92,11 @@ internal abstract class SqlTestbed(SqlDialect dialect, string identity) : Testbe
         await using var command = connection.CreateCommand();
         command.CommandText = sql;
         await command.ExecuteNonQueryAsync();
+    }
+
+    private Task CreateRegisterAsync()
+    {
+        _lastReadNumber = new();
+        return ExecuteAsync($"CREATE TABLE {SqlRegister.Table} (number {identity} PRIMARY KEY, token bigint NOT NULL)");
     }
 }
