@@ -2,9 +2,7 @@ using AspireElection.Jobs;
 
 namespace AspireElection.FaultNodes;
 
-/// <summary>
-/// A job that must take effect exactly once in the lifetime of the cluster. Its effect is one log entry.
-/// </summary>
+/// <summary>A job that must not run again after it has succeeded. Its effect is a log entry with its term.</summary>
 internal sealed class OnceJob : ILeaderJob
 {
     public const string Log = "once";

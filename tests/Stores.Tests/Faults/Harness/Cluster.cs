@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using AspireElection.FaultNodes;
-using AspireElection.Jobs;
 
 namespace AspireElection.Faults.Harness;
 
@@ -20,6 +19,7 @@ internal sealed class Cluster : IAsyncDisposable
     private readonly List<Node> _nodes = [];
     private readonly string[] _variables;
     private readonly Dictionary<string, ProcessSize> _sizes = [];
+    private readonly RunOnceCheck _runOnce;
     private RegisterReader? _register;
 
     private Cluster(Testbed testbed, TimeSpan leaseDuration, string[] variables)
@@ -27,6 +27,7 @@ internal sealed class Cluster : IAsyncDisposable
         Testbed = testbed;
         LeaseDuration = leaseDuration;
         _variables = variables;
+        _runOnce = new RunOnceCheck(testbed);
     }
 
     public Testbed Testbed { get; }
@@ -132,8 +133,8 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Checks that jobs are neither lost nor duplicated: they run on the leader in its term, and the run-once job ran
-    /// exactly once.
+    /// Checks that jobs are neither lost nor duplicated: they run on the leader in its term, and the run-once job is
+    /// not repeated.
     /// </summary>
     public async Task CheckJobsAsync(bool wiped = false)
     {
@@ -142,7 +143,7 @@ internal sealed class Cluster : IAsyncDisposable
             problem is not null && RunClock.Now < end;
             await Task.Delay(20))
             problem = await CheckJobStatesAsync(await WaitForLeaderAsync())
-                ?? (wiped ? null : await CheckRunOnceJobAsync()) ?? FindJobOnFollower();
+                ?? await _runOnce.FindProblemAsync(wiped) ?? FindJobOnFollower();
         if (problem is not null)
             Recording.AddViolation(RunClock.Now, problem);
     }
@@ -189,11 +190,17 @@ internal sealed class Cluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_register is not null)
-            await _register.DisposeAsync();
-        foreach (var node in _nodes)
-            await node.DisposeAsync();
-        await Testbed.DisposeAsync();
+        try
+        {
+            if (_register is not null)
+                await _register.DisposeAsync();
+        }
+        finally
+        {
+            foreach (var node in _nodes)
+                await node.DisposeAsync();
+            await Testbed.DisposeAsync();
+        }
     }
 
     /// <summary>Describes the state of each node, for failure messages.</summary>
@@ -270,33 +277,11 @@ internal sealed class Cluster : IAsyncDisposable
     private async Task WaitForRunOnceJobAsync()
     {
         for (var end = RunClock.Now + ConvergenceTimeout;
-            await CheckRunOnceJobAsync(mustBeRecorded: true) is { } missing;
+            await _runOnce.FindProblemAsync() is { } missing;
             await Task.Delay(20))
         {
             if (RunClock.Now > end)
                 throw new TimeoutException(missing);
-        }
-    }
-
-    /// <summary>Returns null if the run-once job took effect exactly once, or a description of the problem.</summary>
-    private async Task<string?> CheckRunOnceJobAsync(bool mustBeRecorded = false)
-    {
-        try
-        {
-            await using var store = await Testbed.OpenStoreAsync();
-            var key = JobState.KeyPrefix + new OnceJob().Name;
-            if (mustBeRecorded &&
-                !((await store.ReadAsync(Testbed.Election, key, CancellationToken.None))
-                    .TryGetValue(key, out var record) &&
-                    JobState.FromJson(record)?.DoneVersion is not null))
-                return "the run-once job is not recorded as done";
-            var effects = await store.ReadLogAsync(Testbed.Election, OnceJob.Log, CancellationToken.None);
-            return effects.Count == 1 ? null : $"the run-once job took effect {effects.Count} times";
-        }
-        catch (StoreUnavailableException exception)
-        {
-            // The test's own client has not reconnected yet.
-            return exception.Message;
         }
     }
 
@@ -305,17 +290,18 @@ internal sealed class Cluster : IAsyncDisposable
     /// </summary>
     private async Task<string?> CheckJobStatesAsync(Node leader)
     {
+        // The ledger cannot prove this, because a failed write of the state "running" is not repeated.
+        var term = leader.Process.LastStatus?.Term ?? 0;
+        if (!Recording.RunningJobs.Contains((leader.Process.Name, term)))
+            return $"the job 'writing' does not run on {leader.Label}, which leads in term {term}";
         try
         {
             using var jobs = JsonDocument.Parse(await leader.Process.GetAsync("/jobs"));
             foreach (var job in jobs.RootElement.EnumerateArray())
             {
-                var (name, state, term, runs) = (
+                var (name, state, runs) = (
                     job.GetProperty("job").GetString(), job.GetProperty("state").GetString()!,
-                    job.GetProperty("lastTerm").GetInt64(), job.GetProperty("runs").GetInt64());
-                if (name == "writing" && (state != "running" || term != leader.Process.LastStatus?.Term))
-                    return $"the job 'writing' is '{state}' in term {term} while term " +
-                        $"{leader.Process.LastStatus?.Term} leads";
+                    job.GetProperty("runs").GetInt64());
                 if (name == "once" && state != "done")
                     return $"the job 'once' is '{state}' after {runs} runs";
                 if (name == "migrations" && Testbed.HasMigrations && state != "done")
