@@ -231,6 +231,8 @@ wait_while() {
 stop_server() {
     wait_while $((grace * 10)) has_clients
     kill -s "$stop_signal" "$server" 2>/dev/null || :
+    # Azurite has no write-ahead log, so interrupting its final save would lose data.
+    if [ "$kind" = azurite ] && [ -n "$keep" ]; then wait_while 170 is_running "$server"; fi
     wait_while 30 is_running "$server"
     if is_running "$server"; then kill -s QUIT "$server" 2>/dev/null || :; fi
     wait_while 5 is_running "$server"
