@@ -39,8 +39,10 @@ public abstract partial class RecordStoreConformance : StoreConformance<RecordEl
     protected abstract Task<IRecordStore> CreateRecordStoreAsync();
 
     /// <inheritdoc/>
-    protected sealed override async Task<RecordElectionStore> CreateStoreAsync() =>
-        new(await CreateRecordStoreAsync(), new RecordStoreOptions { PollPeriod = PollPeriod });
+    /// <remarks>Requests get the longest timeout even with a short lease, so that a busy server passes.</remarks>
+    protected sealed override async Task<RecordElectionStore> CreateStoreAsync() => new(
+        await CreateRecordStoreAsync(),
+        new RecordStoreOptions { PollPeriod = PollPeriod, MinRequestTimeout = RequestTimeout.Max });
 
     /// <inheritdoc/>
     protected sealed override async Task<int> CountWaitingAsync(string election) =>

@@ -43,7 +43,7 @@ public abstract partial class StoreConformance<TStore>
             var previousSentAt = sentAt;
             sentAt = Clock.GetTimestamp();
             var result = await Renew(one, leader.Term, leaseDuration);
-            var hasTwoLeaders = result == RenewAnswer.Renewed && waiting.IsCompleted;
+            var hasTwoLeaders = result == RenewAnswer.Renewed && waiting.IsCompletedSuccessfully;
             if (Clock.GetTimestamp() >= previousSentAt + Ticks(leaseDuration - ClockTolerance))
             {
                 // The lease may have expired, but the last renewal before the stall must still have been honored.
@@ -107,12 +107,13 @@ public abstract partial class StoreConformance<TStore>
         var start = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var racing = stores.SelectMany((store, s) => Enumerable.Range(0, 5).Select(async n =>
         {
+            var candidacy = CreateCandidacy($"node-{s}-{n}");
             await start.Task;
             for (var attempt = 1; ; attempt++)
             {
                 try
                 {
-                    return await Campaign(store, CreateCandidacy($"node-{s}-{n}"));
+                    return await Campaign(store, candidacy);
                 }
                 catch (StoreUnavailableException) when (attempt < 5)
                 {

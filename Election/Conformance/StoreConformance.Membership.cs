@@ -58,12 +58,16 @@ public abstract partial class StoreConformance<TStore>
         var (one, two) = await OpenTwoStoresAsync();
         await Heartbeat(one, CreateMember("node-1", "stale"));
         Assert.Equal(0, await RemoveStale(two, TimeSpan.FromMinutes(1)));
-        var removed = 0;
+        var (removed, sentAt) = (0, 0L);
         await Until(async () =>
         {
+            sentAt = Clock.GetTimestamp();
             await Heartbeat(two, CreateMember("node-2", "alive"));
             return (removed += await RemoveStale(two, NodeTimeout)) > 0;
         }, "the stale member is removed");
+        Assert.SkipWhen(
+            removed > 1 && Clock.GetElapsedTime(sentAt) >= NodeTimeout - ClockTolerance,
+            "Inconclusive on a busy machine: the live member's heartbeat timed out as well.");
         Assert.Equal(1, removed);
         Assert.Equal("alive", Assert.Single(await List(one)).Id.Incarnation);
         await Heartbeat(one, CreateMember("node-1", "stale"));

@@ -41,7 +41,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         if (options.Validate().FirstOrDefault() is { } problem)
             throw new ArgumentException(problem, nameof(options));
         (_records, _pollPeriod) = (records, options.PollPeriod);
-        _client = new RecordClient(records, options.Kind, clock, nextRandom);
+        _client = new RecordClient(records, options, clock, nextRandom);
         _observations = new Observations(
             Kind, observed => new RecordLeaseWatch(GetRecords(observed.Election).Lease, clock, observed));
     }

@@ -20,6 +20,9 @@ public sealed class RecordStoreOptions
     /// </summary>
     public TimeSpan PollPeriod { get; set; } = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A timeout below the default would abort every attempt to connect to a remote server.</summary>
+    internal TimeSpan MinRequestTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
     internal static IEnumerable<string> ValidatePollPeriod(TimeSpan period)
     {
         if (period < MinPollPeriod || period > MaxPollPeriod)

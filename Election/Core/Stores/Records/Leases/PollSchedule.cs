@@ -23,8 +23,6 @@ internal sealed record PollSchedule(TimeSpan PollPeriod, TimeSpan RetryPeriod, T
     /// <summary>How much longer a candidate waits for each one ahead of it, which may have polled later.</summary>
     public TimeSpan Slot => PeriodAt(0) + (AcquireWindow.GetReservation(LeaseDuration) / 5);
 
-    public TimeSpan Timeout => RecordClient.TimeoutFor(LeaseDuration);
-
     /// <summary>Creates the schedule of an observer, which knows only the leader's lease duration, if any.</summary>
     public static PollSchedule ForObserver(TimeSpan pollPeriod, TimeSpan? leaseDuration)
     {

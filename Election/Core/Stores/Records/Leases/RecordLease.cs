@@ -29,6 +29,9 @@ internal sealed class RecordLease
     public PollSchedule Schedule =>
         _schedule ?? PollSchedule.ForObserver(_pollPeriod, _latest?.Lease.Term?.LeaseDuration);
 
+    /// <summary>The timeout of a request under <see cref="Schedule"/>.</summary>
+    public TimeSpan Timeout => _client.TimeoutFor(Schedule.LeaseDuration);
+
     public PollSchedule UseScheduleOf(Candidacy candidacy) =>
         _schedule = new PollSchedule(_pollPeriod, candidacy.RetryPeriod, candidacy.LeaseDuration);
 
@@ -53,7 +56,7 @@ internal sealed class RecordLease
 
     /// <summary>Reads the record again if the last read could not parse it, and throws if it is still so.</summary>
     public Task ThrowIfUnreadableAsync(CancellationToken cancellationToken) => _record.IsUnreadable
-        ? _record.ReadAsync(Schedule.Timeout).AbandonOn(cancellationToken)
+        ? _record.ReadAsync(Timeout).AbandonOn(cancellationToken)
         : Task.CompletedTask;
 
     /// <summary>Returns the timestamp at which the latest state is one period old.</summary>
@@ -63,7 +66,7 @@ internal sealed class RecordLease
     public async ValueTask PollAsync(TimeSpan period, CancellationToken cancellationToken)
     {
         if (_client.Clock.GetTimestamp() >= NextPollAt(period))
-            await _poll.JoinAsync(() => _record.ReadAsync(Schedule.Timeout)).AbandonOn(cancellationToken);
+            await _poll.JoinAsync(() => _record.ReadAsync(Timeout)).AbandonOn(cancellationToken);
     }
 
     /// <summary>Replaces exactly the version that the caller has seen to be free.</summary>
@@ -83,14 +86,14 @@ internal sealed class RecordLease
             }
             : null,
         UpdateMode.Owner,
-        RecordClient.TimeoutFor(leaseDuration),
+        _client.TimeoutFor(leaseDuration),
         cancellationToken);
 
     /// <returns>False if the term does not hold the lease.</returns>
     public Task<bool> ReleaseAsync(Term term, CancellationToken cancellationToken) => UpdateAsync(
         lease => lease.IsHeldUnder(term) ? lease.Release(_client.CreateId()) : null,
         UpdateMode.Owner,
-        Schedule.Timeout,
+        Timeout,
         cancellationToken);
 
     /// <summary>Releases the lease if it still has the stamp of an acquisition that was abandoned.</summary>
@@ -101,20 +104,20 @@ internal sealed class RecordLease
     public Task<bool> RevokeAsync(string stamp) => UpdateAsync(
         lease => lease.Term?.Stamp == stamp ? lease.Release(_client.CreateId()) : null,
         UpdateMode.Owner,
-        Schedule.Timeout,
+        Timeout,
         CancellationToken.None);
 
     public Task<bool> AddWaiterAsync(QueuedCandidate waiter, CancellationToken cancellationToken) => UpdateAsync(
         lease => lease.Admits(waiter) ? lease.Enqueue(waiter) : null,
         UpdateMode.Contended,
-        Schedule.Timeout,
+        Timeout,
         cancellationToken);
 
     public Task<bool> RemoveWaitersAsync(IReadOnlyCollection<CandidateId> ids, CancellationToken cancellationToken) =>
         UpdateAsync(
             lease => lease.Queue.Any(waiter => ids.Contains(waiter.Id)) ? lease.Dequeue(ids, _client.CreateId()) : null,
             UpdateMode.Contended,
-            Schedule.Timeout,
+            Timeout,
             cancellationToken);
 
     private async Task<bool> UpdateAsync(

@@ -33,7 +33,7 @@ internal sealed class RecordLeaseWatch : LeaseWatch
         if (_newest is null)
         {
             _lease.AddListener(Signal);
-            await _lease.ReadAsync(_lease.Schedule.Timeout);
+            await _lease.ReadAsync(_lease.Timeout);
         }
         else
         {

@@ -25,6 +25,8 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
 
     private TimeProvider Clock => client.Clock;
 
+    private TimeSpan Timeout => client.TimeoutFor(_schedule.LeaseDuration);
+
     private TimeSpan PollPeriod => _schedule.PeriodAt(lease.Latest.Lease.AheadOf(_self).Count());
 
     public async ValueTask EnterAsync(CancellationToken cancellationToken)
@@ -35,7 +37,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         async Task<LeaseState> ReadAsync()
         {
             await client.SynchronizeTimeAsync();
-            return await lease.ReadAsync(_schedule.Timeout);
+            return await lease.ReadAsync(Timeout);
         }
     }
 
@@ -66,7 +68,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
             client.CreateId());
         _requestedStamp = term.Stamp;
         var content = new LeaseContent(term, GetRemainingQueue(seen.Lease));
-        if (await WriteAsync(lease.TryReplaceAsync(seen, content, _schedule.Timeout), cancellationToken))
+        if (await WriteAsync(lease.TryReplaceAsync(seen, content, Timeout), cancellationToken))
         {
             return new Grant(new Term(candidacy.Election, candidacy.Id, token), anchor)
             {

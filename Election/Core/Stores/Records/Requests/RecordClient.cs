@@ -17,18 +17,17 @@ internal sealed class RecordClient
     /// <summary>How long an adapter has to report why a request timed out, which it knows better.</summary>
     private static readonly TimeSpan ErrorGrace = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A shorter timeout would abort every attempt to open a connection to a remote server.</summary>
-    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(1);
-
     private readonly IRecordStore _records;
+    private readonly TimeSpan _minTimeout;
     private readonly Func<long> _nextRandom;
     private readonly ReadBatcher _reads;
     private readonly SharedCall<DateTimeOffset?> _timeRequest = new();
     private volatile bool _isClosed;
 
-    public RecordClient(IRecordStore records, string kind, TimeProvider clock, Func<long> nextRandom)
+    public RecordClient(IRecordStore records, RecordStoreOptions options, TimeProvider clock, Func<long> nextRandom)
     {
-        (_records, Kind, Clock, _nextRandom) = (records, kind, clock, nextRandom);
+        (_records, Clock, _nextRandom) = (records, clock, nextRandom);
+        (Kind, _minTimeout) = (options.Kind, options.MinRequestTimeout);
         Time = new ServerTime(clock);
         _reads = new ReadBatcher(clock, SendReadAsync);
     }
@@ -43,8 +42,8 @@ internal sealed class RecordClient
     /// Returns the timeout of a request for a lease. It is shorter than the default renew period, so that the adapter's
     /// error is reported instead of the leader's generic timeout.
     /// </summary>
-    public static TimeSpan TimeoutFor(TimeSpan leaseDuration) =>
-        RequestTimeout.ForLease(leaseDuration * 0.9) is var timeout && timeout > MinTimeout ? timeout : MinTimeout;
+    public TimeSpan TimeoutFor(TimeSpan leaseDuration) =>
+        RequestTimeout.ForLease(leaseDuration * 0.9) is var timeout && timeout > _minTimeout ? timeout : _minTimeout;
 
     public string CreateId() => _nextRandom().ToString("x16", CultureInfo.InvariantCulture);
 
