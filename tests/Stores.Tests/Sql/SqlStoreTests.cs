@@ -64,14 +64,16 @@ public abstract class SqlStoreTests(SqlDatabase database) : SqlTestBase(database
     [Fact]
     public async Task A_small_pool_that_the_application_exhausts_is_named_in_the_error()
     {
-        var (pool, leaseDuration) = (PoolOf(2), TimeSpan.FromSeconds(3));
-        var store = Open(pool);
-        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
+        var pool = PoolOf(2);
+        var adapter = OpenAdapter(pool);
+        var version = await adapter.WriteAsync("key", "first", null, default);
         await HoldConnectionsAsync(pool, 2);
+        using var timeout = new CancellationTokenSource();
 
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => store.RenewAsync(term, leaseDuration, default).AsTask().WaitAsync(WaitTimeout / 2));
+        var write = adapter.WriteAsync("key", "second", version, timeout.Token).AsTask();
+        timeout.CancelAfter(TimeSpan.FromSeconds(1));
 
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => write.WaitAsync(WaitTimeout / 2));
         Assert.Contains("exhausted its connection pool", error.Message, StringComparison.Ordinal);
     }
 

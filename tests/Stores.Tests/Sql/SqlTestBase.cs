@@ -13,6 +13,13 @@ public abstract class SqlTestBase(SqlDatabase database) : StoreTestBase
     protected IElectionStore Open(string settings = "", string? schema = null) => DisposeAfterTest(
         SqlStore.Create(() => database.CreateConnection(settings), new() { Table = Table, Schema = schema }));
 
+    /// <summary>
+    /// Opens the adapter alone. The engine waits only briefly for the adapter's explanation of a timeout, so a busy
+    /// machine could replace it with the general one.
+    /// </summary>
+    private protected SqlRecordStore OpenAdapter(string settings) => DisposeAfterTest(new SqlRecordStore(
+        SqlTarget.Inspect(() => database.CreateConnection(settings), null), new() { Table = Table }));
+
     /// <summary>Returns the message with which a campaign fails, which must be one line without the password.</summary>
     protected async Task<string> GetErrorAsync(IElectionStore store, string secret = "s3cret")
     {

@@ -31,16 +31,16 @@ public sealed class SqliteTests(SqliteDatabase database) : SqlTestBase(database)
     }
 
     [Fact]
-    public async Task A_long_write_transaction_fails_the_renewal_with_the_advice_to_use_a_separate_file()
+    public async Task A_long_write_transaction_fails_a_write_with_the_advice_to_use_a_separate_file()
     {
-        var store = Open($"Data Source={NewFile}");
-        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
+        var adapter = OpenAdapter($"Data Source={NewFile}");
+        var version = await adapter.WriteAsync("key", "first", null, default);
         var application = DisposeAfterTest(Database.CreateConnection($"Data Source={NewFile};Pooling=False"));
         await application.OpenAsync();
         await using var transaction = await application.BeginTransactionAsync();
 
         var error = await Assert.ThrowsAsync<StoreUnavailableException>(
-            () => store.RenewAsync(term, TimeSpan.FromSeconds(3), default).AsTask().WaitAsync(WaitTimeout));
+            () => adapter.WriteAsync("key", "second", version, default).AsTask().WaitAsync(WaitTimeout));
 
         Assert.Contains("separate database file", error.Message, StringComparison.Ordinal);
     }

@@ -84,6 +84,22 @@ public sealed class RecordRequestTests
         });
 
     [Fact]
+    public void An_adapter_that_explains_its_timeout_promptly_has_its_error_reported() => RecordWorld.Run(async world =>
+    {
+        var (a, explanation) = (world.Start("a"), new StoreUnavailableException("The pool is exhausted."));
+        var term = await a.AcquireAsync();
+        a.Adapter.BeforeRequest = async token =>
+        {
+            var timedOut = new TaskCompletionSource();
+            using var registration = token.Register(timedOut.SetResult);
+            await timedOut.Task;
+            await world.DelayAsync(0.05);
+            throw explanation;
+        };
+        Assert.Same(explanation, await Assert.ThrowsAsync<StoreUnavailableException>(() => a.RenewAsync(term)));
+    });
+
+    [Fact]
     public void A_renewal_that_hangs_fails_within_the_renew_period() => RecordWorld.Run(async world =>
     {
         var a = world.Start("a");
