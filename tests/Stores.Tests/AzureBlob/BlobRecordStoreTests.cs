@@ -83,7 +83,14 @@ public sealed class BlobRecordStoreTests(AzuriteServer server) : BlobFacts(serve
     {
         var (requestId, warnings) = ($"{Guid.NewGuid()}", new ConcurrentQueue<string>());
         var spans = new ConcurrentQueue<Activity>();
-        using var events = new AzureEventSourceListener((_, text) => warnings.Enqueue(text), EventLevel.Warning);
+        using var events = new AzureEventSourceListener(
+            (warning, text) =>
+            {
+                // The SDK also warns of any response that takes over 3 s.
+                if (warning.EventName != "ResponseDelay")
+                    warnings.Enqueue(text);
+            },
+            EventLevel.Warning);
         using var traces = Spans.Listen(spans.Enqueue, "Azure.Core.Http");
         using var scope = HttpPipeline.CreateClientRequestIdScope(requestId);
         var store = Open(Container);
