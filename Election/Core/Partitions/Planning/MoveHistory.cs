@@ -48,9 +48,16 @@ internal sealed class MoveHistory(Roster roster)
         let key = plan.Keys[slot]
         where key is not null
         let planned = plan.Assignments[slot]
+        let holder = roster.Responsive.HolderOf(slot)
         select (
             key,
-            _holders.TryGetValue(key, out var known) ? known : planned.Owner,
-            roster.Responsive.HolderOf(slot)?.Id,
+            _holders.TryGetValue(key, out var known) ? known : InferLastHolder(planned, holder),
+            holder?.Id,
             planned.IsMoving);
+
+    /// <summary>
+    /// A new planner has only the stored plan, which already names the next owner of a stopping node's partitions.
+    /// </summary>
+    private static CandidateId? InferLastHolder(Assignment planned, PartitionMember? holder) =>
+        holder is { Report.IsAvailable: false } ? holder.Id : planned.Owner;
 }
