@@ -218,7 +218,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     /// <summary>
     /// Resigns if this node leads, leaves the member list and stops for good. Takes at most the drain limit, one lease
-    /// duration and one store request, plus up to 4 s if the node owns partitions.
+    /// duration and one store request, plus up to 5 s if the node owns partitions.
     /// </summary>
     public Task StopAsync() => _lifetime.StopAsync();
 
