@@ -21,6 +21,12 @@ public sealed class LeaderElectionTests
 
         await topology.KillAsync(leader);
 
+        // The restarted worker gets partitions back, so check the list of moves before later ones fill it.
+        var move = $"datetime=\"([^\"]+)\".*<span>\\d+ partitions? from {leader.NodeId} to ";
+        await topology.WaitForPartitionsAsync(
+            "the killed worker's partitions have moved",
+            section => Regex.Match(section, move) is { Success: true } newest &&
+                !even.Contains(newest.Groups[1].Value, StringComparison.Ordinal));
         // The AppHost restarts the worker. If failover takes a full lease duration, the new incarnation can win under
         // the same node ID.
         var after = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
@@ -28,12 +34,6 @@ public sealed class LeaderElectionTests
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
         Assert.True(successor.Term > leader.Term, $"The fencing token went from {leader.Term} to {successor.Term}.");
         await topology.WaitUntilPageShowsAsync(successor);
-        // The restarted worker gets partitions back, so the list of moves is the lasting evidence.
-        var move = $"datetime=\"([^\"]+)\".*<span>\\d+ partitions? from {leader.NodeId} to ";
-        await topology.WaitForPartitionsAsync(
-            "the killed worker's partitions have moved",
-            section => Regex.Match(section, move) is { Success: true } newest &&
-                !even.Contains(newest.Groups[1].Value, StringComparison.Ordinal));
         await topology.WaitForPartitionsAsync(
             "all partitions run again", section => section.Contains("12 owned, 12 running", StringComparison.Ordinal));
 

@@ -1,5 +1,7 @@
 using AspireElection.Hosting;
+using AspireElection.Partitions;
 using AspireElection.Tests.Hosting;
+using Microsoft.Extensions.Hosting;
 using Relay = AspireElection.Tests.Partitions.Cluster.Relay;
 
 namespace AspireElection.Tests.Partitions;
@@ -99,15 +101,19 @@ public sealed class KeySourceTests : IAsyncDisposable
     [Fact]
     public async Task Another_node_lists_the_keys_if_the_source_fails_only_on_the_planning_node()
     {
+        // A stall can outlast this short lease, so the first node's instances must not count as overlaps.
         var broken = await _cluster.Create(
             "a",
-            election => election.AddPartitionedService<Relay>((_, _) => throw new IOException("Access is denied.")),
+            election => election.AddPartitionedService<Idle>(
+                (_, _) => throw new IOException("Access is denied."), options => options.Name = nameof(Relay)),
             options => options.LeaseDuration = TimeSpan.FromSeconds(2)).StartAsync();
         await broken.UntilDegradedAsync("Access is denied.");
 
-        await StartAsync("b");
+        var healthy = await StartAsync("b");
 
-        await UntilRunningAsync("acme", "globex");
+        await healthy.UntilMapAsync(map => map.Partitions
+            .Where(p => p.Status == PartitionStatus.Running).Select(p => p.Key).Order()
+            .SequenceEqual(["acme", "globex"]));
     }
 
     private Task<Replica> StartAsync(string node) => _cluster.StartAsync(node, election =>
@@ -116,4 +122,9 @@ public sealed class KeySourceTests : IAsyncDisposable
 
     private Task UntilRunningAsync(params string[] keys) =>
         _cluster.UntilAsync(() => keys.ToHashSet().SetEquals(_cluster.Running.Keys), $"{keys.Length} keys run");
+
+    private sealed class Idle : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
+    }
 }

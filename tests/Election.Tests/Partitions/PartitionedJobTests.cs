@@ -88,6 +88,7 @@ public sealed class PartitionedJobTests : IAsyncDisposable
         finish.SetResult();
 
         await newcomer.UntilMapAsync(HasMoved, "single");
+        await _runs.UntilAsync("single ends", times: 2);
         Assert.Equal((2, 2), (_runs.Count("single starts"), _runs.Count("single ends")));
 
         bool HasMoved(PartitionMap map) => map.Moves.Any(move => move.To == newcomer.Node.Id);

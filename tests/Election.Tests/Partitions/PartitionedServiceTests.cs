@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.Metrics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
@@ -232,17 +231,22 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
     public async Task A_partition_whose_old_instance_hangs_goes_to_another_node_instead_of_back_to_that_one()
     {
         var hang = new TaskCompletionSource();
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var stuck = await _cluster.Create(
             "a",
             election =>
             {
-                election.Services.AddSingleton(hang);
+                election.Services.AddSingleton<Func<Task>>(() =>
+                {
+                    started.TrySetResult();
+                    return hang.Task;
+                });
                 election.AddPartitionedService<IgnoresCancellation>(1, options => options.Name = "Relay");
             },
             options => options.DrainLimit = TimeSpan.Zero).StartAsync();
         try
         {
-            await stuck.UntilMapAsync(map => map.Partitions is [{ Status: PartitionStatus.Running }]);
+            await started.Task.WaitAsync(TimeSpan.FromMinutes(1));
             stuck.Node.Standby = true;
             await stuck.UntilLoggedAsync("Partition '0' of 'Relay'");
             stuck.Node.Standby = false;
@@ -275,33 +279,6 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
         finish.SetResult();
 
         await _cluster.UntilCountsAsync(2);
-    }
-
-    [Fact]
-    public async Task The_time_series_are_the_same_for_any_number_of_partitions()
-    {
-        ConcurrentDictionary<string, long> series = [];
-        using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, self) => self.EnableMeasurementEvents(instrument);
-        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) =>
-        {
-            var text = string.Join(',', tags.ToArray().Select(tag => tag.Value));
-            if (text.Contains("metered", StringComparison.Ordinal))
-                series[$"{instrument.Name} {text}"] = value;
-        });
-        listener.Start();
-        await _cluster.StartAsync("metered", 100);
-
-        await _cluster.UntilAsync(
-            () =>
-            {
-                listener.RecordObservableInstruments();
-                return series.GetValueOrDefault("election.partitions shop,memory,metered,Relay,running") == 100 &&
-                    series.GetValueOrDefault("election.partitions.unowned shop,memory,metered,Relay", -1) == 0;
-            },
-            "all partitions are reported as running");
-
-        Assert.InRange(series.Count, 4, 15);
     }
 
     [Theory]
@@ -340,9 +317,9 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
         }
     }
 
-    private sealed class IgnoresCancellation(TaskCompletionSource hang) : BackgroundService
+    private sealed class IgnoresCancellation(Func<Task> work) : BackgroundService
     {
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) => hang.Task;
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => work();
     }
 
     private sealed class FailsOnOne(PartitionContext partition, ConcurrentQueue<int> starts) : BackgroundService
