@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Tests.Sql;
 /// <summary>Fenced transactions on every database.</summary>
 public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database)
 {
-    private readonly SqlFenceOptions _options = new() { Table = SqlDatabase.NewName() };
+    protected SqlFenceOptions Options { get; } = new() { Table = SqlDatabase.NewName() };
 
     public override async ValueTask InitializeAsync() => await Database.QueryAsync($"CREATE TABLE {Table} (n int)");
 
@@ -36,7 +36,7 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
     {
         await WriteAsync(TermOf(9) with { Election = "Shop" });
         await WriteAsync(TermOf(5) with { Election = "shop" });
-        Assert.Equal(2, await Database.CountAsync(_options.Table));
+        Assert.Equal(2, await Database.CountAsync(Options.Table));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         await using (var transaction = await connection.BeginTransactionAsync())
         {
             await InsertAsync(transaction);
-            await transaction.FenceAsync(TermOf(9), _options);
+            await transaction.FenceAsync(TermOf(9), Options);
         }
 
         await WriteAsync(TermOf(5));
@@ -92,51 +92,32 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         if (Database.Kind == SqlDialect.Sqlite)
             await WriteAsync(TermOf(6, "node-2"));
         await using var transaction = await connection.BeginTransactionAsync();
-        await ExecuteAsync(transaction, $"SELECT COUNT(*) FROM {_options.Table}");
+        await ExecuteAsync(transaction, $"SELECT COUNT(*) FROM {Options.Table}");
         await InsertAsync(transaction);
         if (Database.Kind != SqlDialect.Sqlite)
             await WriteAsync(TermOf(6, "node-2"));
 
-        await Assert.ThrowsAsync<StaleTermException>(() => transaction.FenceAsync(TermOf(5), _options));
+        await Assert.ThrowsAsync<StaleTermException>(() => transaction.FenceAsync(TermOf(5), Options));
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => transaction.CommitAsync());
         Assert.Equal(2, await Database.CountAsync(Table));
     }
 
-    [Fact]
-    public async Task A_frozen_leaders_transaction_is_ended_by_the_server_so_that_its_successor_can_write()
+    protected Task InsertAsync(DbTransaction transaction) =>
+        ExecuteAsync(transaction, $"INSERT INTO {Table} VALUES (1)");
+
+    protected Term TermOf(long token, string node = "node-1", string incarnation = "mine") =>
+        new(Election, new CandidateId(node, incarnation), token);
+
+    protected Task<SqlFencedTransaction> BeginAsync(Term term, SqlFenceOptions? options = null) =>
+        SqlFencedTransaction.BeginAsync(Database.CreateConnection(), term, options ?? Options);
+
+    protected async Task WriteAsync(Term term)
     {
-        Assert.SkipUnless(Database.Kind is SqlDialect.MySql or SqlDialect.PostgreSql, "The server has no idle limit.");
-        var impatient = new SqlFenceOptions { Table = _options.Table, IdleTimeout = TimeSpan.FromSeconds(2) };
-        await using var frozen = await BeginAsync(TermOf(5), impatient);
-
-        await WriteAsync(TermOf(6, "node-2")).WaitAsync(WaitTimeout);
-
-        var error = await Assert.ThrowsAnyAsync<Exception>(() => InsertAsync(frozen.Transaction));
-        Assert.True(FenceTable.IsBrokenConnection(error), error.ToString());
-        Assert.Equal(1, await Database.CountAsync(Table));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_idle_limit_does_not_outlast_the_transaction(bool commits)
-    {
-        Assert.SkipUnless(Database.Kind is SqlDialect.MySql or SqlDialect.PostgreSql, "The server has no idle limit.");
-        var connection = DisposeAfterTest(Database.CreateConnection());
-        await connection.OpenAsync();
-        await using var limit = connection.CreateCommand();
-        limit.CommandText =
-            Database.Kind == SqlDialect.MySql ? "SELECT @@wait_timeout" : "SHOW idle_in_transaction_session_timeout";
-        var before = await limit.ExecuteScalarAsync();
-
-        await using (var fenced = await SqlFencedTransaction.BeginAsync(connection, TermOf(5), _options))
-        {
-            if (commits)
-                await fenced.CommitAsync();
-        }
-
-        Assert.Equal(before, await limit.ExecuteScalarAsync());
+        await using var fenced = await BeginAsync(term);
+        await using var command = fenced.CreateCommand($"INSERT INTO {Table} VALUES (1)");
+        await command.ExecuteNonQueryAsync();
+        await fenced.CommitAsync();
     }
 
     private static async Task ExecuteAsync(DbTransaction transaction, string sql)
@@ -145,32 +126,16 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         (command.Transaction, command.CommandText) = (transaction, sql);
         await command.ExecuteScalarAsync();
     }
-
-    private Task InsertAsync(DbTransaction transaction) => ExecuteAsync(transaction, $"INSERT INTO {Table} VALUES (1)");
-
-    private Term TermOf(long token, string node = "node-1", string incarnation = "mine") =>
-        new(Election, new CandidateId(node, incarnation), token);
-
-    private Task<SqlFencedTransaction> BeginAsync(Term term, SqlFenceOptions? options = null) =>
-        SqlFencedTransaction.BeginAsync(Database.CreateConnection(), term, options ?? _options);
-
-    private async Task WriteAsync(Term term)
-    {
-        await using var fenced = await BeginAsync(term);
-        await using var command = fenced.CreateCommand($"INSERT INTO {Table} VALUES (1)");
-        await command.ExecuteNonQueryAsync();
-        await fenced.CommitAsync();
-    }
 }
 
 [Collection<SqlOnMariaDb>]
-public sealed class MariaDbFenceTests(MariaDbDatabase database) : SqlFenceTests(database);
+public sealed class MariaDbFenceTests(MariaDbDatabase database) : IdleLimitFenceTests(database);
 
 [Collection<SqlOnMySql>, FullTier]
-public sealed class MySqlFenceTests(MySqlDatabase database) : SqlFenceTests(database);
+public sealed class MySqlFenceTests(MySqlDatabase database) : IdleLimitFenceTests(database);
 
 [Collection<SqlOnPostgres>]
-public sealed class PooledPostgresFenceTests(PooledPostgresDatabase database) : SqlFenceTests(database);
+public sealed class PooledPostgresFenceTests(PooledPostgresDatabase database) : IdleLimitFenceTests(database);
 
 [Collection<SqlOnSqlite>]
 public sealed class SqliteFenceTests(SqliteDatabase database) : SqlFenceTests(database);

@@ -61,45 +61,16 @@ public abstract class SqlStoreTests(SqlDatabase database) : SqlTestBase(database
         Assert.Equal("damaged", await Database.QueryAsync($"SELECT content FROM {Table}"));
     }
 
-    [Fact]
-    public async Task A_small_pool_that_the_application_exhausts_is_named_in_the_error()
+    /// <summary>Acquires the leases of more elections than the store runs statements at a time.</summary>
+    protected async Task<List<Term>> AcquireManyAsync(IElectionStore store)
     {
-        var pool = PoolOf(2);
-        var adapter = OpenAdapter(pool);
-        var version = await adapter.WriteAsync("key", "first", null, default);
-        await HoldConnectionsAsync(pool, 2);
-        using var timeout = new CancellationTokenSource();
-
-        var write = adapter.WriteAsync("key", "second", version, timeout.Token).AsTask();
-        timeout.CancelAfter(TimeSpan.FromSeconds(1));
-
-        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => write.WaitAsync(WaitTimeout / 2));
-        Assert.Contains("exhausted its connection pool", error.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Leaders_renew_concurrently_while_the_application_exhausts_a_normal_pool()
-    {
-        var pool = PoolOf(10);
-        var store = Open(pool);
         List<Term> terms = [];
         for (var election = 0; election < 20; election++)
             terms.Add((await Acquire(store, CreateCandidacy("node-1", election: $"election-{election}"))).Term);
-        await HoldConnectionsAsync(pool, 9);
-
-        var answers = await Task.WhenAll(terms.Select(term => store.RenewAsync(term, LongLease, default).AsTask()));
-
-        Assert.All(answers, answer => Assert.Equal(RenewAnswer.Renewed, answer));
+        return terms;
     }
 
-    private string PoolOf(int size)
-    {
-        Assert.SkipWhen(Database.Kind == SqlDialect.Sqlite, "SQLite has no limited pool.");
-        var keyword = Database.Kind == SqlDialect.SqlServer ? "Max Pool Size" : "Maximum Pool Size";
-        return $"{keyword}={size};Application Name={Table}";
-    }
-
-    private async Task HoldConnectionsAsync(string pool, int count)
+    protected async Task HoldConnectionsAsync(string pool, int count)
     {
         for (var held = 0; held < count; held++)
             await DisposeAfterTest(Database.CreateConnection(pool)).OpenAsync();
@@ -107,16 +78,13 @@ public abstract class SqlStoreTests(SqlDatabase database) : SqlTestBase(database
 }
 
 [Collection<SqlOnMariaDb>]
-public sealed class MariaDbStoreTests(MariaDbDatabase database) : SqlStoreTests(database);
+public sealed class MariaDbStoreTests(MariaDbDatabase database) : SharedPoolStoreTests(database);
 
 [Collection<SqlOnMySql>, FullTier]
-public sealed class MySqlStoreTests(MySqlDatabase database) : SqlStoreTests(database);
+public sealed class MySqlStoreTests(MySqlDatabase database) : SharedPoolStoreTests(database);
 
 [Collection<SqlOnPostgres>]
-public sealed class PooledPostgresStoreTests(PooledPostgresDatabase database) : SqlStoreTests(database);
+public sealed class PooledPostgresStoreTests(PooledPostgresDatabase database) : SharedPoolStoreTests(database);
 
 [Collection<SqlOnSqlite>]
 public sealed class SqliteStoreTests(SqliteDatabase database) : SqlStoreTests(database);
-
-[Collection<SqlOnSqlServer>]
-public sealed class SqlServerStoreTests(SqlServerDatabase database) : SqlStoreTests(database);
