@@ -2,6 +2,7 @@ using AspireElection.Faults;
 using AspireElection.Stores.Tests.Deployment;
 using AspireElection.Stores.Tests.Etcd;
 using AspireElection.Stores.Tests.Postgres;
+using AspireElection.Stores.Tests.Upgrades;
 using AspireElection.Workers;
 using Xunit.Sdk;
 using Xunit.v3;

@@ -4,8 +4,9 @@ using System.Net.Http.Json;
 using System.Text.Json.Serialization;
 using AspireElection.Faults;
 using AspireElection.Faults.Harness;
+using AspireElection.Workers;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Stores.Tests.Upgrades;
 
 /// <summary>
 /// Runs workers of an earlier release and of the current one side by side on one store, as in a rolling update or its
@@ -27,13 +28,13 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
     private Testbed? _environment;
 
-    public static TheoryData<string> LatestStores => [.. Fault.WorkerStores];
+    public static TheoryData<string> AllStores => [.. Fault.WorkerStores];
 
     public static TheoryData<string> FirstStores => [.. Fault.WorkerStores.Except(["kubernetes"])];
 
-    [Theory, MemberData(nameof(LatestStores))]
-    public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) =>
-        UpdateAsync(EarlierRelease.Latest, store);
+    [Theory, MemberData(nameof(AllStores))]
+    public Task A_rolling_update_with_the_first_Kubernetes_release_never_has_two_leaders(string store) =>
+        UpdateAsync(EarlierRelease.Kubernetes, store);
 
     [Theory, MemberData(nameof(FirstStores)), FullTier]
     public Task A_rolling_update_with_the_first_release_never_has_two_leaders(string store) =>

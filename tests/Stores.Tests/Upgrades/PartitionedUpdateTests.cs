@@ -1,0 +1,119 @@
+using AspireElection.UpgradeNode;
+
+namespace AspireElection.Stores.Tests.Upgrades;
+
+/// <summary>
+/// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between the
+/// release that defines their formats and the current build.
+/// </summary>
+public sealed class PartitionedUpdateTests(NodeBuilds builds) : IClassFixture<NodeBuilds>
+{
+    /// <summary>A job that is wrongly due would start with the term, so it runs before this many ticks have.</summary>
+    private const int TicksToProveIdle = 3;
+
+    public static TheoryData<string> Servers => ["redis", "postgres", "mariadb"];
+
+    [Theory, MemberData(nameof(Servers))]
+    public Task A_rolling_update_keeps_single_owners_checkpoints_job_history_and_commands(string store) =>
+        UpdateAsync(store, builds.Released, NodeBuilds.Current);
+
+    /// <summary>Unlike in an update, the current build creates the tables and the first records.</summary>
+    [Theory, MemberData(nameof(Servers))]
+    public Task A_rollback_keeps_single_owners_checkpoints_job_history_and_commands(string store) =>
+        UpdateAsync(store, NodeBuilds.Current, builds.Released);
+
+    private static async Task UpdateAsync(string store, NodeBuild outgoing, NodeBuild incoming)
+    {
+        await using var cluster = new MixedCluster(store);
+        await cluster.StartAsync(outgoing, count: 2);
+        var term = await cluster.UntilBalancedAsync();
+        var veteran = cluster.Nodes.Single(node => node.Id == term.Node);
+        var follower = cluster.Nodes.Single(node => node != veteran);
+        Assert.Equal(NodeCommands.Accepted, await veteran.SendAsync("fence"));
+        await AssertHistoryAsync(cluster, Workload.OnceJob, runs: 1);
+        await RequestRunsAsync(cluster, veteran, request: 1);
+        await veteran.SendAsync($"pause {Workload.PausableJob}");
+
+        // Each build takes over from the other one, and then obeys its commands.
+        var newcomer = await cluster.ReplaceAsync(follower, incoming);
+        await TakeOverAsync(cluster, newcomer, formerLeader: veteran, request: 2);
+        await TakeOverAsync(cluster, veteran, formerLeader: newcomer, request: 3);
+
+        await cluster.ReplaceAsync(veteran, incoming);
+        term = await cluster.UntilBalancedAsync();
+        await AssertPausedUntilResumedAsync(cluster, term, newcomer);
+        await AssertHistoryAsync(cluster, Workload.OnceJob, runs: 1);
+        await AssertHistoryAsync(cluster, Workload.ManualJob, runs: 3);
+        await cluster.StopAsync();
+
+        cluster.Journal.AssertOwnersNeverOverlapAndTokensGrow();
+        cluster.Journal.AssertEveryCheckpointWasResumed();
+        Assert.Single(cluster.Journal.RunsOf(Workload.OnceJob));
+        Assert.Equal(3, cluster.Journal.RunsOf(Workload.ManualJob).Count);
+        Assert.All(Workload.Keys, key => Assert.Equal(3, CountRuns(cluster, key)));
+    }
+
+    /// <summary>Expects that the former leader has paused the job, and leaves it paused by the new one.</summary>
+    private static async Task TakeOverAsync(
+        MixedCluster cluster, UpgradeNodeProcess leader, UpgradeNodeProcess formerLeader, int request)
+    {
+        var term = await cluster.HandOverToAsync(leader);
+        Assert.Equal(NodeCommands.Accepted, await leader.SendAsync("fence"));
+        Assert.Equal(NodeCommands.Rejected, await formerLeader.SendAsync("fence"));
+
+        await formerLeader.SendAsync($"pause {Workload.Service}");
+        await AssertPausedUntilResumedAsync(cluster, term, formerLeader);
+        await RequestRunsAsync(cluster, formerLeader, request);
+        await cluster.UntilAsync("the service is paused on all nodes", () => cluster.Journal.IsServiceStopped);
+        await leader.SendAsync($"resume {Workload.Service}");
+        await leader.SendAsync($"pause {Workload.PausableJob}");
+        await cluster.UntilBalancedAsync();
+    }
+
+    private static async Task AssertPausedUntilResumedAsync(
+        MixedCluster cluster, NodeEvent term, UpgradeNodeProcess resumer)
+    {
+        await cluster.UntilAsync(
+            $"{term.Node} runs periodic jobs", () => RunsInTerm(Workload.TickJob).Count() >= TicksToProveIdle);
+        Assert.Empty(RunsInTerm(Workload.PausableJob));
+        await cluster.UntilAllReadAsync(Workload.PausableJob, "the job is paused", job => job.IsPaused);
+
+        await resumer.SendAsync($"resume {Workload.PausableJob}");
+        await cluster.UntilAsync(
+            $"{term.Node} runs the job that {resumer.Id} resumed", () => RunsInTerm(Workload.PausableJob).Any());
+
+        IEnumerable<NodeEvent> RunsInTerm(string job) =>
+            cluster.Journal.RunsOf(job).Where(run => run.Token == term.Token);
+    }
+
+    /// <summary>Requests a run of both manual jobs, and expects one run for this and each earlier request.</summary>
+    private static async Task RequestRunsAsync(MixedCluster cluster, UpgradeNodeProcess sender, int request)
+    {
+        // A repeated run must not be mistaken for the one that is about to be requested.
+        Assert.Equal(request - 1, cluster.Journal.RunsOf(Workload.ManualJob).Count);
+        Assert.All(Workload.Keys, key => Assert.Equal(request - 1, CountRuns(cluster, key)));
+
+        await sender.SendAsync($"run {Workload.ManualJob}");
+        await sender.SendAsync($"run {Workload.PartitionedJob}");
+
+        await cluster.UntilAsync(
+            $"every partition has served the run request of {sender.Id}",
+            () => Workload.Keys.All(key => CountRuns(cluster, key) >= request));
+        await AssertHistoryAsync(cluster, Workload.ManualJob, request);
+    }
+
+    /// <summary>Expects a number of runs, and that every node finds exactly those in the job's history.</summary>
+    private static async Task AssertHistoryAsync(MixedCluster cluster, string job, int runs)
+    {
+        await cluster.UntilAsync($"'{job}' has run {runs} times", () => cluster.Journal.RunsOf(job).Count >= runs);
+        var terms = cluster.Journal.RunsOf(job).ConvertAll(run => run.Token);
+        Assert.True(terms.Count == runs, $"'{job}' has run {terms.Count} times instead of {runs}.\n{cluster.Journal}");
+        await cluster.UntilAllReadAsync(
+            job,
+            $"'{job}' has run in the terms {string.Join(", ", terms)}",
+            state => state.Runs == runs && state.SucceededTerms.SequenceEqual(terms));
+    }
+
+    private static int CountRuns(MixedCluster cluster, string key) =>
+        cluster.Journal.RunsOf(Workload.PartitionedJob).Count(run => run.Value == key);
+}
