@@ -32,9 +32,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     /// <param name="logger">The logger. By default, nothing is logged.</param>
     /// <exception cref="ArgumentException">One or more options are invalid. The message lists them all.</exception>
     public Candidate(string election, IElectionStore store, ElectionOptions options, ILogger? logger = null)
-#pragma warning disable RS0030 // This is the only place that uses ambient randomness; everything else receives it.
-        : this(election, store, options, logger, BootClock.Instance, ElectionThreads.Default, Random.Shared)
-#pragma warning restore RS0030
+        : this(election, store, options, logger, ElectionRuntime.Default)
     {
     }
 
@@ -43,20 +41,19 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         IElectionStore store,
         ElectionOptions options,
         ILogger? logger,
-        TimeProvider clock,
-        ElectionThreads threads,
-        Random random,
+        ElectionRuntime runtime,
         CandidatePurpose purpose = CandidatePurpose.Application,
         CandidateId? sharedId = null)
     {
         ThrowIfInvalid(election, options);
         var times = ElectionDurations.From(options);
-        var mode = FailoverMode.Of(options, store, threads, purpose);
-        var id = sharedId ?? CandidateId.Create(options.NodeId, options.InstanceId, random, mode.LivenessSocketName);
+        var mode = FailoverMode.Of(options, store, runtime.Threads, purpose);
+        var id = sharedId ??
+            CandidateId.Create(options.NodeId, options.InstanceId, runtime.Random, mode.LivenessSocketName);
         var isMuted = purpose != CandidatePurpose.Application;
         var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted);
         var node = new LocalNode(id, options, purpose);
-        Context = new(election, store, times, clock, threads, random, NonThrowingLogger.Wrap(logger), telemetry, node);
+        Context = new(election, store, times, runtime, NonThrowingLogger.Wrap(logger), telemetry, node);
 
         _events = new ElectionEventPublisher(Context, options.Announcements);
         Loop = new CandidateLoop(Context, _events, mode);

@@ -25,18 +25,19 @@ internal static class CandidateFactory
     public static Candidate Create(IServiceProvider services, string election)
     {
         var (options, logger) = (GetOptions(services, election), CreateLogger(services));
+        var runtime = ElectionRuntime.Of(services);
         // At build time the store and the jobs may lack their connection strings.
         if (BuildTool.IsRunning)
-            return new Candidate(election, new InProcessStore(), options, logger);
+            return new Candidate(election, new InProcessStore(runtime.Clock), options, logger, runtime);
         var store = services.GetKeyedService<IElectionStore>(election)
             ?? throw new InvalidOperationException(
                 $"Election '{election}' has no store: add one, such as .UseRedis() or .UseFile(folder).");
         var candidate = new Candidate(
-            election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger);
+            election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger, runtime);
         candidate.JobClient.Startup = new HostStartup(
             services.GetService<IHostApplicationLifetime>(),
             StoreCapabilities.Of(store).NeedsListener,
-            BootClock.Instance);
+            runtime.Clock);
         candidate.JobClient.Preparation = new(() =>
         {
             AddWork(services, candidate, store, options);
@@ -76,7 +77,7 @@ internal static class CandidateFactory
             jobs,
             options,
             throttle,
-            StoreCapabilities.Of(store).JobClock ?? BootClock.Instance,
+            StoreCapabilities.Of(store).JobClock ?? candidate.Context.Clock,
             services.GetRequiredService<IServiceScopeFactory>(),
             overrides);
     }

@@ -266,7 +266,7 @@ public sealed class ElectionBuilder
         services.GetRequiredService<IServiceScopeFactory>(),
         services.GetRequiredService<IOptions<HostOptions>>().Value,
         CandidateFactory.GetOptions(services, Election).DrainLimit,
-        BootClock.Instance,
+        ElectionRuntime.Of(services),
         CandidateFactory.CreateLogger(services));
 
     private ElectionBuilder AddService(ServiceRegistration registration)

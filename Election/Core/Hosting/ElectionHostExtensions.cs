@@ -117,7 +117,7 @@ public static class ElectionHostExtensions
         // The semaphore is registered as an instance, so that the host does not dispose it while a handover note is
         // still being written.
         services.AddKeyedSingleton(nameof(TransitionRecorder), new SemaphoreSlim(MaxConcurrentHistoryRequests));
-        services.AddSingleton(static _ => new WarmUp(BootClock.Instance, ElectionThreads.Default));
+        services.AddSingleton(static provider => new WarmUp(ElectionRuntime.Of(provider)));
         DefaultDiagnostics.AddTo(services);
     }
 

@@ -1,7 +1,6 @@
 using AspireElection.History;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
-using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
@@ -27,29 +26,29 @@ internal static class LeaderWork
     {
         var (store, times, logger, migrator) =
             (candidate.Store, candidate.Context.Times, candidate.Context.Logger, candidate.JobClient.Migrator);
+        var runtime = candidate.Context.Runtime;
         var runs = jobs.Select(job => new JobRun(
             job,
             store,
             candidate.Telemetry,
             clock,
-            ElectionThreads.Default,
+            runtime.Threads,
             logger,
             overrides?.GetValueOrDefault(job.Name))
         {
             Scopes = scopes,
         }).ToList();
         runs.ForEach(run => run.Settings.LogWarnings(candidate.Election));
-        var recorder = new TransitionRecorder(
-            store, times, BootClock.Instance, ElectionThreads.Default, throttle, logger)
+        var recorder = new TransitionRecorder(store, times, runtime.Clock, runtime.Threads, throttle, logger)
         {
             Labels = candidate.Context.Labels,
             IsNotifiedOfJobs = runs.Count > 0,
             HasWork = options.WhileLeading.Count > 0,
         };
         candidate.AddWork(recorder.StartAsync);
-        candidate.AddWork(
-            new JobCatalogWriter(
-                migrator is null ? runs : [migrator.Job, .. runs], store, throttle, times.RetryPeriod).StartAsync);
+        var catalog = new JobCatalogWriter(
+            migrator is null ? runs : [migrator.Job, .. runs], store, throttle, times.RetryPeriod, runtime.Clock);
+        candidate.AddWork(catalog.StartAsync);
         if (migrator is not null)
             candidate.AddWork(new LeaderMigrations(candidate, migrator).StartAsync);
         if (runs.Count == 0)

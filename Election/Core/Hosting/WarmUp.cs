@@ -13,7 +13,7 @@ namespace AspireElection.Hosting;
 /// The warm-up runs once per host. It is invisible to metrics, traces, logs, health checks, stores and other members,
 /// and its failure only makes the first term slower.
 /// </remarks>
-internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDisposable
+internal sealed class WarmUp(ElectionRuntime runtime) : IDisposable
 {
     private const string Name = "rehearsal";
     private const int TermCount = 2;
@@ -41,10 +41,10 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
     public void Start()
     {
         if (_template is { } template)
-            Completion = threads.Start(() => RunAsync(template));
+            Completion = runtime.Threads.Start(() => RunAsync(template));
     }
 
-    public void Stop() => threads.Cancel(_stop);
+    public void Stop() => runtime.Threads.Cancel(_stop);
 
     public void Dispose() => _stop.Dispose();
 
@@ -52,7 +52,7 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
     {
         try
         {
-            await Task.Delay(StartDelay, clock, _stop.Token);
+            await Task.Delay(StartDelay, runtime.Clock, _stop.Token);
             await RunTermsAsync(template, _stop.Token);
         }
         catch (Exception)
@@ -64,6 +64,7 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
 
     private async Task RunTermsAsync(ElectionOptions template, CancellationToken stopping)
     {
+        var clock = runtime.Clock;
         await using var store = new YieldingStore(new InProcessStore(clock));
         var options = new ElectionOptions
         {
@@ -77,7 +78,7 @@ internal sealed class WarmUp(TimeProvider clock, ElectionThreads threads) : IDis
         options.Callbacks.BecameLeader = static _ => { };
         options.Callbacks.LostLeadership = static (_, _) => { };
         await using var candidate = new Candidate(
-            Name, store, options, DiscardingLogger.Instance, clock, threads, new Random(TermCount),
+            Name, store, options, DiscardingLogger.Instance, runtime with { Random = new Random(TermCount) },
             CandidatePurpose.WarmUp);
         var job = new Job(template.LeaseDuration);
         // The semaphore is not disposed, because a handover note may still be in flight.

@@ -11,9 +11,7 @@ internal sealed class ElectionContext
         string election,
         IElectionStore store,
         ElectionDurations times,
-        TimeProvider clock,
-        ElectionThreads threads,
-        Random random,
+        ElectionRuntime runtime,
         ILogger logger,
         ElectionTelemetry telemetry,
         LocalNode node)
@@ -21,9 +19,7 @@ internal sealed class ElectionContext
         Election = election;
         Store = store;
         Times = times;
-        Clock = clock;
-        Threads = threads;
-        Random = random;
+        Runtime = runtime;
         Logger = logger;
         Telemetry = telemetry;
         Node = node;
@@ -39,11 +35,13 @@ internal sealed class ElectionContext
 
     public ElectionDurations Times { get; }
 
-    public TimeProvider Clock { get; }
+    public ElectionRuntime Runtime { get; }
 
-    public ElectionThreads Threads { get; }
+    public TimeProvider Clock => Runtime.Clock;
 
-    public Random Random { get; }
+    public ElectionThreads Threads => Runtime.Threads;
+
+    public Random Random => Runtime.Random;
 
     public ILogger Logger { get; }
 

@@ -28,9 +28,7 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             context.Store,
             migrationOptions,
             new WarningsOnlyLogger(context.Logger),
-            context.Clock,
-            context.Threads,
-            context.Random,
+            context.Runtime,
             CandidatePurpose.Migrations);
         candidate.Context.OnCampaignEnded = context.OnCampaignEnded;
         return candidate;

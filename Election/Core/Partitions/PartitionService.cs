@@ -36,9 +36,7 @@ internal sealed class PartitionService(Candidate node, PartitionDefinition defin
         Context.Store,
         _options,
         new WarningsOnlyLogger(new PartitionLogger(Context.Logger, Name, key)),
-        Context.Clock,
-        Context.Threads,
-        Context.Random,
+        Context.Runtime,
         CandidatePurpose.Partition,
         Self);
 }

@@ -17,30 +17,47 @@ namespace AspireElection.Testing;
 /// leases for migrations and job commands are granted automatically, so an application that waits for its migrations
 /// still starts.
 /// </remarks>
-/// <param name="clock">
-/// The clock that determines when jobs are due, such as a <c>FakeTimeProvider</c>. The default is real time. Leases
-/// always use real time.
-/// </param>
-public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memory")
+public sealed class TestElection : StoreBehind
 {
-    private readonly InProcessStore _store = new(BootClock.Instance);
+    private readonly TimeProvider _leaseClock;
+    private readonly InProcessStore _store;
     private readonly ConcurrentDictionary<string, Term> _revokedTerms = new(StringComparer.Ordinal);
     private readonly Lock _gate = new();
     private TaskCompletionSource _leaderChanged = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Candidate? _leader;
 
+    /// <summary>Creates a store in which no node leads yet.</summary>
+    /// <param name="clock">
+    /// The clock that determines when jobs are due, such as a <c>FakeTimeProvider</c>. The default is real time. Leases
+    /// always use real time.
+    /// </param>
+    public TestElection(TimeProvider? clock = null)
+        : this(clock, BootClock.Instance)
+    {
+    }
+
+    /// <param name="jobClock">The clock by which jobs are due, or null for the lease clock.</param>
+    /// <param name="leaseClock">The clock of the nodes' <see cref="ElectionRuntime"/>.</param>
+    internal TestElection(TimeProvider? jobClock, TimeProvider leaseClock)
+        : base("memory")
+    {
+        (_leaseClock, _store) = (leaseClock, new InProcessStore(leaseClock));
+        Capabilities = new()
+        {
+            JobClock = jobClock,
+            LeaseEndsWithProcess = true,
+            MaxPartitions = PartitionElections.MaxPartitions,
+            PlansPartitions = true,
+        };
+    }
+
     /// <inheritdoc/>
     public override string Promise => "the test chooses the leader";
 
-    internal override StoreCapabilities Capabilities { get; } = new()
-    {
-        JobClock = clock,
-        LeaseEndsWithProcess = true,
-        MaxPartitions = PartitionElections.MaxPartitions,
-        PlansPartitions = true,
-    };
+    internal override StoreCapabilities Capabilities { get; }
 
-    private TestPlans Plans => LazyInitializer.EnsureInitialized(ref field, () => new TestPlans(_store, LoseAsync));
+    private TestPlans Plans =>
+        LazyInitializer.EnsureInitialized(ref field, () => new TestPlans(_store, _leaseClock, LoseAsync));
 
     /// <summary>
     /// Makes a node the leader and waits until it leads. The previous leader, if any, loses its lease first.
@@ -165,7 +182,7 @@ public sealed class TestElection(TimeProvider? clock = null) : StoreBehind("memo
                         $"Node {node.Id.NodeId} is not the leader. Call {nameof(LeadAsync)} first.");
                 if (node.JobClient.Jobs?.Controls.Any(c => c.Job == run && !c.Control.AcceptsRunRequests) == true)
                     throw new InvalidOperationException($"The job '{job}' is disabled, or is a paused service.");
-                await Task.Delay(TimeSpan.FromMilliseconds(5), BootClock.Instance, cancellationToken);
+                await Task.Delay(TimeSpan.FromMilliseconds(5), _leaseClock, cancellationToken);
             }
 
             return await ended.Task.WaitAsync(cancellationToken);

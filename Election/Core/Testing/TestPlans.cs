@@ -1,14 +1,15 @@
 using System.Diagnostics.CodeAnalysis;
 using AspireElection.Partitions;
-using AspireElection.Timing;
 
 namespace AspireElection.Testing;
 
 /// <summary>Writes the plans of partitioned services in place of a planner, as a test dictates.</summary>
 /// <param name="store">The store of the test's nodes.</param>
+/// <param name="clock">The clock of the store.</param>
 /// <param name="loseAsync">Makes a candidate lose its lease.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to free.")]
-internal sealed class TestPlans(IElectionStore store, Func<Candidate, CancellationToken, Task> loseAsync)
+internal sealed class TestPlans(
+    IElectionStore store, TimeProvider clock, Func<Candidate, CancellationToken, Task> loseAsync)
 {
     private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(5);
     private static readonly CandidateId Writer = new("test", "test");
@@ -66,10 +67,10 @@ internal sealed class TestPlans(IElectionStore store, Func<Candidate, Cancellati
                 (lease.State.IsHeld() && node.Local.Commands.IsPaused);
     }
 
-    private static async Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken)
+    private async Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken)
     {
         while (!condition())
-            await Task.Delay(PollPeriod, BootClock.Instance, cancellationToken);
+            await Task.Delay(PollPeriod, clock, cancellationToken);
     }
 
     private async Task RevokeAsync(PartitionNode node, string key, CancellationToken cancellationToken)
@@ -90,7 +91,7 @@ internal sealed class TestPlans(IElectionStore store, Func<Candidate, Cancellati
         CancellationToken cancellationToken)
     {
         var (election, count) = (node.Service.PlanElection, node.Service.Definition.Count);
-        var ledger = new PlanLedger(store, election, BootClock.Instance);
+        var ledger = new PlanLedger(store, election, clock);
         await ledger.ReadAsync(cancellationToken);
         var plan = ledger.Plan ?? PartitionPlan.Unassigned(count);
         plan = plan.WithKeys(plan.Keys.OfType<string>().Append(key).ToHashSet());

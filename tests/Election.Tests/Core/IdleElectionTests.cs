@@ -15,7 +15,7 @@ public sealed class IdleElectionTests
             var store = new InProcessStore(clock);
             Candidate CreateCandidate(string node) => new(
                 Nodes.Election, store, new ElectionOptions { NodeId = node, LeaseDuration = Nodes.LeaseDuration }, null,
-                clock, world.Threads, new Random(7));
+                new(clock, world.Threads, new Random(7)));
             var (leader, follower) = (CreateCandidate("node-1"), CreateCandidate("node-2"));
             await leader.UntilLeadingAsync();
             await follower.StartAsync();

@@ -118,9 +118,7 @@ public sealed class RobustnessTests
                 interceptor,
                 options,
                 new CapturingLogger(onLog: _ => throw new IOException("No space left on device")),
-                world.Clock,
-                world.Threads,
-                new Random(1));
+                world.Runtime);
             interceptor.Failure = new StoreUnavailableException("unavailable");
             await node.StartAsync();
             await world.DelayAsync(Nodes.LeaseDuration);

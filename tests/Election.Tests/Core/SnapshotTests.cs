@@ -66,9 +66,7 @@ public sealed class SnapshotTests
                 interceptor,
                 options,
                 null,
-                world.Clock,
-                new StalledDeadlineThreads(world.Threads),
-                new Random(7));
+                new(world.Clock, new StalledDeadlineThreads(world.Threads), new Random(7)));
             var held = await node.UntilLeadingAsync();
             await world.DelayAsync(TimeSpan.FromSeconds(1));
             interceptor.OnRenew = (_, _) => throw new StoreUnavailableException("no renewals");

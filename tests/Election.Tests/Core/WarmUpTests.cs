@@ -65,7 +65,7 @@ public sealed class WarmUpTests
     [Fact]
     public async Task Warm_up_runs_no_terms_when_it_is_disabled()
     {
-        using var warmUp = new WarmUp(BootClock.Instance, ElectionThreads.Default);
+        using var warmUp = new WarmUp(ElectionRuntime.Default);
         warmUp.Register(new ElectionOptions { WarmUp = false });
         warmUp.Start();
         await warmUp.Completion.WaitAsync(WaitLimit);
@@ -75,14 +75,14 @@ public sealed class WarmUpTests
     [Fact]
     public async Task Warm_up_completes_without_an_error_when_it_is_stopped_or_fails()
     {
-        using var stopped = new WarmUp(BootClock.Instance, ElectionThreads.Default);
+        using var stopped = new WarmUp(ElectionRuntime.Default);
         stopped.Register(new ElectionOptions());
         stopped.Stop();
         stopped.Start();
         await stopped.Completion.WaitAsync(WaitLimit);
         Assert.Equal(0, stopped.CompletedTerms);
 
-        using var failing = new WarmUp(BootClock.Instance, ElectionThreads.Default);
+        using var failing = new WarmUp(ElectionRuntime.Default);
         failing.Register(new ElectionOptions { LeaseDuration = TimeSpan.Zero });
         failing.Start();
         await failing.Completion.WaitAsync(WaitLimit);

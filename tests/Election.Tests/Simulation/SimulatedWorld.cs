@@ -11,38 +11,43 @@ namespace AspireElection.Tests.Simulation;
 /// </summary>
 internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 {
+    private static readonly TimeSpan DefaultLimit = TimeSpan.FromMinutes(10);
+
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private readonly List<Candidate> _candidates = [];
+    private int _thread;
+    private bool _wasPostedToFromOutside;
 
-    public SimulatedWorld() => Threads = new InlineThreads(this);
+    public SimulatedWorld() => Runtime = new(Clock, new InlineThreads(this), new Random(42));
+
+    /// <summary>The world in which the caller runs, or null in real time.</summary>
+    public static SimulatedWorld? Running => Current as SimulatedWorld;
 
     public SimulatedClock Clock { get; } = new();
 
-    public ElectionThreads Threads { get; }
+    public ElectionRuntime Runtime { get; }
+
+    public ElectionThreads Threads => Runtime.Threads;
 
     public override void Post(SendOrPostCallback d, object? state)
     {
         lock (_ready)
+        {
+            _wasPostedToFromOutside |= Environment.CurrentManagedThreadId != _thread;
             _ready.Enqueue((d, state));
+        }
     }
 
     /// <summary>Runs a test, which must complete within <paramref name="limit"/> of simulated time.</summary>
-    public static void Run(Func<SimulatedWorld, Task> test, TimeSpan? limit = null)
+    public static void Run(Func<SimulatedWorld, Task> test, TimeSpan? limit = null) =>
+        new SimulatedWorld().Run(test, limit ?? DefaultLimit, pool: null);
+
+    /// <summary>Runs a test of generic hosts, including the work that they queue to the thread pool.</summary>
+    public void RunHosts(Func<Task> test)
     {
-        var before = Current;
-        var world = new SimulatedWorld();
-        SetSynchronizationContext(world);
-        try
-        {
-            var running = world.RunAndStopAsync(test);
-            world.RunUntil(() => running.IsCompleted, limit ?? TimeSpan.FromMinutes(10));
-            Assert.True(running.IsCompleted, "The test did not complete within its simulated time limit.");
-            running.GetAwaiter().GetResult();
-        }
-        finally
-        {
-            SetSynchronizationContext(before);
-        }
+        using var pool = new PrivatePoolQueue();
+        Run(_ => test(), DefaultLimit, pool);
+        Assert.False(_wasPostedToFromOutside, "The test depends on another thread, so it is not repeatable.");
     }
 
     /// <summary>Waits in simulated time.</summary>
@@ -52,7 +57,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     public Candidate CreateCandidate(
         string election, IElectionStore store, ElectionOptions options, ILogger? log, Random random)
     {
-        _candidates.Add(new Candidate(election, store, options, log, Clock, Threads, random));
+        _candidates.Add(new Candidate(election, store, options, log, Runtime with { Random = random }));
         return _candidates[^1];
     }
 
@@ -75,6 +80,24 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
         return source.Task;
     }
 
+    private void Run(Func<SimulatedWorld, Task> test, TimeSpan limit, PrivatePoolQueue? pool)
+    {
+        var before = Current;
+        _thread = Environment.CurrentManagedThreadId;
+        SetSynchronizationContext(this);
+        try
+        {
+            var running = RunAndStopAsync(test);
+            RunUntil(() => running.IsCompleted, limit, pool);
+            Assert.True(running.IsCompleted, "The test did not complete within its simulated time limit.");
+            running.GetAwaiter().GetResult();
+        }
+        finally
+        {
+            SetSynchronizationContext(before);
+        }
+    }
+
     private async Task RunAndStopAsync(Func<SimulatedWorld, Task> test)
     {
         await test(this);
@@ -82,13 +105,13 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
             await candidate.StopAsync();
     }
 
-    private void RunUntil(Func<bool> done, TimeSpan limit)
+    private void RunUntil(Func<bool> done, TimeSpan limit, PrivatePoolQueue? pool)
     {
         while (!done())
         {
             if (TryNext(out var next))
                 next.Callback(next.State);
-            else if (!Clock.FireNext(limit.Ticks))
+            else if (pool?.TryRunNext() != true && !Clock.FireNext(limit.Ticks))
                 return;
         }
     }

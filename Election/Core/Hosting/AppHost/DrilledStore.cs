@@ -21,7 +21,7 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
     /// </summary>
     public static void AddTo(IServiceCollection services, string election, Func<IServiceProvider, bool> isEnabled)
     {
-        services.TryAddKeyedSingleton(election, static (_, _) => new Drill(BootClock.Instance));
+        services.TryAddKeyedSingleton(election, static (provider, _) => new Drill(ElectionRuntime.Of(provider).Clock));
         services.TryAddKeyedSingleton(election, (provider, _) => new StoreWrapper(inner =>
             isEnabled(provider) ? new DrilledStore(inner, provider.GetRequiredKeyedService<Drill>(election)) : inner));
     }

@@ -2,7 +2,6 @@ using System.Globalization;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Stores;
-using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
@@ -79,7 +78,7 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
     private PartitionDefinition Define(PartitionRegistration registration, ILeaderJob job, JobOverride configuration)
     {
         var (context, scopes) = (candidate.Context, services.GetRequiredService<IServiceScopeFactory>());
-        var clock = _capabilities.JobClock ?? BootClock.Instance;
+        var clock = _capabilities.JobClock ?? context.Clock;
         var run = new JobRun(
             job, context.Store, context.Telemetry, clock, context.Threads, context.Logger, configuration)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -11,7 +12,7 @@ namespace AspireElection.Hosting;
 /// <param name="Scopes">Creates a dependency injection scope for each start of a hosted service.</param>
 /// <param name="Host">The host's startup timeout and concurrency settings.</param>
 /// <param name="DrainLimit">The time allowed for the hosted services to stop.</param>
-/// <param name="Clock">The clock for timeouts.</param>
+/// <param name="Runtime">The clock for timeouts, and the threads on which services start.</param>
 /// <param name="Logger">The election's logger.</param>
 internal sealed record HostedServices(
     IReadOnlyList<ServiceRegistration> Registrations,
@@ -19,10 +20,12 @@ internal sealed record HostedServices(
     IServiceScopeFactory Scopes,
     HostOptions Host,
     TimeSpan DrainLimit,
-    TimeProvider Clock,
+    ElectionRuntime Runtime,
     ILogger Logger)
 {
     private readonly ConditionalWeakTable<Leadership, ServiceOrder> _orders = [];
+
+    public TimeProvider Clock => Runtime.Clock;
 
     public ServiceOrder OrderOf(Leadership leadership) =>
         _orders.GetValue(leadership, _ => new ServiceOrder(Registrations, Host, leadership, Clock));

@@ -28,7 +28,7 @@ internal sealed class ServiceRun(
         // Use a dedicated thread, because StartAsync may block and lease renewals need the thread pool.
         await order.StartAsync(position, 1, async () =>
         {
-            await ElectionThreads.Default.StartLongRunning(() => service.StartAsync(token));
+            await services.Runtime.Threads.StartLongRunning(() => service.StartAsync(token));
             _isStarted = true;
         }, token);
         await order.StartAsync(position, 2, async () =>

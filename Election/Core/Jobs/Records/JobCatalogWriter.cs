@@ -7,8 +7,9 @@ namespace AspireElection.Jobs;
 /// <param name="ledger">The election's ledger.</param>
 /// <param name="throttle">Limits concurrent requests when a process wins many elections together.</param>
 /// <param name="retryPeriod">The delay before a failed write of the job catalog is retried.</param>
+/// <param name="clock">The election's clock.</param>
 internal sealed class JobCatalogWriter(
-    IReadOnlyList<JobRun> jobs, ILedger ledger, SemaphoreSlim throttle, TimeSpan retryPeriod)
+    IReadOnlyList<JobRun> jobs, ILedger ledger, SemaphoreSlim throttle, TimeSpan retryPeriod, TimeProvider clock)
 {
     /// <summary>Delays writing the job catalog, so that the jobs of a new term start first.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
@@ -23,7 +24,7 @@ internal sealed class JobCatalogWriter(
     {
         for (var pause = Delay; ; pause = retryPeriod)
         {
-            await BootClock.Instance.PauseAsync(pause, leadership.Resigning);
+            await clock.PauseAsync(pause, leadership.Resigning);
             if (leadership.Resigning.IsCancellationRequested || await TryRecordAsync(leadership))
                 return;
         }

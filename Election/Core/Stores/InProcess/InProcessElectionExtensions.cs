@@ -18,8 +18,8 @@ public static class InProcessElectionExtensions
     {
         ArgumentNullException.ThrowIfNull(election);
         return store is null
-            ? election.UseStore(_ =>
-                new InProcessStore(BootClock.Instance, name => ElectionTelemetry.SightingDropped(name, "memory")))
+            ? election.UseStore(services => new InProcessStore(
+                ElectionRuntime.Of(services).Clock, name => ElectionTelemetry.SightingDropped(name, "memory")))
             : election.UseStore(store);
     }
 }

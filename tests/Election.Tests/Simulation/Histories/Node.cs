@@ -200,7 +200,7 @@ internal sealed class Node
 
         Work = new LeaderWork(_history, this, _plan, random);
         options.WhileLeading.Add(Work.WriteAsync);
-        var candidate = new Candidate(Election, store, options, null, host.Clock, host.Threads, random);
+        var candidate = new Candidate(Election, store, options, null, new(host.Clock, host.Threads, random));
         var jobs = Work.Jobs()
             .Select(job => new JobRun(job, store, candidate.Telemetry, host.Clock, host.Threads, NullLogger.Instance))
             .ToList();
@@ -221,7 +221,8 @@ internal sealed class Node
     {
         // Rotate the priorities so that one node does not lead all elections.
         var priority = _plan.Nodes[(Index + offset) % _plan.Nodes.Count].Priority;
-        var candidate = new Candidate(election, store, CreateOptions(priority), null, host.Clock, host.Threads, random);
+        var candidate =
+            new Candidate(election, store, CreateOptions(priority), null, new(host.Clock, host.Threads, random));
         _candidates.Add(candidate);
         _ = candidate.StartAsync();
         return new SideNode(_history, this, host, election, priority, candidate);

@@ -19,7 +19,7 @@ internal sealed class ClusterProcess
         (_cluster, _node, Host) = (cluster, node, node.Host!);
         Store = new RecordingStore(cluster, Host, store);
         Candidate =
-            new Candidate(Histories.History.Election, Store, options, null, Host.Clock, Host.Threads, random);
+            new Candidate(Histories.History.Election, Store, options, null, new(Host.Clock, Host.Threads, random));
         var setup = cluster.Setup;
         var definitions = Enumerable.Range(0, setup.Services).Select(index => new PartitionDefinition(
             new JobRun(
