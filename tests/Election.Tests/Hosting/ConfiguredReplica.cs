@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -11,7 +12,7 @@ internal static class ConfiguredReplica
     /// <param name="add">Adds the election's work.</param>
     /// <param name="settings">Entries such as <c>shop:Standby=true</c>, below <c>AspireElection</c>.</param>
     public static Replica Create(Action<ElectionBuilder> add, params string[] settings) =>
-        new("a", new InProcessStore(), election =>
+        new("a", new InProcessStore(Poll.Clock), election =>
         {
             election.Services.AddSingleton<IConfiguration>(Of(settings));
             add(election);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Core;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,7 +13,7 @@ using OpenTelemetry.Trace;
 namespace AspireElection.Tests.Hosting;
 
 [Collection(ProcessWideListeners.Name)]
-public sealed class DefaultDiagnosticsTests
+public sealed class DefaultDiagnosticsTests : SimulatedHostTests
 {
     [Theory]
     [InlineData("WarmUp=false", true, true)]
@@ -41,32 +40,32 @@ public sealed class DefaultDiagnosticsTests
     [InlineData("default", "election shop: Degraded")]
     [InlineData("by hand", "election shop loop: Healthy, election shop: Unhealthy")]
     [InlineData("disabled", "")]
-    public async Task A_long_outage_is_degraded_by_default_and_unhealthy_in_a_check_that_was_added_by_hand(
-        string registration, string expected)
+    public void A_long_outage_is_degraded_by_default_and_unhealthy_in_a_check_that_was_added_by_hand(
+        string registration, string expected) => Run(async () =>
     {
-        var store = new InterceptedStore(new InProcessStore()) { Failure = new StoreUnavailableException("Down.") };
+        var store = new InterceptedStore(Store) { Failure = new StoreUnavailableException("Down.") };
         await using var replica = await new Replica(
             "a",
             store,
             election => _ = registration == "by hand" ? election.Services.AddHealthChecks().AddElection("shop") : null,
             options =>
             {
-                (options.LeaseDuration, options.RetryPeriod) = (TimeSpan.FromMilliseconds(100), null);
+                options.LeaseDuration = Replica.DefaultLeaseDuration;
                 options.DisableHealthChecks = registration == "disabled";
             }).StartAsync();
-        await Wait.UntilAsync(() => replica.Node.StoreOutage > replica.Node.LeaseDuration, "the outage is long");
+        await Poll.UntilAsync(() => replica.Node.StoreOutage > replica.Node.LeaseDuration, "the outage is long");
 
         var report = await replica.Host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
 
         Assert.Equal(
             expected,
             string.Join(", ", report.Entries.Select(e => $"{e.Key}: {e.Value.Status}").Order(StringComparer.Ordinal)));
-    }
+    });
 
     [Fact]
-    public async Task Paused_jobs_and_standby_nodes_are_reported_as_metrics()
+    public void Paused_jobs_and_standby_nodes_are_reported_as_metrics() => Run(async () =>
     {
-        var (election, store) = ($"metrics-{Guid.NewGuid():N}", new InProcessStore());
+        var (election, store) = ($"metrics-{Guid.NewGuid():N}", Store);
         await using var leader = await new Replica("a", store, AddJobs, election: election).LeadAsync();
         await using var standby =
             await new Replica("b", store, AddJobs, o => o.Standby = true, election).StartAsync();
@@ -91,7 +90,7 @@ public sealed class DefaultDiagnosticsTests
 
         static void AddJobs(ElectionBuilder election) =>
             election.AddJob("first", JobSchedule.Manual, () => { }).AddJob("second", JobSchedule.Manual, () => { });
-    }
+    });
 
     private sealed class MetricNames : BaseExporter<Metric>
     {

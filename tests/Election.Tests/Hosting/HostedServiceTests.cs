@@ -1,46 +1,42 @@
 using AspireElection.Hosting;
-using AspireElection.Stores.InProcess;
-using AspireElection.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Hosting;
 
 /// <summary>Tests what an election adds to the generic host: terms, restarts and the drain limit.</summary>
-public sealed class HostedServiceTests : IAsyncDisposable
+public sealed class HostedServiceTests : SimulatedHostTests
 {
-    private readonly InProcessStore _store = new();
     private readonly Journal _journal = new();
 
     private interface IImporter;
-
-    public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Theory]
     [InlineData("type")]
     [InlineData("interface")]
     [InlineData("factory")]
-    public async Task A_registered_singleton_runs_in_every_term_and_is_disposed_only_by_the_host(string registeredBy)
-    {
-        await using var replica = await CreateReplica(election =>
+    public void A_registered_singleton_runs_in_every_term_and_is_disposed_only_by_the_host(string registeredBy) =>
+        Run(async () =>
         {
-            _ = registeredBy == "interface"
-                ? election.Services.AddSingleton<IImporter, Importer>()
-                : election.Services.AddSingleton<Importer>();
-            _ = registeredBy == "factory"
-                ? election.AddHostedService(services => services.GetRequiredService<Importer>())
-                : election.AddHostedService<Importer>();
-        }).StartAsync();
+            await using var replica = await CreateReplica(election =>
+            {
+                _ = registeredBy == "interface"
+                    ? election.Services.AddSingleton<IImporter, Importer>()
+                    : election.Services.AddSingleton<Importer>();
+                _ = registeredBy == "factory"
+                    ? election.AddHostedService(services => services.GetRequiredService<Importer>())
+                    : election.AddHostedService<Importer>();
+            }).StartAsync();
 
-        await _journal.UntilAsync("executing");
-        await replica.Node.ResignAsync();
-        await _journal.UntilAsync("executing", times: 2);
+            await _journal.UntilAsync("executing");
+            await replica.Node.ResignAsync();
+            await _journal.UntilAsync("executing", times: 2);
 
-        Assert.Equal(["created", "executing", "executing"], _journal.Lines);
-    }
+            Assert.Equal(["created", "executing", "executing"], _journal.Lines);
+        });
 
     [Fact]
-    public async Task A_hosted_service_that_throws_is_restarted_and_the_other_services_keep_running()
+    public void A_hosted_service_that_throws_is_restarted_and_the_other_services_keep_running() => Run(async () =>
     {
         await using var replica = await CreateReplica(election =>
             election.AddHostedService<Importer>().AddHostedService<Failing>())
@@ -50,31 +46,31 @@ public sealed class HostedServiceTests : IAsyncDisposable
 
         Assert.Equal((1, 0), (_journal.Count("created"), _journal.Count("disposed")));
         Assert.Equal("The broker is unavailable.", (await replica.StateAsync(nameof(Failing)))!.LastRuns[0].Error);
-    }
+    });
 
     [Fact]
-    public async Task AddLeaderService_logs_that_it_restarts_a_service_that_returned()
+    public void AddLeaderService_logs_that_it_restarts_a_service_that_returned() => Run(async () =>
     {
         await using var replica = await CreateReplica(election => election.AddLeaderService<Importer>()).StartAsync();
 
         await replica.UntilLoggedAsync("service 'Importer' returned from ExecuteAsync and will be restarted");
         await _journal.UntilAsync("created", times: 2);
-    }
+    });
 
     [Fact]
-    public async Task A_leader_service_whose_start_never_returns_does_not_block_later_services()
+    public void A_leader_service_whose_start_never_returns_does_not_block_later_services() => Run(async () =>
     {
         await using var replica = await CreateReplica(election =>
             election.AddLeaderService<StartsForever>().AddLeaderService<Importer>())
             .StartAsync();
 
         await _journal.UntilAsync("executing");
-    }
+    });
 
     [Fact]
-    public async Task Work_is_canceled_after_a_lost_lease_even_if_StopAsync_never_reaches_the_base_class()
+    public void Work_is_canceled_after_a_lost_lease_even_if_StopAsync_never_reaches_the_base_class() => Run(async () =>
     {
-        await using var test = new TestElection();
+        await using var test = CreateTestElection();
         await using var replica = await new Replica("one", test, election =>
             election.AddHostedService(_ => new FlushesFirst(_journal)))
             .StartAsync();
@@ -84,13 +80,13 @@ public sealed class HostedServiceTests : IAsyncDisposable
         await test.LoseAsync(replica.Node);
 
         await _journal.UntilAsync("cancelled");
-    }
+    });
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_cancellation_token_passed_to_a_services_StartAsync_is_canceled_when_the_term_ends(
-        bool asLeaderService)
+    public void The_cancellation_token_passed_to_a_services_StartAsync_is_canceled_when_the_term_ends(
+        bool asLeaderService) => Run(async () =>
     {
         await using var replica = await CreateReplica(election =>
             _ = asLeaderService
@@ -102,29 +98,29 @@ public sealed class HostedServiceTests : IAsyncDisposable
         await replica.Node.ResignAsync();
 
         await _journal.UntilAsync("cancelled");
-    }
+    });
 
     [Fact]
-    public async Task Leader_work_that_outlives_the_drain_limit_is_logged_by_name_while_it_still_runs()
+    public void Leader_work_that_outlives_the_drain_limit_is_logged_by_name_while_it_still_runs() => Run(async () =>
     {
         var release = new TaskCompletionSource();
         await using var replica = await new Replica(
             "one",
-            _store,
+            Store,
             election => election.AddHostedService(_ => new Stubborn(_journal, release.Task)),
-            options => options.DrainLimit = TimeSpan.FromMilliseconds(100))
+            options => options.DrainLimit = TimeSpan.FromSeconds(5))
                 .StartAsync();
         await _journal.UntilAsync("executing");
 
         var stopped = replica.Node.StopAsync();
         await replica.UntilLoggedAsync(
-            "is still running after the drain limit of 0.1 s: 'Stubborn'. It may overlap with the next leader");
+            "is still running after the drain limit of 5.0 s: 'Stubborn'. It may overlap with the next leader");
 
         release.SetResult();
         await stopped;
-    }
+    });
 
-    private Replica CreateReplica(Action<ElectionBuilder> add) => new("one", _store, election =>
+    private Replica CreateReplica(Action<ElectionBuilder> add) => new("one", Store, election =>
     {
         election.Services.AddSingleton(_journal);
         add(election);

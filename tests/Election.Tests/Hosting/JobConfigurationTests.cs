@@ -1,9 +1,10 @@
 using AspireElection.Jobs;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Tests.Hosting;
 
-public sealed class JobConfigurationTests
+public sealed class JobConfigurationTests : SimulatedHostTests
 {
     private static readonly JobSchedule Nightly = JobSchedule.Cron("0 2 * * *", "Europe/Berlin");
 
@@ -15,12 +16,13 @@ public sealed class JobConfigurationTests
     [InlineData("every 900s", "Jobs:job:Schedule=manual", "shop:Jobs:job:Schedule=15m")]
     [InlineData("every 172800s", "Jobs:job:Schedule=every 2d")]
     [InlineData("manual", "Jobs:JOB:Schedule=Manual")]
-    public async Task Configuration_overrides_the_schedule_of_a_job(string expected, params string[] settings)
-    {
-        await using var replica = Create(Nightly, settings);
+    public void Configuration_overrides_the_schedule_of_a_job(string expected, params string[] settings) =>
+        Run(async () =>
+        {
+            await using var replica = Create(Nightly, settings);
 
-        Assert.Equal(expected, Assert.Single(await replica.Node.GetJobsAsync()).Schedule);
-    }
+            Assert.Equal(expected, Assert.Single(await replica.Node.GetJobsAsync()).Schedule);
+        });
 
     [Theory]
     [InlineData("Jobs:job:Schedule=soon", "Jobs:job:Schedule is 'soon'; allowed: a cron expression such as")]
@@ -29,7 +31,7 @@ public sealed class JobConfigurationTests
     [InlineData("Jobs:job:Enabled=off", "Jobs:job:Enabled is 'off'; allowed: true or false")]
     [InlineData("Jobs:once:Schedule=1m", "Jobs:once:Schedule is '1m'; allowed: no value, because")]
     [InlineData("Jobs:migrations:Enabled=false", "To keep a node from migrating, set Standby")]
-    public async Task An_invalid_job_setting_fails_the_start_of_the_host(string setting, string expected)
+    public void An_invalid_job_setting_fails_the_start_of_the_host(string setting, string expected) => Run(async () =>
     {
         await using var replica = ConfiguredReplica.Create(
             election => election
@@ -41,42 +43,43 @@ public sealed class JobConfigurationTests
         var error = await Assert.ThrowsAsync<OptionsValidationException>(replica.StartAsync);
 
         Assert.Contains(expected, Assert.Single(error.Failures), StringComparison.Ordinal);
-    }
+    });
 
     [Fact]
-    public async Task A_reloaded_schedule_takes_effect_and_an_invalid_one_keeps_the_previous()
+    public void A_reloaded_schedule_takes_effect_and_an_invalid_one_keeps_the_previous() => Run(async () =>
     {
         await using var replica = await Create(JobSchedule.Manual).LeadAsync();
 
-        replica.Reload("Jobs:job:Schedule=50ms");
+        replica.Reload("Jobs:job:Schedule=5s");
         replica.Reload("Jobs:job:Schedule=soon");
 
         await _journal.UntilAsync("ran", times: 2);
         await replica.UntilLoggedAsync("reloaded the changed settings of job 'job'");
         await replica.UntilLoggedAsync("remain in effect: election 'shop': AspireElection:Jobs:job");
-    }
+    });
 
     [Fact]
-    public async Task A_disabled_job_never_runs_until_a_reload_enables_it()
+    public void A_disabled_job_never_runs_until_a_reload_enables_it() => Run(async () =>
     {
         await using var replica =
-            await Create(JobSchedule.Every(TimeSpan.FromMilliseconds(50)), "Jobs:job:Enabled=false").LeadAsync();
-        await Wait.UntilAsync(
+            await Create(JobSchedule.Every(TimeSpan.FromSeconds(5)), "Jobs:job:Enabled=false").LeadAsync();
+        await Poll.UntilAsync(
             async () => (await replica.StateAsync("job"))?.Status == LeaderJobStatus.Disabled, "disabled");
 
         Assert.False(replica.Node.TryRunJob("job"));
         await Assert.ThrowsAsync<InvalidOperationException>(() => replica.Node.RunJobAsync("job"));
         await Assert.ThrowsAsync<InvalidOperationException>(() => replica.WaitForAsync("job"));
+        await World.DelayAsync(TimeSpan.FromMinutes(1));
         Assert.Empty(_journal.Lines);
 
         replica.Reload("Jobs:job:Enabled=true");
         await _journal.UntilAsync("ran");
-        await Wait.UntilAsync(
+        await Poll.UntilAsync(
             async () => (await replica.StateAsync("job"))?.Status != LeaderJobStatus.Disabled, "enabled");
-    }
+    });
 
     [Fact]
-    public async Task A_disabled_run_once_job_does_not_hold_back_later_ones()
+    public void A_disabled_run_once_job_does_not_hold_back_later_ones() => Run(async () =>
     {
         await using var replica = await ConfiguredReplica.Create(
             election => election
@@ -87,7 +90,7 @@ public sealed class JobConfigurationTests
         await _journal.UntilAsync("second");
 
         Assert.Equal(["second"], _journal.Lines);
-    }
+    });
 
     private Replica Create(JobSchedule schedule, params string[] settings) =>
         ConfiguredReplica.Create(election => election.AddJob("job", schedule, () => _journal.Write("ran")), settings);

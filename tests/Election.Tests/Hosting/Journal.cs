@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Hosting;
 
@@ -14,5 +15,5 @@ internal sealed class Journal
     public int Count(string line) => _lines.Count(written => written == line);
 
     public Task UntilAsync(string line, int times = 1) =>
-        Wait.UntilAsync(() => Count(line) >= times, line, () => string.Join('\n', _lines));
+        Poll.UntilAsync(() => Count(line) >= times, line, () => string.Join('\n', _lines));
 }

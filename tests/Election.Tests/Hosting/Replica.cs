@@ -1,16 +1,23 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Core;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Tests.Hosting;
 
-/// <summary>A host with one election and a log that tests can read.</summary>
+/// <summary>
+/// A host with one election and a log that tests can read. It runs in simulated time if it is created inside a
+/// <see cref="SimulatedWorld"/>.
+/// </summary>
 internal sealed class Replica : IAsyncDisposable
 {
     public const string Election = "shop";
+
+    /// <summary>The library's default, for tests in simulated time in which a lease duration has to pass.</summary>
+    public static readonly TimeSpan DefaultLeaseDuration = new ElectionOptions().LeaseDuration;
 
     private readonly CapturingLogger _log = new(LogLevel.Information);
 
@@ -28,10 +35,13 @@ internal sealed class Replica : IAsyncDisposable
         builder.ConfigureContainer(
             new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateScopes = true }));
         builder.Logging.AddProvider(_log);
+        var world = SimulatedWorld.Running;
+        if (world is not null)
+            builder.Services.AddSingleton(world.Runtime);
         add(builder.AddElection(election, options =>
         {
-            (options.NodeId, options.WarmUp, options.LeaseDuration, options.RetryPeriod) =
-                (nodeId, false, TimeSpan.FromMinutes(5), TimeSpan.FromMilliseconds(500));
+            (options.NodeId, options.WarmUp, options.LeaseDuration) = (nodeId, false, TimeSpan.FromMinutes(5));
+            options.RetryPeriod = world is null ? TimeSpan.FromMilliseconds(500) : null;
             options.DrainLimit = TimeSpan.FromMinutes(1);
             configure?.Invoke(options);
         }).UseStore(store));
@@ -53,14 +63,15 @@ internal sealed class Replica : IAsyncDisposable
     public async Task<Replica> LeadAsync()
     {
         await StartAsync();
-        await Wait.UntilAsync(() => Node.IsLeader, $"{Node.Id.NodeId} leads");
+        await Poll.UntilAsync(() => Node.IsLeader, $"{Node.Id.NodeId} leads");
         return this;
     }
 
-    public Task WaitForAsync(string job = "migrations") => Node.WaitForJobAsync(job).WaitAsync(TimeSpan.FromMinutes(1));
+    public Task WaitForAsync(string job = "migrations") =>
+        Node.WaitForJobAsync(job).WaitAsync(TimeSpan.FromMinutes(1), Poll.Clock);
 
     public Task UntilLoggedAsync(string text) =>
-        Wait.UntilAsync(
+        Poll.UntilAsync(
             () => Log.Any(line => line.Contains(text, StringComparison.Ordinal)),
             $"'{text}' is logged",
             () => string.Join('\n', Log),

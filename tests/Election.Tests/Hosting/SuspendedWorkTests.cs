@@ -1,25 +1,24 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Hosting;
 
 /// <summary>Tests paused and disabled hosted services, and migrations on a standby node.</summary>
-public sealed class SuspendedWorkTests
+public sealed class SuspendedWorkTests : SimulatedHostTests
 {
     private readonly Journal _journal = new();
-    private readonly InProcessStore _store = new();
 
     [Fact]
-    public async Task A_pause_stops_only_that_service_and_a_resume_starts_a_new_instance()
+    public void A_pause_stops_only_that_service_and_a_resume_starts_a_new_instance() => Run(async () =>
     {
-        await using var leader = await new Replica("a", _store, AddServices).LeadAsync();
-        await using var follower = await new Replica("b", _store, AddServices).StartAsync();
+        await using var leader = await new Replica("a", Store, AddServices).LeadAsync();
+        await using var follower = await new Replica("b", Store, AddServices).StartAsync();
         await _journal.UntilAsync("second started");
 
         await follower.Node.PauseJobAsync("first");
-        await Wait.UntilAsync(
+        await Poll.UntilAsync(
             async () => (await follower.StateAsync("first"))?.Status == LeaderJobStatus.Paused, "paused");
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => follower.Node.RunJobAsync("first"));
         await follower.Node.ResumeJobAsync("first");
@@ -29,13 +28,13 @@ public sealed class SuspendedWorkTests
         Assert.EndsWith("is paused. Resume it instead.", error.Message, StringComparison.Ordinal);
         Assert.Equal(
             ["first started", "second started", "first stopped", "first disposed", "first started"], _journal.Lines);
-    }
+    });
 
     [Fact]
-    public async Task A_service_that_is_resumed_while_it_is_still_stopping_starts_again()
+    public void A_service_that_is_resumed_while_it_is_still_stopping_starts_again() => Run(async () =>
     {
         var mayStop = new TaskCompletionSource();
-        await using var leader = await new Replica("a", _store, election =>
+        await using var leader = await new Replica("a", Store, election =>
             election.AddHostedService(_ => new Service("first", _journal, mayStop.Task), "first")).LeadAsync();
         await _journal.UntilAsync("first started");
         await leader.Node.PauseJobAsync("first");
@@ -45,25 +44,26 @@ public sealed class SuspendedWorkTests
         mayStop.SetResult();
 
         await _journal.UntilAsync("first started", times: 2);
-    }
+    });
 
     [Fact]
-    public async Task After_a_restart_a_paused_service_stays_stopped_and_later_services_do_not_wait_for_it()
-    {
-        await using (var before = new Replica("a", _store, AddServices))
-            await before.Node.PauseJobAsync("first");
-        await using var after = await new Replica("a", _store, AddServices).LeadAsync();
-        var ledAt = TimeProvider.System.GetTimestamp();
+    public void After_a_restart_a_paused_service_stays_stopped_and_later_services_do_not_wait_for_it() =>
+        Run(async () =>
+        {
+            await using (var before = new Replica("a", Store, AddServices))
+                await before.Node.PauseJobAsync("first");
+            await using var after = await new Replica("a", Store, AddServices).LeadAsync();
+            var ledAt = World.Clock.Now;
 
-        await _journal.UntilAsync("second started");
+            await _journal.UntilAsync("second started");
 
-        Assert.Equal(["second started"], _journal.Lines);
-        Assert.Contains("Election 'shop': job 'first' is paused", after.Log);
-        Assert.True(!TimingBounds.Enforced || TimeProvider.System.GetElapsedTime(ledAt) < TimeSpan.FromSeconds(2));
-    }
+            Assert.Equal(["second started"], _journal.Lines);
+            Assert.Contains("Election 'shop': job 'first' is paused", after.Log);
+            Assert.InRange(World.Clock.GetElapsedTime(ledAt), TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+        });
 
     [Fact]
-    public async Task A_reload_that_disables_a_service_stops_it_and_one_that_enables_it_starts_it()
+    public void A_reload_that_disables_a_service_stops_it_and_one_that_enables_it_starts_it() => Run(async () =>
     {
         await using var replica = await ConfiguredReplica.Create(AddServices).LeadAsync();
         await _journal.UntilAsync("second started");
@@ -73,13 +73,13 @@ public sealed class SuspendedWorkTests
         replica.Reload("Jobs:second:Enabled=true");
 
         await _journal.UntilAsync("second started", times: 2);
-    }
+    });
 
     [Fact]
-    public async Task A_run_request_restarts_a_failed_service_without_its_backoff()
+    public void A_run_request_restarts_a_failed_service_without_its_backoff() => Run(async () =>
     {
         var starts = 0;
-        await using var replica = await new Replica("a", _store, election =>
+        await using var replica = await new Replica("a", Store, election =>
             election.AddHostedService<Service>(
                 _ => Interlocked.Increment(ref starts) <= 7
                     ? throw new InvalidOperationException("Not yet.")
@@ -87,27 +87,27 @@ public sealed class SuspendedWorkTests
                 "flaky")).LeadAsync();
 
         // Seven failures would otherwise back off for more than two minutes.
-        await Wait.UntilAsync(
+        await Poll.UntilAsync(
             async () =>
             {
                 await replica.Node.RunJobAsync("flaky");
                 return _journal.Count("flaky started") > 0;
             },
             "the service has started");
-    }
+    });
 
     [Fact]
-    public async Task A_wait_for_a_job_that_was_resumed_under_a_build_without_it_requests_a_handover()
+    public void A_wait_for_a_job_that_was_resumed_under_a_build_without_it_requests_a_handover() => Run(async () =>
     {
-        await using (var paused = new Replica("new", _store, AddJob))
+        await using (var paused = new Replica("new", Store, AddJob))
         {
             await paused.Node.PauseJobAsync("job");
             await paused.LeadAsync();
-            await Wait.UntilAsync(async () => await paused.StateAsync("job") is not null, "the pause is recorded");
+            await Poll.UntilAsync(async () => await paused.StateAsync("job") is not null, "the pause is recorded");
         }
 
-        await using var old = await new Replica("old", _store, _ => { }).LeadAsync();
-        await using var waiting = new Replica("new", _store, AddJob);
+        await using var old = await new Replica("old", Store, _ => { }).LeadAsync();
+        await using var waiting = new Replica("new", Store, AddJob);
         _ = waiting.WaitForAsync("job");
         await waiting.UntilLoggedAsync("it is paused");
 
@@ -116,13 +116,13 @@ public sealed class SuspendedWorkTests
         await waiting.UntilLoggedAsync("has requested a handover");
 
         static void AddJob(ElectionBuilder election) => election.AddJob("job", JobSchedule.Once("1"), () => { });
-    }
+    });
 
     [Fact]
-    public async Task A_standby_node_migrates_only_after_it_leaves_standby()
+    public void A_standby_node_migrates_only_after_it_leaves_standby() => Run(async () =>
     {
         await using var replica = new Replica(
-            "a", _store, election => election.AddStep(() => _journal.Write("migrated")), o => o.Standby = true);
+            "a", Store, election => election.AddStep(() => _journal.Write("migrated")), o => o.Standby = true);
         var waiting = replica.WaitForAsync();
         await replica.UntilLoggedAsync("this node is on standby and does not migrate");
         await Assert.ThrowsAsync<InvalidOperationException>(() => replica.Node.RunJobAsync("migrations"));
@@ -135,25 +135,25 @@ public sealed class SuspendedWorkTests
 
         await replica.Node.RunJobAsync("migrations");
         await _journal.UntilAsync("migrated", times: 2);
-    }
+    });
 
     [Fact]
-    public async Task A_node_that_enters_standby_stops_waiting_for_the_migration_lease()
+    public void A_node_that_enters_standby_stops_waiting_for_the_migration_lease() => Run(async () =>
     {
-        var held = await _store.AcquireAsync(
+        var held = await Store.AcquireAsync(
             new Candidacy("shop.migrations", new("other", "1"), TimeSpan.FromMinutes(5)), default);
         await using var replica =
-            new Replica("a", _store, election => election.AddStep(() => _journal.Write("migrated")));
+            new Replica("a", Store, election => election.AddStep(() => _journal.Write("migrated")));
         var waiting = replica.WaitForAsync();
         await replica.UntilLoggedAsync("other holds the migration lease");
 
         replica.Node.Standby = true;
-        await _store.ReleaseAsync(held.Term, default);
+        await Store.ReleaseAsync(held.Term, default);
         await replica.UntilLoggedAsync("this node is on standby and does not migrate");
 
         Assert.Empty(_journal.Lines);
         Assert.False(waiting.IsCompleted);
-    }
+    });
 
     private void AddServices(ElectionBuilder election) => election
         .AddHostedService(_ => new Service("first", _journal), "first")

@@ -1,34 +1,31 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Library;
 
 /// <summary>
 /// Tests <c>WaitForJobAsync</c>, with which a replica waits for a leader's job before it serves requests.
 /// </summary>
-public sealed class WaitForJobTests : IAsyncDisposable
+public sealed class WaitForJobTests : SimulatedHostTests
 {
     private static readonly JobSchedule Hourly = JobSchedule.Every(TimeSpan.FromHours(1));
 
-    private readonly InProcessStore _store = new();
     private readonly Journal _journal = new();
-
-    public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_replica_requests_a_handover_for_a_job_the_leader_lacks_without_changing_its_priority(
-        bool runsOnce)
+    public void A_replica_requests_a_handover_for_a_job_the_leader_lacks_without_changing_its_priority(
+        bool runsOnce) => Run(async () =>
     {
-        await using var old = await CreateWithShortLease("old", election =>
+        await using var old = await CreateWithDefaultLease("old", election =>
             election.AddJob("warm", JobSchedule.Once("v1"), () => { }))
             .LeadAsync();
         await old.WaitForAsync("warm");
         var job = runsOnce ? "warm" : "other";
-        await using var next = CreateWithShortLease("next", election =>
+        await using var next = CreateWithDefaultLease("next", election =>
             election.AddJob(job, runsOnce ? JobSchedule.Once("v2") : Hourly, () => { }));
 
         var overlapping = Task.WhenAll(next.WaitForAsync(job), next.WaitForAsync(job));
@@ -36,67 +33,68 @@ public sealed class WaitForJobTests : IAsyncDisposable
         Assert.Equal(0, next.Node.Priority);
         await overlapping;
 
-        await Wait.UntilAsync(
-            async () => (await _store.ListAsync(Replica.Election, default)).All(member => member.Priority == 0),
+        await Poll.UntilAsync(
+            async () => (await Store.ListAsync(Replica.Election, default)).All(member => member.Priority == 0),
             "the request is withdrawn");
-    }
+    });
 
     [Fact]
-    public async Task A_replica_that_took_over_leadership_to_run_a_job_resigns_if_that_job_fails()
+    public void A_replica_that_took_over_leadership_to_run_a_job_resigns_if_that_job_fails() => Run(async () =>
     {
-        await using var old = await CreateWithShortLease("old", _ => { }).LeadAsync();
+        await using var old = await CreateWithDefaultLease("old", _ => { }).LeadAsync();
         var firstTerm = old.Node.Snapshot().Term;
-        await using var next = CreateWithShortLease("next", election =>
+        await using var next = CreateWithDefaultLease("next", election =>
             election.AddJob("warm", Hourly, () => throw new InvalidOperationException("The cache is full.")));
 
         var waiting = next.WaitForAsync("warm");
         await next.UntilLoggedAsync("resigns so that another node can lead, because job 'warm' failed");
-        await Wait.UntilAsync(() => old.Node.Leadership?.Token > firstTerm, "the old build leads again");
+        await Poll.UntilAsync(() => old.Node.Leadership?.Token > firstTerm, "the old build leads again");
 
         Assert.False(waiting.IsCompleted);
-    }
+    });
 
     [Fact]
-    public async Task A_replica_logs_the_error_and_requests_no_handover_if_the_awaited_job_fails_on_the_leader()
-    {
-        await using var leader = await CreateFailing("leader").LeadAsync();
-        await using var follower = CreateFailing("follower");
+    public void A_replica_logs_the_error_and_requests_no_handover_if_the_awaited_job_fails_on_the_leader() =>
+        Run(async () =>
+        {
+            await using var leader = await CreateFailing("leader").LeadAsync();
+            await using var follower = CreateFailing("follower");
 
-        _ = follower.WaitForAsync("seed");
-        await follower.UntilLoggedAsync("it failed on leader: The database is read-only.");
-        await Wait.UntilAsync(
-            async () => await leader.StateAsync("seed") is { Runs: >= 3 },
-            "the leader has retried for longer than a replica waits for a catalog");
+            _ = follower.WaitForAsync("seed");
+            await follower.UntilLoggedAsync("it failed on leader: The database is read-only.");
+            await Poll.UntilAsync(
+                async () => await leader.StateAsync("seed") is { Runs: >= 3 },
+                "the leader has retried for longer than a replica waits for a catalog");
 
-        Assert.DoesNotContain(follower.Log, line => line.Contains("handover", StringComparison.Ordinal));
+            Assert.DoesNotContain(follower.Log, line => line.Contains("handover", StringComparison.Ordinal));
 
-        Replica CreateFailing(string node) => new(
-            node,
-            _store,
-            election =>
-                election.AddJob("seed", JobSchedule.Once("v1"), () =>
-                    throw new InvalidOperationException("The database is read-only.")));
-    }
+            Replica CreateFailing(string node) => new(
+                node,
+                Store,
+                election =>
+                    election.AddJob("seed", JobSchedule.Once("v1"), () =>
+                        throw new InvalidOperationException("The database is read-only.")));
+        });
 
     [Fact]
-    public async Task A_replica_requests_no_handover_for_a_job_that_is_not_due()
+    public void A_replica_requests_no_handover_for_a_job_that_is_not_due() => Run(async () =>
     {
         await using var old =
-            await new Replica("old", _store, election => election.AddJob("other", Hourly, () => { })).LeadAsync();
-        await using var next = new Replica("next", _store, election =>
+            await new Replica("old", Store, election => election.AddJob("other", Hourly, () => { })).LeadAsync();
+        await using var next = new Replica("next", Store, election =>
             election.AddJob("leap-day", JobSchedule.Cron("0 0 29 2 MON"), () => { }));
 
         _ = next.WaitForAsync("leap-day");
 
         await next.UntilLoggedAsync("it is next due at");
-    }
+    });
 
     [Fact]
-    public async Task Until_the_host_starts_only_the_awaited_job_and_the_run_once_jobs_before_it_run()
+    public void Until_the_host_starts_only_the_awaited_job_and_the_run_once_jobs_before_it_run() => Run(async () =>
     {
         await using var replica = new Replica(
             "one",
-            _store,
+            Store,
             election => election
                 .AddJob("periodic", Hourly, () => _journal.Write("periodic"))
                 .AddJob("before", JobSchedule.Once("1"), () => _journal.Write("before"))
@@ -113,7 +111,7 @@ public sealed class WaitForJobTests : IAsyncDisposable
             ["before", "awaited", "host starts", "after", "periodic"],
             _journal.Lines.Where(line => line != "function"));
         Assert.DoesNotContain("function", _journal.Lines.Take(3));
-    }
+    });
 
     [Theory]
     [InlineData("GetDocument.Insider", true)]
@@ -123,9 +121,9 @@ public sealed class WaitForJobTests : IAsyncDisposable
         Assert.Equal(isTool, BuildTool.Is(assembly));
 
     /// <summary>
-    /// Creates a replica with a short lease, because a leader yields to a handover request only after the first lease
-    /// duration of its term.
+    /// Creates a replica with the default lease, because a leader yields to a handover request only after the first
+    /// lease duration of its term.
     /// </summary>
-    private Replica CreateWithShortLease(string node, Action<ElectionBuilder> add) =>
-        new(node, _store, add, options => options.LeaseDuration = TimeSpan.FromSeconds(3));
+    private Replica CreateWithDefaultLease(string node, Action<ElectionBuilder> add) =>
+        new(node, Store, add, options => options.LeaseDuration = Replica.DefaultLeaseDuration);
 }

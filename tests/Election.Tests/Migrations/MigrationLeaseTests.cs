@@ -1,68 +1,67 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
-using AspireElection.Stores.InProcess;
-using AspireElection.Testing;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Migrations;
 
 /// <summary>Tests database migrations while several builds of an application run side by side.</summary>
-public sealed class MigrationLeaseTests : IAsyncDisposable
+public sealed class MigrationLeaseTests : SimulatedHostTests
 {
-    private readonly InProcessStore _store = new();
     private readonly Journal _journal = new();
-    private volatile bool _isBroken = true;
-
-    public ValueTask DisposeAsync() => _store.DisposeAsync();
+    private bool _isBroken = true;
 
     [Fact]
-    public async Task A_replica_whose_migration_fails_does_not_preempt_the_leader_even_with_a_higher_priority()
-    {
-        await using var old = await HealthyLeaderAsync();
-        var term = old.Node.Leadership!;
-        await using var next = CreateReplica("next", Breakable, options => options.Priority = 5);
+    public void A_replica_whose_migration_fails_does_not_preempt_the_leader_even_with_a_higher_priority() =>
+        Run(async () =>
+        {
+            await using var old = await HealthyLeaderAsync();
+            var term = old.Node.Leadership!;
+            await using var next = CreateReplica("next", Breakable, options => options.Priority = 5);
 
-        var waiting = next.WaitForAsync();
-        await next.UntilLoggedAsync("the last attempt failed and will be retried: A column has nulls.");
+            var waiting = next.WaitForAsync();
+            await next.UntilLoggedAsync("the last attempt failed and will be retried: A column has nulls.");
 
-        Assert.Equal((Role.Observer, 5), (next.Node.Role, next.Node.Priority));
-        Assert.Equal(
-            Role.Observer,
-            (await _store.ListAsync(Replica.Election, default)).Single(member => member.Id == next.Node.Id).Role);
-        Assert.Contains((await old.StateAsync())!.LastRuns, run =>
-            run is { Node: "next", Error: "A column has nulls." });
-        _isBroken = false;
-        await waiting;
-        Assert.True(term.IsTrusted);
-        Assert.Equal(("done", "v2"), await old.StateAsync() is { } state ? (state.State, state.DoneVersion) : default);
-    }
-
-    [Fact]
-    public async Task A_slow_migration_delays_no_failover_and_stopping_its_node_cancels_it_and_releases_its_lease()
-    {
-        await using var old = await HealthyLeaderAsync();
-        await using var standby = await CreateReplica("standby", Healthy).StartAsync();
-        await using var next = CreateReplica("next", election =>
-            election.AddMigrations<IServiceProvider>((_, stopping) =>
-            {
-                _journal.Write("slow");
-                return Task.Delay(Timeout.Infinite, stopping);
-            }));
-        var waiting = next.WaitForAsync();
-        await _journal.UntilAsync("slow");
-
-        await old.Host.StopAsync();
-        await _journal.UntilAsync("standby works");
-        await next.Node.StopAsync();
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await using var fixedBuild = CreateReplica("fixed", election => election.AddStep(() => { }));
-        await fixedBuild.WaitForAsync();
-    }
+            Assert.Equal((Role.Observer, 5), (next.Node.Role, next.Node.Priority));
+            Assert.Equal(
+                Role.Observer,
+                (await Store.ListAsync(Replica.Election, default)).Single(member => member.Id == next.Node.Id).Role);
+            Assert.Contains((await old.StateAsync())!.LastRuns, run =>
+                run is { Node: "next", Error: "A column has nulls." });
+            _isBroken = false;
+            await waiting;
+            Assert.True(term.IsTrusted);
+            Assert.Equal(
+                ("done", "v2"), await old.StateAsync() is { } state ? (state.State, state.DoneVersion) : default);
+        });
 
     [Fact]
-    public async Task A_migration_step_without_a_version_runs_once_on_every_application_start()
+    public void A_slow_migration_delays_no_failover_and_stopping_its_node_cancels_it_and_releases_its_lease() =>
+        Run(async () =>
+        {
+            await using var old = await HealthyLeaderAsync();
+            await using var standby = await CreateReplica("standby", Healthy).StartAsync();
+            await using var next = CreateReplica("next", election =>
+                election.AddMigrations<IServiceProvider>((_, stopping) =>
+                {
+                    _journal.Write("slow");
+                    return Task.Delay(Timeout.Infinite, stopping);
+                }));
+            var waiting = next.WaitForAsync();
+            await _journal.UntilAsync("slow");
+
+            await old.Host.StopAsync();
+            await _journal.UntilAsync("standby works");
+            await next.Node.StopAsync();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+            await using var fixedBuild = CreateReplica("fixed", election => election.AddStep(() => { }));
+            await fixedBuild.WaitForAsync();
+        });
+
+    [Fact]
+    public void A_migration_step_without_a_version_runs_once_on_every_application_start() => Run(async () =>
     {
         for (var start = 1; start <= 2; start++)
         {
@@ -72,15 +71,17 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
             await replica.WaitForAsync();
             Assert.Equal(start, _journal.Count("migrate"));
         }
-    }
+    });
 
     [Fact]
-    public async Task Replicas_that_start_together_share_a_single_migration_run()
+    public void Replicas_that_start_together_share_a_single_migration_run() => Run(async () =>
     {
         await using var blocker = new Candidate(
             "shop.migrations",
-            _store,
-            new ElectionOptions { NodeId = "blocker", LeaseDuration = TimeSpan.FromMinutes(5) });
+            Store,
+            new ElectionOptions { NodeId = "blocker", LeaseDuration = TimeSpan.FromMinutes(5) },
+            logger: null,
+            World.Runtime);
         await blocker.UntilLeadingAsync();
         var replicas = Enumerable.Range(1, 10)
             .Select(i => CreateReplica($"n{i}", election => election.AddStep(() => _journal.Write("migrate"))))
@@ -93,10 +94,10 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
 
         Assert.Equal(1, _journal.Count("migrate"));
         await Task.WhenAll(replicas.Select(replica => replica.DisposeAsync().AsTask()));
-    }
+    });
 
     [Fact]
-    public async Task Migration_steps_run_in_order_and_a_versioned_step_that_succeeded_is_never_repeated()
+    public void Migration_steps_run_in_order_and_a_versioned_step_that_succeeded_is_never_repeated() => Run(async () =>
     {
         await using var replica = CreateReplica("one", election => election
             .AddStep(() => _journal.Write("users"), "1")
@@ -113,84 +114,88 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
         await replica.WaitForAsync();
 
         Assert.Equal(["users", "shop", "data", "shop", "data"], _journal.Lines);
-    }
+    });
 
     [Fact]
-    public async Task A_migration_version_that_an_earlier_library_release_recorded_as_done_is_skipped()
+    public void A_migration_version_that_an_earlier_library_release_recorded_as_done_is_skipped() => Run(async () =>
     {
         var done = new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "v1", Runs = 1 };
-        await _store.WriteAsync(
+        await Store.WriteAsync(
             new Term(Replica.Election, new CandidateId("old", "gone"), 1), "jobs/migrations", done.ToJson(), default);
         await using var replica = CreateReplica("one", Healthy);
 
         await replica.WaitForAsync();
 
         Assert.Empty(_journal.Lines);
-    }
+    });
 
     [Fact]
-    public async Task A_leader_migrates_before_its_work_unprompted_and_records_the_success_for_older_releases_too()
-    {
-        await using var replica = await CreateReplica("one", Healthy, options =>
-            options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function"))))
-            .StartAsync();
+    public void A_leader_migrates_before_its_work_unprompted_and_records_the_success_for_older_releases_too() =>
+        Run(async () =>
+        {
+            await using var replica = await CreateReplica("one", Healthy, options =>
+                options.WhileLeading.Add(_ => Task.Run(() => _journal.Write("function"))))
+                .StartAsync();
 
-        await Task.WhenAll(_journal.UntilAsync("one works"), _journal.UntilAsync("function"));
+            await Task.WhenAll(_journal.UntilAsync("one works"), _journal.UntilAsync("function"));
 
-        Assert.Equal("v1", _journal.Lines[0]);
-        await Wait.UntilAsync(
-            async () =>
-                JobRecord.From(
-                    await _store.ReadAsync(Replica.Election, JobState.KeyPrefix, default),
-                    "migrations").State?.DoneVersion == "v1",
-            "the main ledger has the success");
-    }
-
-    [Fact]
-    public async Task A_leader_whose_first_migration_fails_resigns_for_a_build_whose_migrations_have_succeeded()
-    {
-        await (await HealthyLeaderAsync()).DisposeAsync();
-        await using var next = await CreateReplica("next", Breakable, options =>
-            options.LeaseDuration = TimeSpan.FromSeconds(5))
-            .LeadAsync();
-        await using var old = await CreateReplica("survivor", Healthy).StartAsync();
-
-        await _journal.UntilAsync("survivor works");
-
-        await next.UntilLoggedAsync("resigns so that another node can lead, because its migrations failed");
-        Assert.DoesNotContain("next works", _journal.Lines);
-    }
+            Assert.Equal("v1", _journal.Lines[0]);
+            await Poll.UntilAsync(
+                async () =>
+                    JobRecord.From(
+                        await Store.ReadAsync(Replica.Election, JobState.KeyPrefix, default),
+                        "migrations").State?.DoneVersion == "v1",
+                "the main ledger has the success");
+        });
 
     [Fact]
-    public async Task A_leader_whose_migrations_succeeded_earlier_runs_its_jobs_while_the_database_is_unavailable()
-    {
-        await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
-            await first.WaitForAsync();
+    public void A_leader_whose_first_migration_fails_resigns_for_a_build_whose_migrations_have_succeeded() =>
+        Run(async () =>
+        {
+            await (await HealthyLeaderAsync()).DisposeAsync();
+            await using var next = await CreateReplica("next", Breakable, options =>
+                options.LeaseDuration = Replica.DefaultLeaseDuration)
+                .LeadAsync();
+            await using var old = await CreateReplica("survivor", Healthy).StartAsync();
 
-        await using var second = await CreateReplica("second", election =>
-            election.AddStep(() => throw new TimeoutException()))
-            .StartAsync();
+            await _journal.UntilAsync("survivor works");
 
-        await _journal.UntilAsync("second works");
-    }
-
-    [Fact]
-    public async Task A_replica_whose_migrations_succeeded_earlier_leads_after_its_wait_for_them_was_canceled()
-    {
-        await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
-            await first.WaitForAsync();
-        await using var second =
-            CreateReplica("second", election => election.AddStep(() => throw new TimeoutException()));
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            second.Node.WaitForJobAsync("migrations", new CancellationToken(true)));
-        await second.StartAsync();
-
-        await _journal.UntilAsync("second works");
-    }
+            await next.UntilLoggedAsync("resigns so that another node can lead, because its migrations failed");
+            Assert.DoesNotContain("next works", _journal.Lines);
+        });
 
     [Fact]
-    public async Task CampaignAsync_returns_only_after_the_migrations()
+    public void A_leader_whose_migrations_succeeded_earlier_runs_its_jobs_while_the_database_is_unavailable() =>
+        Run(async () =>
+        {
+            await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
+                await first.WaitForAsync();
+
+            await using var second = await CreateReplica("second", election =>
+                election.AddStep(() => throw new TimeoutException()))
+                .StartAsync();
+
+            await _journal.UntilAsync("second works");
+        });
+
+    [Fact]
+    public void A_replica_whose_migrations_succeeded_earlier_leads_after_its_wait_for_them_was_canceled() =>
+        Run(async () =>
+        {
+            await using (var first = CreateReplica("first", election => election.AddStep(() => { })))
+                await first.WaitForAsync();
+            await using var second =
+                CreateReplica("second", election => election.AddStep(() => throw new TimeoutException()));
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                second.Node.WaitForJobAsync("migrations", new CancellationToken(true)));
+            await second.StartAsync();
+
+            await _journal.UntilAsync("second works");
+        });
+
+    [Fact]
+    public void CampaignAsync_returns_only_after_the_migrations() => Run(async () =>
     {
         await using var replica = CreateReplica("one", Breakable);
         var campaign = replica.Node.CampaignAsync();
@@ -199,29 +204,29 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
 
         _isBroken = false;
 
-        await (await campaign.WaitAsync(TimeSpan.FromMinutes(1))).DisposeAsync();
-    }
+        await (await campaign.WaitAsync(TimeSpan.FromMinutes(1), Poll.Clock)).DisposeAsync();
+    });
 
     [Fact]
-    public async Task A_new_migration_step_does_not_inherit_an_old_version_of_another_step()
+    public void A_new_migration_step_does_not_inherit_an_old_version_of_another_step() => Run(async () =>
     {
         var term = new Term(Replica.Election, new CandidateId("old", "gone"), 1);
-        await _store.WriteAsync(
+        await Store.WriteAsync(
             term,
             "jobs/migrations",
             new JobState { Job = "migrations", Schedule = "once", State = "done", DoneVersion = "2" }.ToJson(),
             default);
-        await _store.WriteAsync(term, "jobs/migrations/versions", JobRecord.ToJson(["1", "2"]), default);
+        await Store.WriteAsync(term, "jobs/migrations/versions", JobRecord.ToJson(["1", "2"]), default);
         await using var replica = CreateReplica("one", election =>
             election.AddStep(() => _journal.Write("shop"), "2").AddStep(() => _journal.Write("users"), "1"));
 
         await replica.WaitForAsync();
 
         Assert.Equal(["users"], _journal.Lines);
-    }
+    });
 
     [Fact]
-    public async Task An_observer_logs_why_it_waits_for_migrations_and_never_runs_them()
+    public void An_observer_logs_why_it_waits_for_migrations_and_never_runs_them() => Run(async () =>
     {
         await using var observer = CreateReplica("observer", Healthy, options => options.Observer = true);
         var waiting = observer.WaitForAsync();
@@ -231,33 +236,35 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
         await using var leader = await HealthyLeaderAsync();
 
         await waiting;
-    }
+    });
 
     [Fact]
-    public async Task TestElection_grants_the_migration_lease_automatically_and_can_run_the_migrations_again()
-    {
-        await using var test = new TestElection();
-        await using var replica = new Replica("one", test, Healthy);
-        await replica.WaitForAsync();
-        await test.LeadAsync(replica.Node);
-
-        var state = await test.RunJobAsync(replica.Node, "migrations");
-
-        Assert.Equal(("done", 2L, 2), (state.State, state.Runs, _journal.Count("v1")));
-    }
-
-    [Fact]
-    public async Task An_application_election_named_like_the_migration_election_does_not_block_the_migrations()
-    {
-        await using var replica = await CreateReplica("one", election =>
+    public void TestElection_grants_the_migration_lease_automatically_and_can_run_the_migrations_again() =>
+        Run(async () =>
         {
-            Healthy(election);
-            election.Services.AddElection("shop.migrations", options => options.WarmUp = false).UseStore(_store);
-        }).StartAsync();
-        await replica.Host.GetElection("shop.migrations").UntilLeadingAsync();
+            await using var test = CreateTestElection();
+            await using var replica = new Replica("one", test, Healthy);
+            await replica.WaitForAsync();
+            await test.LeadAsync(replica.Node);
 
-        await replica.WaitForAsync();
-    }
+            var state = await test.RunJobAsync(replica.Node, "migrations");
+
+            Assert.Equal(("done", 2L, 2), (state.State, state.Runs, _journal.Count("v1")));
+        });
+
+    [Fact]
+    public void An_application_election_named_like_the_migration_election_does_not_block_the_migrations() =>
+        Run(async () =>
+        {
+            await using var replica = await CreateReplica("one", election =>
+            {
+                Healthy(election);
+                election.Services.AddElection("shop.migrations", options => options.WarmUp = false).UseStore(Store);
+            }).StartAsync();
+            await replica.Host.GetElection("shop.migrations").UntilLeadingAsync();
+
+            await replica.WaitForAsync();
+        });
 
     [Fact]
     public void A_migration_election_name_that_would_be_too_long_is_shortened_to_a_valid_and_distinct_name()
@@ -290,7 +297,7 @@ public sealed class MigrationLeaseTests : IAsyncDisposable
     private Replica CreateReplica(
         string node, Action<ElectionBuilder> addMigrations, Action<ElectionOptions>? configure = null) => new(
         node,
-        _store,
+        Store,
         election =>
             addMigrations(
                 election.AddJob($"work-of-{node}", JobSchedule.Every(TimeSpan.FromHours(1)), () =>

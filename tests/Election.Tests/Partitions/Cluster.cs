@@ -2,20 +2,27 @@ using System.Collections.Concurrent;
 using AspireElection.Hosting;
 using AspireElection.Partitions;
 using AspireElection.Stores.InProcess;
+using AspireElection.Testing;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Partitions;
 
-/// <summary>Hosts that share a store, and a record of the partitions that run on them.</summary>
-internal sealed class Cluster(IElectionStore? store = null) : IAsyncDisposable
+/// <summary>Hosts in simulated time that share a store, and a record of the partitions that run on them.</summary>
+internal sealed class Cluster
 {
     private readonly List<Replica> _replicas = [];
     private int _starts;
 
-    public IElectionStore Store { get; } = store ?? new InProcessStore();
+    public Cluster() => Store = new InProcessStore(World.Clock);
+
+    public SimulatedWorld World { get; } = new();
+
+    /// <summary>The store of the hosts that are created afterward.</summary>
+    public IElectionStore Store { get; set; }
 
     /// <summary>The running instances of <see cref="Relay"/>, by key.</summary>
     public ConcurrentDictionary<string, PartitionContext> Running { get; } = new();
@@ -38,11 +45,7 @@ internal sealed class Cluster(IElectionStore? store = null) : IAsyncDisposable
                 election.Services.AddSingleton(this);
                 add(election);
             },
-            options =>
-            {
-                options.RetryPeriod = TimeSpan.FromMilliseconds(200);
-                configure?.Invoke(options);
-            });
+            configure);
         _replicas.Add(replica);
         return replica;
     }
@@ -52,7 +55,7 @@ internal sealed class Cluster(IElectionStore? store = null) : IAsyncDisposable
     public Task<Replica> StartAsync(string node, int count, Action<PartitionOptions>? configure = null) =>
         StartAsync(node, election => election.AddPartitionedService<Relay>(count, configure));
 
-    public Task UntilAsync(Func<bool> condition, string description) => Wait.UntilAsync(
+    public Task UntilAsync(Func<bool> condition, string description) => Poll.UntilAsync(
         condition,
         description,
         () => $"counts: {string.Join(' ', Counts)}\n{string.Join('\n', _replicas.SelectMany(r => r.Log))}",
@@ -61,13 +64,29 @@ internal sealed class Cluster(IElectionStore? store = null) : IAsyncDisposable
     public Task UntilCountsAsync(params int[] counts) =>
         UntilAsync(() => Counts.SequenceEqual(counts), $"the counts are {string.Join(' ', counts)}");
 
-    public async ValueTask DisposeAsync()
+    public TestElection UseTestElection(TimeProvider? jobClock = null)
     {
-        foreach (var replica in _replicas)
-            await replica.DisposeAsync();
-        await Store.DisposeAsync();
-        Assert.Empty(Overlaps);
+        var test = new TestElection(jobClock, World.Clock);
+        Store = test;
+        return test;
     }
+
+    /// <summary>Runs a test, disposes its hosts, and asserts that no partition ever ran twice.</summary>
+    public void Run(Func<Task> test) => World.RunHosts(async () =>
+    {
+        try
+        {
+            await test();
+        }
+        finally
+        {
+            foreach (var replica in _replicas)
+                await replica.DisposeAsync();
+            await Store.DisposeAsync();
+        }
+
+        Assert.Empty(Overlaps);
+    });
 
     /// <summary>Counts as running from its start until it is disposed.</summary>
     internal sealed class Relay(PartitionContext partition, Cluster cluster) : IHostedService, IDisposable
@@ -92,7 +111,7 @@ internal static class PartitionedReplica
         this Replica replica, Func<PartitionMap, bool> condition, string service = nameof(Cluster.Relay))
     {
         PartitionMap? map = null;
-        await Wait.UntilAsync(
+        await Poll.UntilAsync(
             async () => condition(map = await replica.Node.GetPartitionsAsync(service)),
             "the map is as expected",
             () => string.Join('\n', [.. map!.Problems, .. map.Partitions.Select(p => p.ToString()), .. replica.Log]),
@@ -104,7 +123,7 @@ internal static class PartitionedReplica
     {
         var health = replica.Host.Services.GetRequiredService<HealthCheckService>();
         HealthReportEntry found = default;
-        await Wait.UntilAsync(
+        await Poll.UntilAsync(
             async () =>
             {
                 found = (await health.CheckHealthAsync()).Entries["election shop partitions"];

@@ -1,20 +1,17 @@
 using AspireElection.Hosting;
 using AspireElection.Partitions;
 using AspireElection.Tests.Hosting;
-using Microsoft.Extensions.Hosting;
 using Relay = AspireElection.Tests.Partitions.Cluster.Relay;
 
 namespace AspireElection.Tests.Partitions;
 
-public sealed class KeySourceTests : IAsyncDisposable
+public sealed class KeySourceTests
 {
     private readonly Cluster _cluster = new();
-    private volatile Func<IEnumerable<string>> _list = () => ["acme", "globex"];
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    private Func<IEnumerable<string>> _list = () => ["acme", "globex"];
 
     [Fact]
-    public async Task Added_keys_start_and_removed_keys_stop_without_restarting_the_others()
+    public void Added_keys_start_and_removed_keys_stop_without_restarting_the_others() => _cluster.Run(async () =>
     {
         await StartAsync("a");
         await UntilRunningAsync("acme", "globex");
@@ -31,10 +28,10 @@ public sealed class KeySourceTests : IAsyncDisposable
         _list = () => ["acme"];
         await UntilRunningAsync("acme");
         Assert.Equal("7", await _cluster.Running["acme"].ReadCheckpointAsync("position"));
-    }
+    });
 
     [Fact]
-    public async Task Any_text_is_a_key()
+    public void Any_text_is_a_key() => _cluster.Run(async () =>
     {
         string[] keys = ["", " ", "a", "A", "../x", "a|b\n\0\"", "é", "e\u0301", "🙂", "plan", new('x', 1024)];
         _list = () => keys;
@@ -47,7 +44,7 @@ public sealed class KeySourceTests : IAsyncDisposable
 
         Assert.All(keys, key => Assert.Equal(key, map.Find(key)!.Key));
         Assert.Null(map.Find("unknown"));
-    }
+    });
 
     [Theory]
     [InlineData("throws", "The database is down.")]
@@ -58,35 +55,37 @@ public sealed class KeySourceTests : IAsyncDisposable
     [InlineData("half a pair", "half of a surrogate pair")]
     [InlineData("endless", "more keys than the 4096 that fit")]
     [InlineData("large", "exceed 512 KiB")]
-    public async Task A_failing_source_changes_nothing_and_is_reported_until_it_recovers(string fault, string expected)
-    {
-        var replica = await StartAsync("a");
-        await UntilRunningAsync("acme", "globex");
-
-        _list = () => fault switch
+    public void A_failing_source_changes_nothing_and_is_reported_until_it_recovers(string fault, string expected) =>
+        _cluster.Run(async () =>
         {
-            "throws" => throw new IOException("The database is down."),
-            "throws while listing" =>
-                Enumerable.Range(0, 2).Select(i => i == 0 ? "new" : throw new IOException("The database is down.")),
-            "null" => null!,
-            "null key" => ["new", null!],
-            "long key" => [new('x', 1025)],
-            "half a pair" => ["\ud83d"],
-            "endless" => Enumerable.InfiniteSequence(0, 1).Select(i => $"{i}"),
-            _ => Enumerable.Range(0, 600).Select(i => $"{i}".PadRight(1000)),
-        };
+            var replica = await StartAsync("a");
+            await UntilRunningAsync("acme", "globex");
 
-        await replica.UntilDegradedAsync(expected);
-        Assert.Equal(2, _cluster.Starts);
-        Assert.Equal(["acme", "globex"], _cluster.Running.Keys.Order());
-        _list = () => ["acme"];
-        await UntilRunningAsync("acme");
-        await replica.UntilMapAsync(map => map.Problems.Count == 0);
-        Assert.Single(replica.Log, line => line.Contains("the key source of 'Relay' failed", StringComparison.Ordinal));
-    }
+            _list = () => fault switch
+            {
+                "throws" => throw new IOException("The database is down."),
+                "throws while listing" =>
+                    Enumerable.Range(0, 2).Select(i => i == 0 ? "new" : throw new IOException("The database is down.")),
+                "null" => null!,
+                "null key" => ["new", null!],
+                "long key" => [new('x', 1025)],
+                "half a pair" => ["\ud83d"],
+                "endless" => Enumerable.InfiniteSequence(0, 1).Select(i => $"{i}"),
+                _ => Enumerable.Range(0, 600).Select(i => $"{i}".PadRight(1000)),
+            };
+
+            await replica.UntilDegradedAsync(expected);
+            Assert.Equal(2, _cluster.Starts);
+            Assert.Equal(["acme", "globex"], _cluster.Running.Keys.Order());
+            _list = () => ["acme"];
+            await UntilRunningAsync("acme");
+            await replica.UntilMapAsync(map => map.Problems.Count == 0);
+            Assert.Single(
+                replica.Log, line => line.Contains("the key source of 'Relay' failed", StringComparison.Ordinal));
+        });
 
     [Fact]
-    public async Task The_stored_keys_run_after_a_restart_although_the_source_fails()
+    public void The_stored_keys_run_after_a_restart_although_the_source_fails() => _cluster.Run(async () =>
     {
         var first = await StartAsync("a");
         await UntilRunningAsync("acme", "globex");
@@ -96,17 +95,15 @@ public sealed class KeySourceTests : IAsyncDisposable
         await StartAsync("b");
 
         await UntilRunningAsync("acme", "globex");
-    }
+    });
 
     [Fact]
-    public async Task Another_node_lists_the_keys_if_the_source_fails_only_on_the_planning_node()
+    public void Another_node_lists_the_keys_if_the_source_fails_only_on_the_planning_node() => _cluster.Run(async () =>
     {
-        // A stall can outlast this short lease, so the first node's instances must not count as overlaps.
         var broken = await _cluster.Create(
             "a",
-            election => election.AddPartitionedService<Idle>(
-                (_, _) => throw new IOException("Access is denied."), options => options.Name = nameof(Relay)),
-            options => options.LeaseDuration = TimeSpan.FromSeconds(2)).StartAsync();
+            election => election.AddPartitionedService<Relay>((_, _) => throw new IOException("Access is denied.")),
+            options => options.LeaseDuration = Replica.DefaultLeaseDuration).StartAsync();
         await broken.UntilDegradedAsync("Access is denied.");
 
         var healthy = await StartAsync("b");
@@ -114,17 +111,12 @@ public sealed class KeySourceTests : IAsyncDisposable
         await healthy.UntilMapAsync(map => map.Partitions
             .Where(p => p.Status == PartitionStatus.Running).Select(p => p.Key).Order()
             .SequenceEqual(["acme", "globex"]));
-    }
+    });
 
     private Task<Replica> StartAsync(string node) => _cluster.StartAsync(node, election =>
         election.AddPartitionedService<Relay>(
-            (_, _) => Task.FromResult(_list()), options => options.KeyRefreshPeriod = TimeSpan.FromMilliseconds(50)));
+            (_, _) => Task.FromResult(_list()), options => options.KeyRefreshPeriod = TimeSpan.FromSeconds(5)));
 
     private Task UntilRunningAsync(params string[] keys) =>
         _cluster.UntilAsync(() => keys.ToHashSet().SetEquals(_cluster.Running.Keys), $"{keys.Length} keys run");
-
-    private sealed class Idle : BackgroundService
-    {
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
-    }
 }

@@ -1,58 +1,55 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Stores.InProcess;
-using AspireElection.Testing;
 using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Partitions;
 
 public sealed class PartitionLogTests
 {
+    private readonly Cluster _cluster = new();
+
     [Fact]
-    public async Task A_partition_that_is_lost_without_a_handover_is_logged()
+    public void A_partition_that_is_lost_without_a_handover_is_logged() => _cluster.Run(async () =>
     {
-        var test = new TestElection();
-        await using var cluster = new Cluster(test);
-        var replica = await cluster.StartAsync("a", 4);
+        var test = _cluster.UseTestElection();
+        var replica = await _cluster.StartAsync("a", 4);
         await test.AssignPartitionAsync(replica.Node, "Relay", "2");
 
         await test.RevokePartitionAsync(replica.Node, "Relay", "2");
 
         await replica.UntilLoggedAsync("this node lost 1 partitions of 'Relay' without a handover");
-    }
+    });
 
     [Fact]
-    public async Task A_store_that_refuses_only_the_plan_is_reported_once_until_it_recovers()
+    public void A_store_that_refuses_only_the_plan_is_reported_once_until_it_recovers() => _cluster.Run(async () =>
     {
-        await using var inner = new InProcessStore();
-        var store = new InterceptedStore(inner)
+        var store = new InterceptedStore(_cluster.Store)
         {
             OnRead = FailFor("..plan", new StoreUnavailableException("The key is not permitted.")),
         };
-        await using var cluster = new Cluster(store);
+        _cluster.Store = store;
 
-        var replica = await cluster.StartAsync("a", 4);
+        var replica = await _cluster.StartAsync("a", 4);
 
         await replica.UntilDegradedAsync("The key is not permitted.");
         store.OnRead = null;
-        await cluster.UntilCountsAsync(4);
+        await _cluster.UntilCountsAsync(4);
         Assert.Single(
             replica.Log, line => line.Contains("cannot report or acquire partitions", StringComparison.Ordinal));
-    }
+    });
 
     [Fact]
-    public async Task A_job_that_cannot_run_because_its_ledger_is_damaged_is_logged_with_its_key()
+    public void A_job_that_cannot_run_because_its_ledger_is_damaged_is_logged_with_its_key() => _cluster.Run(async () =>
     {
-        await using var inner = new InProcessStore();
         var damaged = new StoreUnavailableException("The ledger is damaged.") { IsUnsuitable = true };
-        await using var cluster = new Cluster(new InterceptedStore(inner) { OnRead = FailFor("..1", damaged) });
+        _cluster.Store = new InterceptedStore(_cluster.Store) { OnRead = FailFor("..1", damaged) };
 
-        var replica = await cluster.StartAsync("a", election =>
+        var replica = await _cluster.StartAsync("a", election =>
             election.AddPartitionedJob("invoices", JobSchedule.Manual, 2, (_, _) => Task.CompletedTask));
 
         await replica.UntilLoggedAsync("The ledger is damaged.");
         Assert.Single(replica.Log, line => line.Contains("Partition '1' of 'invoices'", StringComparison.Ordinal));
-    }
+    });
 
     private static Action<string> FailFor(string suffix, Exception error) => election =>
     {

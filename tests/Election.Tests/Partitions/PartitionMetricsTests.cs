@@ -5,14 +5,12 @@ using AspireElection.Tests.Core;
 namespace AspireElection.Tests.Partitions;
 
 [Collection(ProcessWideListeners.Name)]
-public sealed class PartitionMetricsTests : IAsyncDisposable
+public sealed class PartitionMetricsTests
 {
     private readonly Cluster _cluster = new();
 
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
-
     [Fact]
-    public async Task The_time_series_are_the_same_for_any_number_of_partitions()
+    public void The_time_series_are_the_same_for_any_number_of_partitions() => _cluster.Run(async () =>
     {
         ConcurrentDictionary<string, long> series = [];
         using var listener = new MeterListener();
@@ -36,5 +34,5 @@ public sealed class PartitionMetricsTests : IAsyncDisposable
             "all partitions are reported as running");
 
         Assert.InRange(series.Count, 4, 15);
-    }
+    });
 }

@@ -2,20 +2,19 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Partitions;
 
-public sealed class PartitionedJobTests : IAsyncDisposable
+public sealed class PartitionedJobTests
 {
     private readonly Cluster _cluster = new();
     private readonly Journal _runs = new();
-    private volatile string[] _tenants = ["acme", "globex"];
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    private string[] _tenants = ["acme", "globex"];
 
     [Fact]
-    public async Task A_run_is_not_repeated_by_the_next_owner_before_it_is_due()
+    public void A_run_is_not_repeated_by_the_next_owner_before_it_is_due() => _cluster.Run(async () =>
     {
         var first = await StartAsync("a", JobSchedule.Every(TimeSpan.FromDays(1)));
         await _runs.UntilAsync("acme");
@@ -26,13 +25,14 @@ public sealed class PartitionedJobTests : IAsyncDisposable
         var second = await StartAsync("b", JobSchedule.Every(TimeSpan.FromDays(1)));
         await _runs.UntilAsync("initech");
         await UntilPlannedAsync(second, _tenants);
+        await _cluster.World.DelayAsync(TimeSpan.FromMinutes(1));
         await second.Host.StopAsync();
 
         Assert.Equal(_tenants, _runs.Lines.Order());
-    }
+    });
 
     [Fact]
-    public async Task A_run_request_runs_each_partition_once_but_not_a_key_that_is_added_later()
+    public void A_run_request_runs_each_partition_once_but_not_a_key_that_is_added_later() => _cluster.Run(async () =>
     {
         var replica = await StartAsync("a", JobSchedule.Manual);
         await UntilPlannedAsync(replica, _tenants);
@@ -42,13 +42,14 @@ public sealed class PartitionedJobTests : IAsyncDisposable
         await _runs.UntilAsync("globex");
         _tenants = [.. _tenants, "initech"];
         await UntilPlannedAsync(replica, _tenants);
+        await _cluster.World.DelayAsync(TimeSpan.FromMinutes(1));
         await replica.Host.StopAsync();
 
         Assert.Equal(["acme", "globex"], _runs.Lines.Order());
-    }
+    });
 
     [Fact]
-    public async Task A_run_request_from_before_the_first_plan_is_served()
+    public void A_run_request_from_before_the_first_plan_is_served() => _cluster.Run(async () =>
     {
         var replica = Create("a", JobSchedule.Manual);
         await replica.Node.RunJobAsync("invoices");
@@ -57,25 +58,26 @@ public sealed class PartitionedJobTests : IAsyncDisposable
 
         await _runs.UntilAsync("acme");
         await _runs.UntilAsync("globex");
-    }
+    });
 
     [Fact]
-    public async Task A_paused_job_is_not_run_for_any_partition_until_it_is_resumed()
+    public void A_paused_job_is_not_run_for_any_partition_until_it_is_resumed() => _cluster.Run(async () =>
     {
-        var replica = Create("a", JobSchedule.Every(TimeSpan.FromMilliseconds(50)));
+        var replica = Create("a", JobSchedule.Every(TimeSpan.FromSeconds(5)));
         await replica.Node.PauseJobAsync("invoices");
         await replica.StartAsync();
         await UntilPlannedAsync(replica, _tenants);
+        await _cluster.World.DelayAsync(TimeSpan.FromMinutes(1));
         Assert.Empty(_runs.Lines);
 
         await replica.Node.ResumeJobAsync("invoices");
 
         await _runs.UntilAsync("acme", times: 2);
         await _runs.UntilAsync("globex", times: 2);
-    }
+    });
 
     [Fact]
-    public async Task To_even_out_the_counts_a_run_is_interrupted_only_if_it_has_retries()
+    public void To_even_out_the_counts_a_run_is_interrupted_only_if_it_has_retries() => _cluster.Run(async () =>
     {
         var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await _cluster.StartAsync("a", AddJobs);
@@ -110,28 +112,28 @@ public sealed class PartitionedJobTests : IAsyncDisposable
                     retry: retry);
             }
         }
-    }
+    });
 
     [Fact]
-    public async Task A_job_class_gets_the_partition_from_its_context_and_its_failure_is_shown()
+    public void A_job_class_gets_the_partition_from_its_context_and_its_failure_is_shown() => _cluster.Run(async () =>
     {
         var replica = await _cluster.StartAsync("a", election => election.AddPartitionedJob<FailsOnOne>(2));
 
         await replica.UntilMapAsync(
             map => map.Partitions is [{ Status: PartitionStatus.Owned }, { Status: PartitionStatus.Failed }], "report");
         await replica.UntilLoggedAsync("Partition '1' of 'report'");
-    }
+    });
 
     [Fact]
-    public async Task A_job_class_that_injects_the_partition_fails_startup_with_advice()
+    public void A_job_class_that_injects_the_partition_fails_startup_with_advice() => _cluster.Run(async () =>
     {
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
             _cluster.StartAsync("a", election => election.AddPartitionedJob<Injecting>(2)));
 
         Assert.Contains("use JobContext.Partition", error.Message, StringComparison.Ordinal);
-    }
+    });
 
-    private static Task UntilPlannedAsync(Replica replica, string[] keys) => Wait.UntilAsync(
+    private static Task UntilPlannedAsync(Replica replica, string[] keys) => Poll.UntilAsync(
         () => keys.All(key =>
             replica.Node.JobClient.Partitions!.Find("invoices")!.Local.Find(key)?.Worker is JobWorker worker &&
             worker.Jobs.IsPlanned),
@@ -150,7 +152,7 @@ public sealed class PartitionedJobTests : IAsyncDisposable
                 _runs.Write(context.Partition!.Key);
                 return Task.CompletedTask;
             },
-            options => options.KeyRefreshPeriod = TimeSpan.FromMilliseconds(50)));
+            options => options.KeyRefreshPeriod = TimeSpan.FromSeconds(5)));
 
     private sealed class FailsOnOne : ILeaderJob
     {

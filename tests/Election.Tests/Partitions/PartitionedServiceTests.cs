@@ -3,6 +3,7 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -11,14 +12,12 @@ using Relay = AspireElection.Tests.Partitions.Cluster.Relay;
 namespace AspireElection.Tests.Partitions;
 
 /// <summary>Tests services with a fixed count in real hosts. The simulation tests faults and move counts.</summary>
-public sealed class PartitionedServiceTests : IAsyncDisposable
+public sealed class PartitionedServiceTests
 {
     private readonly Cluster _cluster = new();
 
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
-
     [Fact]
-    public async Task Partitions_are_evened_out_after_a_join_and_after_a_stop()
+    public void Partitions_are_evened_out_after_a_join_and_after_a_stop() => _cluster.Run(async () =>
     {
         var first = await _cluster.StartAsync("a", 10);
         await _cluster.UntilCountsAsync(10);
@@ -31,54 +30,56 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
         await first.Host.StopAsync();
         await _cluster.UntilCountsAsync(5, 5);
         await last.UntilMapAsync(map => map.Moves.Any(move => move.From == first.Node.Id));
-    }
+    });
 
     [Fact]
-    public async Task The_next_owner_reads_the_checkpoint_and_the_former_owner_cannot_overwrite_it()
-    {
-        var first = await _cluster.StartAsync("a", 1);
-        await _cluster.UntilCountsAsync(1);
-        var former = _cluster.Running["0"];
-        await former.WriteCheckpointAsync("position", "41");
-        await former.WriteCheckpointAsync("position-of-another", "7");
-
-        await first.Host.StopAsync();
-        await _cluster.StartAsync("b", 1);
-        await _cluster.UntilCountsAsync(1);
-        var next = _cluster.Running["0"];
-
-        Assert.Equal("41", await next.ReadCheckpointAsync("position"));
-        Assert.Null(await next.ReadCheckpointAsync("pos"));
-        await next.WriteCheckpointAsync("position", "42");
-        await Assert.ThrowsAsync<StaleTermException>(() => former.WriteCheckpointAsync("position", "0"));
-        Assert.True(next.Leadership.Token > former.Leadership.Token);
-    }
-
-    [Fact]
-    public async Task Each_partition_has_its_own_instance_and_scope_even_if_the_class_is_a_singleton()
-    {
-        ConcurrentQueue<Tenant> scopes = [];
-        await _cluster.StartAsync("a", election =>
+    public void The_next_owner_reads_the_checkpoint_and_the_former_owner_cannot_overwrite_it() =>
+        _cluster.Run(async () =>
         {
-            election.Services.AddSingleton(scopes).AddScoped<Tenant>()
-                .AddSingleton(new ScopeUser(new Tenant(null!), []));
-            election.AddPartitionedService<ScopeUser>(3);
+            var first = await _cluster.StartAsync("a", 1);
+            await _cluster.UntilCountsAsync(1);
+            var former = _cluster.Running["0"];
+            await former.WriteCheckpointAsync("position", "41");
+            await former.WriteCheckpointAsync("position-of-another", "7");
+
+            await first.Host.StopAsync();
+            await _cluster.StartAsync("b", 1);
+            await _cluster.UntilCountsAsync(1);
+            var next = _cluster.Running["0"];
+
+            Assert.Equal("41", await next.ReadCheckpointAsync("position"));
+            Assert.Null(await next.ReadCheckpointAsync("pos"));
+            await next.WriteCheckpointAsync("position", "42");
+            await Assert.ThrowsAsync<StaleTermException>(() => former.WriteCheckpointAsync("position", "0"));
+            Assert.True(next.Leadership.Token > former.Leadership.Token);
         });
 
-        await _cluster.UntilAsync(() => scopes.Count == 3, "three instances have started");
+    [Fact]
+    public void Each_partition_has_its_own_instance_and_scope_even_if_the_class_is_a_singleton() =>
+        _cluster.Run(async () =>
+        {
+            ConcurrentQueue<Tenant> scopes = [];
+            await _cluster.StartAsync("a", election =>
+            {
+                election.Services.AddSingleton(scopes).AddScoped<Tenant>()
+                    .AddSingleton(new ScopeUser(new Tenant(null!), []));
+                election.AddPartitionedService<ScopeUser>(3);
+            });
 
-        Assert.Equal([0, 1, 2], scopes.Select(tenant => tenant.Partition.Index).Order());
-    }
+            await _cluster.UntilAsync(() => scopes.Count == 3, "three instances have started");
+
+            Assert.Equal([0, 1, 2], scopes.Select(tenant => tenant.Partition.Index).Order());
+        });
 
     [Fact]
-    public async Task A_node_without_the_service_finds_the_owner_of_a_key_and_its_address()
+    public void A_node_without_the_service_finds_the_owner_of_a_key_and_its_address() => _cluster.Run(async () =>
     {
         var owner = await _cluster.Create(
             "a", e => e.AddPartitionedService<Relay>(8), options => options.Address = () => "http://a:8080/x|y")
             .StartAsync();
         var web = await _cluster.StartAsync("web", _ => { });
         await _cluster.UntilCountsAsync(8);
-        await Wait.UntilAsync(
+        await Poll.UntilAsync(
             async () => await Record.ExceptionAsync(() => web.Node.GetPartitionsAsync("Relay")) is null,
             "the service is listed in the store");
 
@@ -89,10 +90,10 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
         Assert.Equal(partition.Key, _cluster.Running.Values.Single(p => p.Contains("customer-17")).Key);
         var unknown = await Assert.ThrowsAsync<ArgumentException>(() => web.Node.GetPartitionsAsync("Rely"));
         Assert.Contains("it has: Relay", unknown.Message, StringComparison.Ordinal);
-    }
+    });
 
     [Fact]
-    public async Task What_exceeds_the_maximum_per_node_is_reported_until_another_node_joins()
+    public void What_exceeds_the_maximum_per_node_is_reported_until_another_node_joins() => _cluster.Run(async () =>
     {
         var first = await _cluster.StartAsync("a", 5, options => options.MaxPerNode = 3);
 
@@ -104,10 +105,10 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
         await _cluster.StartAsync("b", 5, options => options.MaxPerNode = 3);
         await _cluster.UntilCountsAsync(2, 3);
         await first.UntilMapAsync(map => map.Problems.Count == 0);
-    }
+    });
 
     [Fact]
-    public async Task A_standby_node_gives_up_its_partitions_and_an_observer_never_gets_any()
+    public void A_standby_node_gives_up_its_partitions_and_an_observer_never_gets_any() => _cluster.Run(async () =>
     {
         var (blue, green) = (await _cluster.StartAsync("blue", 4), await _cluster.StartAsync("green", 4));
         await _cluster.Create("observer", e => e.AddPartitionedService<Relay>(4), o => o.Observer = true).StartAsync();
@@ -119,10 +120,10 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
 
         blue.Node.Standby = false;
         await _cluster.UntilCountsAsync(2, 2);
-    }
+    });
 
     [Fact]
-    public async Task A_paused_service_stops_on_all_nodes_and_does_not_start_on_a_new_one()
+    public void A_paused_service_stops_on_all_nodes_and_does_not_start_on_a_new_one() => _cluster.Run(async () =>
     {
         var first = await _cluster.StartAsync("a", 4);
         await _cluster.UntilCountsAsync(4);
@@ -132,15 +133,16 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
         var starts = _cluster.Starts;
         var second = await _cluster.StartAsync("b", 4);
         await second.UntilMapAsync(map => map.IsPaused && map.Partitions.Count(p => p.Owner == second.Node.Id) == 2);
+        await _cluster.World.DelayAsync(TimeSpan.FromMinutes(1));
         Assert.Equal(starts, _cluster.Starts);
         await Assert.ThrowsAsync<InvalidOperationException>(() => second.Node.RunJobAsync("Relay"));
 
         await second.Node.ResumeJobAsync("Relay");
         await _cluster.UntilCountsAsync(2, 2);
-    }
+    });
 
     [Fact]
-    public async Task A_pause_that_the_store_has_lost_is_stored_again()
+    public void A_pause_that_the_store_has_lost_is_stored_again() => _cluster.Run(async () =>
     {
         var replica = await _cluster.StartAsync("a", 2);
         await _cluster.UntilCountsAsync(2);
@@ -152,44 +154,47 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
             (term, _, limit) => _cluster.Store.WriteAsync(term, "pause/Relay", "damaged", limit),
             CancellationToken.None);
 
-        await Wait.UntilAsync(
+        await Poll.UntilAsync(
             async () => (await JobCommands.ReadOrNoneAsync(_cluster.Store, Replica.Election, CancellationToken.None))
                 .PauseOf("Relay")?.IsPaused == true,
             "the pause is stored again");
-    }
+    });
 
     [Fact]
-    public async Task Replicas_with_the_same_node_id_share_the_partitions_and_have_distinct_labels()
-    {
-        var replica = await _cluster.StartAsync("vm", 4);
-        await _cluster.StartAsync("vm", 4);
-
-        await _cluster.UntilCountsAsync(2, 2);
-
-        var map = await replica.UntilMapAsync(m => m.Nodes.Count == 2);
-        Assert.Distinct(map.Nodes.Select(node => map.Nodes.LabelOf(node.Id)));
-    }
-
-    [Fact]
-    public async Task A_node_on_which_the_service_is_disabled_gets_no_partitions_until_it_is_enabled()
-    {
-        await _cluster.StartAsync("a", 4);
-        var disabled = await _cluster.StartAsync("b", election =>
+    public void Replicas_with_the_same_node_id_share_the_partitions_and_have_distinct_labels() =>
+        _cluster.Run(async () =>
         {
-            election.Services.AddSingleton<IConfiguration>(ConfiguredReplica.Of("Jobs:Relay:Enabled=false"));
-            election.AddPartitionedService<Relay>(4);
+            var replica = await _cluster.StartAsync("vm", 4);
+            await _cluster.StartAsync("vm", 4);
+
+            await _cluster.UntilCountsAsync(2, 2);
+
+            var map = await replica.UntilMapAsync(m => m.Nodes.Count == 2);
+            Assert.Distinct(map.Nodes.Select(node => map.Nodes.LabelOf(node.Id)));
         });
-        await _cluster.UntilCountsAsync(4);
-        Assert.DoesNotContain(_cluster.Running.Values, partition => partition.Term.Candidate == disabled.Node.Id);
-
-        disabled.Reload("Jobs:Relay:Enabled=true");
-
-        await _cluster.UntilCountsAsync(2, 2);
-        Assert.DoesNotContain(disabled.Log, line => line.Contains("is unknown", StringComparison.Ordinal));
-    }
 
     [Fact]
-    public async Task A_build_with_another_count_runs_nothing_and_says_why_even_when_it_is_alone()
+    public void A_node_on_which_the_service_is_disabled_gets_no_partitions_until_it_is_enabled() =>
+        _cluster.Run(async () =>
+        {
+            await _cluster.StartAsync("a", 4);
+            var disabled = await _cluster.StartAsync("b", election =>
+            {
+                election.Services.AddSingleton<IConfiguration>(ConfiguredReplica.Of("Jobs:Relay:Enabled=false"));
+                election.AddPartitionedService<Relay>(4);
+            });
+            await _cluster.UntilCountsAsync(4);
+            await _cluster.World.DelayAsync(TimeSpan.FromMinutes(1));
+            Assert.DoesNotContain(_cluster.Running.Values, partition => partition.Term.Candidate == disabled.Node.Id);
+
+            disabled.Reload("Jobs:Relay:Enabled=true");
+
+            await _cluster.UntilCountsAsync(2, 2);
+            Assert.DoesNotContain(disabled.Log, line => line.Contains("is unknown", StringComparison.Ordinal));
+        });
+
+    [Fact]
+    public void A_build_with_another_count_runs_nothing_and_says_why_even_when_it_is_alone() => _cluster.Run(async () =>
     {
         var old = await _cluster.StartAsync("old", 4);
         await _cluster.UntilCountsAsync(4);
@@ -202,68 +207,70 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
         await changed.UntilMapAsync(map => map.Partitions is { Count: 4 } all && all.All(p => p.Owner is null));
         await changed.UntilDegradedAsync("deploy it under a new name");
         Assert.Empty(_cluster.Running);
-    }
+    });
 
     [Fact]
-    public async Task A_failing_partition_is_reported_with_its_key_and_restarted_while_the_others_keep_running()
-    {
-        ConcurrentQueue<int> starts = [];
-        var replica = await _cluster.StartAsync("a", election =>
+    public void A_failing_partition_is_reported_with_its_key_and_restarted_while_the_others_keep_running() =>
+        _cluster.Run(async () =>
         {
-            election.Services.AddSingleton(starts);
-            election.AddPartitionedService<FailsOnOne>(3, options => options.Name = "sync");
+            ConcurrentQueue<int> starts = [];
+            var replica = await _cluster.StartAsync("a", election =>
+            {
+                election.Services.AddSingleton(starts);
+                election.AddPartitionedService<FailsOnOne>(3, options => options.Name = "sync");
+            });
+
+            await _cluster.UntilAsync(() => starts.Count(index => index == 1) >= 2, "partition 1 has restarted");
+            await replica.UntilLoggedAsync("Partition '1' of 'sync'");
+            await replica.UntilDegradedAsync("1 of this node's partitions failed");
+            var map = await replica.UntilMapAsync(
+                m => m.Partitions.Select(p => p.Status)
+                    .SequenceEqual([PartitionStatus.Running, PartitionStatus.Failed, PartitionStatus.Running]),
+                "sync");
+
+            var reader = new PartitionReader(_cluster.Store, Replica.Election, "sync", Poll.Clock);
+            Assert.Equal("The broker is unavailable.", await reader.ReadErrorAsync(map, "1", CancellationToken.None));
+            Assert.Equal([0, 2], starts.Where(index => index != 1).Order());
         });
 
-        await _cluster.UntilAsync(() => starts.Count(index => index == 1) >= 2, "partition 1 has restarted");
-        await replica.UntilLoggedAsync("Partition '1' of 'sync'");
-        await replica.UntilDegradedAsync("1 of this node's partitions failed");
-        var map = await replica.UntilMapAsync(
-            m => m.Partitions.Select(p => p.Status)
-                .SequenceEqual([PartitionStatus.Running, PartitionStatus.Failed, PartitionStatus.Running]),
-            "sync");
-
-        var reader = new PartitionReader(_cluster.Store, Replica.Election, "sync", TimeProvider.System);
-        Assert.Equal("The broker is unavailable.", await reader.ReadErrorAsync(map, "1", CancellationToken.None));
-        Assert.Equal([0, 2], starts.Where(index => index != 1).Order());
-    }
-
     [Fact]
-    public async Task A_partition_whose_old_instance_hangs_goes_to_another_node_instead_of_back_to_that_one()
-    {
-        var hang = new TaskCompletionSource();
-        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var stuck = await _cluster.Create(
-            "a",
-            election =>
-            {
-                election.Services.AddSingleton<Func<Task>>(() =>
+    public void A_partition_whose_old_instance_hangs_goes_to_another_node_instead_of_back_to_that_one() =>
+        _cluster.Run(async () =>
+        {
+            var hang = new TaskCompletionSource();
+            var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var stuck = await _cluster.Create(
+                "a",
+                election =>
                 {
-                    started.TrySetResult();
-                    return hang.Task;
-                });
-                election.AddPartitionedService<IgnoresCancellation>(1, options => options.Name = "Relay");
-            },
-            options => options.DrainLimit = TimeSpan.Zero).StartAsync();
-        try
-        {
-            await started.Task.WaitAsync(TimeSpan.FromMinutes(1));
-            stuck.Node.Standby = true;
-            await stuck.UntilLoggedAsync("Partition '0' of 'Relay'");
-            stuck.Node.Standby = false;
-            await stuck.UntilDegradedAsync("the work of partition '0' ignores its cancellation token");
+                    election.Services.AddSingleton<Func<Task>>(() =>
+                    {
+                        started.TrySetResult();
+                        return hang.Task;
+                    });
+                    election.AddPartitionedService<IgnoresCancellation>(1, options => options.Name = "Relay");
+                },
+                options => options.DrainLimit = TimeSpan.Zero).StartAsync();
+            try
+            {
+                await started.Task.WaitAsync(TimeSpan.FromMinutes(1), Poll.Clock);
+                stuck.Node.Standby = true;
+                await stuck.UntilLoggedAsync("Partition '0' of 'Relay'");
+                stuck.Node.Standby = false;
+                await stuck.UntilDegradedAsync("the work of partition '0' ignores its cancellation token");
 
-            await _cluster.StartAsync("b", 1);
+                await _cluster.StartAsync("b", 1);
 
-            await _cluster.UntilCountsAsync(1);
-        }
-        finally
-        {
-            hang.SetResult();
-        }
-    }
+                await _cluster.UntilCountsAsync(1);
+            }
+            finally
+            {
+                hang.SetResult();
+            }
+        });
 
     [Fact]
-    public async Task No_partition_starts_before_the_migrations_have_succeeded()
+    public void No_partition_starts_before_the_migrations_have_succeeded() => _cluster.Run(async () =>
     {
         var (migrating, finish) = (new TaskCompletionSource(), new TaskCompletionSource());
         await _cluster.StartAsync("old-leader", _ => { });
@@ -274,28 +281,30 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
                 await finish.Task.WaitAsync(stopping);
             }));
 
-        await migrating.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await migrating.Task.WaitAsync(TimeSpan.FromMinutes(1), Poll.Clock);
+        await _cluster.World.DelayAsync(TimeSpan.FromMinutes(1));
         Assert.Empty(await _cluster.Store.ListAsync("shop..Relay..plan", CancellationToken.None));
         finish.SetResult();
 
         await _cluster.UntilCountsAsync(2);
-    }
+    });
 
     [Theory]
     [InlineData(0, null, "the count of 'Relay' is 0; allowed: at least 1")]
     [InlineData(4097, null, "allowed on the memory store: at most 4096")]
     [InlineData(int.MaxValue, null, "allowed on the memory store: at most 4096")]
     [InlineData(4, 0, "'Relay': MaxPerNode is 0; allowed: at least 1")]
-    public async Task An_invalid_count_or_option_fails_startup(int count, int? max, string expected)
-    {
-        var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            _cluster.StartAsync("a", count, options => options.MaxPerNode = max));
+    public void An_invalid_count_or_option_fails_startup(int count, int? max, string expected) =>
+        _cluster.Run(async () =>
+        {
+            var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+                _cluster.StartAsync("a", count, options => options.MaxPerNode = max));
 
-        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
-    }
+            Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+        });
 
     [Fact]
-    public async Task A_missing_dependency_or_a_duplicate_name_fails_startup()
+    public void A_missing_dependency_or_a_duplicate_name_fails_startup() => _cluster.Run(async () =>
     {
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => _cluster.StartAsync("a", election =>
             election.AddPartitionedService<ScopeUser>(2)
@@ -304,7 +313,7 @@ public sealed class PartitionedServiceTests : IAsyncDisposable
 
         Assert.Contains("Unable to resolve service for type", error.Message, StringComparison.Ordinal);
         Assert.Contains("job names must be unique", error.Message, StringComparison.Ordinal);
-    }
+    });
 
     private sealed record Tenant(PartitionContext Partition);
 
