@@ -42,6 +42,7 @@ internal sealed class Replicas : IAsyncDisposable
         var election = builder.AddElection("shop", options =>
             {
                 (options.NodeId, options.WarmUp, options.Standby) = (node, false, standby);
+                options.LeaseDuration = TimeSpan.FromMinutes(1);
                 options.RetryPeriod = TimeSpan.FromMilliseconds(100);
             })
             .UseStore(store ?? _store)

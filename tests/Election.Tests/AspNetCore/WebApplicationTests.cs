@@ -136,7 +136,8 @@ public sealed class WebApplicationTests : IAsyncLifetime
         var builder = WebApplication.CreateBuilder();
         builder.Configuration[AppHostEndpoints.TokenVariable] = adminToken;
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.AddElection("shop", o => (o.NodeId, o.WarmUp) = (node, false)).UseStore(_test);
+        builder.AddElection("shop", o => (o.NodeId, o.WarmUp, o.LeaseDuration) = (node, false, TimeSpan.FromMinutes(1)))
+            .UseStore(_test);
         builder.Services.AddAuthorizationBuilder().AddPolicy("admins", p => p.RequireClaim("admin"));
         var app = builder.Build();
         app.Use((http, next) =>

@@ -34,9 +34,9 @@ public sealed class WebRegistrationTests : IAsyncLifetime
     {
         using var host = receiver == nameof(Startup) ? CreateStartupHost().Build() : Build(builder => receiver switch
         {
-            nameof(WebApplicationBuilder) => builder.AddElection("shop", DisableWarmUp),
-            nameof(IHostApplicationBuilder) => ((IHostApplicationBuilder)builder).AddElection("shop", DisableWarmUp),
-            _ => builder.Services.AddElection("shop", DisableWarmUp),
+            nameof(WebApplicationBuilder) => builder.AddElection("shop", SetOptions),
+            nameof(IHostApplicationBuilder) => ((IHostApplicationBuilder)builder).AddElection("shop", SetOptions),
+            _ => builder.Services.AddElection("shop", SetOptions),
         });
         var node = await LeadAsync(host);
 
@@ -60,7 +60,7 @@ public sealed class WebRegistrationTests : IAsyncLifetime
     [Fact]
     public async Task Without_an_admin_token_there_are_no_admin_routes_and_the_store_is_not_wrapped()
     {
-        using var host = Build(builder => builder.Services.AddElection("shop", DisableWarmUp), token: null);
+        using var host = Build(builder => builder.Services.AddElection("shop", SetOptions), token: null);
         var node = await LeadAsync(host);
 
         using var http = new HttpClient();
@@ -76,7 +76,7 @@ public sealed class WebRegistrationTests : IAsyncLifetime
         using var host = Build(builder =>
         {
             builder.Services.Configure<ElectionOptions>("shop", o => o.Address = () => "http://shop.example");
-            return builder.Services.AddElection("shop", DisableWarmUp);
+            return builder.Services.AddElection("shop", SetOptions);
         });
 
         Assert.Equal("http://shop.example", (await LeadAsync(host)).Leader!.Address);
@@ -102,14 +102,15 @@ public sealed class WebRegistrationTests : IAsyncLifetime
     public async Task A_host_without_a_server_has_no_address()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.AddElection("shop", DisableWarmUp).UseStore(_test);
+        builder.AddElection("shop", SetOptions).UseStore(_test);
         using var host = builder.Build();
 
         Assert.Null((await LeadAsync(host)).Leader!.Address);
         await host.StopAsync();
     }
 
-    private static void DisableWarmUp(ElectionOptions options) => options.WarmUp = false;
+    private static void SetOptions(ElectionOptions options) =>
+        (options.WarmUp, options.LeaseDuration) = (false, TimeSpan.FromMinutes(1));
 
     private static string ServerAddressOf(IHost host) =>
         host.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single();
@@ -152,7 +153,7 @@ public sealed class WebRegistrationTests : IAsyncLifetime
     private sealed class Startup(TestElection store)
     {
         public void ConfigureServices(IServiceCollection services) =>
-            services.AddElection("shop", DisableWarmUp).UseStore(store);
+            services.AddElection("shop", SetOptions).UseStore(store);
 
         public static void Configure(IApplicationBuilder app) => app.Run(_ => Task.CompletedTask);
     }

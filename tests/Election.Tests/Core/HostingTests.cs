@@ -95,8 +95,8 @@ public sealed class HostingTests
     public async Task Two_elections_can_each_have_a_job_with_the_same_name()
     {
         var builder = Host.CreateApplicationBuilder();
-        builder.AddElection("one", options => options.NodeId = "node-1").UseInProcess().AddLeaderJob<RecordingJob>();
-        builder.AddElection("two", options => options.NodeId = "node-1").UseInProcess().AddLeaderJob<RecordingJob>();
+        builder.AddElection("one", Configure).UseInProcess().AddLeaderJob<RecordingJob>();
+        builder.AddElection("two", Configure).UseInProcess().AddLeaderJob<RecordingJob>();
         builder.Services.AddSingleton<RunRecorder>();
         using var host = builder.Build();
         await host.StartAsync();
@@ -104,11 +104,14 @@ public sealed class HostingTests
         await host.StopAsync();
     }
 
+    private static void Configure(ElectionOptions options) =>
+        (options.NodeId, options.LeaseDuration) = ("node-1", TimeSpan.FromMinutes(1));
+
     private static IHost Build(Action<ElectionBuilder> add)
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Services.AddSingleton<RunRecorder>();
-        add(builder.AddElection("jobs", options => options.NodeId = "node-1"));
+        add(builder.AddElection("jobs", Configure));
         return builder.Build();
     }
 

@@ -166,7 +166,8 @@ public sealed class TimelinePageTests : PageTestBase
         {
             OnReadLog = () => throw new StoreUnavailableException("the log is damaged"),
         };
-        await using var node = new Candidate(Election, store, new ElectionOptions { NodeId = "node-1" });
+        await using var node = new Candidate(
+            Election, store, new ElectionOptions { NodeId = "node-1", LeaseDuration = TimeSpan.FromMinutes(1) });
         await node.UntilLeadingAsync();
         var dashboard = await DashboardAsync(store);
         await dashboard.PageAsync("Healthy: node-1 has led", "missing or out of date: the log is damaged.");

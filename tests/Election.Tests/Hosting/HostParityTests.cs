@@ -75,7 +75,8 @@ public sealed class HostParityTests
         builder.Services.AddSingleton(journal);
         add(new Registrar(builder.Services, underElection
             ? builder.AddElection("shop", options =>
-                (options.WarmUp, options.DrainLimit) = (false, TimeSpan.FromMinutes(1)))
+                (options.WarmUp, options.LeaseDuration, options.DrainLimit) =
+                    (false, TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(1)))
                 .UseStore(_ => new InProcessStore())
             : null));
         return builder.Build();

@@ -151,7 +151,8 @@ public sealed class OptionsConfigurationTests
         builder.Configuration.AddJsonFile("appsettings.json", optional: false, reloadOnChange: true);
         using var log = new CapturingLogger();
         builder.Services.AddSingleton<Microsoft.Extensions.Logging.ILoggerProvider>(log);
-        builder.AddElection("shop", options => options.WarmUp = false).UseStore(new InProcessStore());
+        builder.AddElection("shop", o => (o.WarmUp, o.LeaseDuration) = (false, TimeSpan.FromMinutes(1)))
+            .UseStore(new InProcessStore());
         var host = builder.Build();
         await using var disposal = (IAsyncDisposable)host;
         await host.StartAsync();

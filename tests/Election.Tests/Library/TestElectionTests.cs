@@ -88,7 +88,7 @@ public sealed class TestElectionTests
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddScoped<Printer>();
         var runs = 0;
-        builder.AddElection("shop", o => o.NodeId = "one").UseStore(test).AddMigrations<Printer>((_, _) =>
+        builder.AddElection("shop", Node("one")).UseStore(test).AddMigrations<Printer>((_, _) =>
         {
             runs++;
             return Task.CompletedTask;
@@ -106,11 +106,14 @@ public sealed class TestElectionTests
         await host.StopAsync(timeout.Token);
     }
 
+    private static Action<ElectionOptions> Node(string id) =>
+        options => (options.NodeId, options.WarmUp, options.LeaseDuration) = (id, false, TimeSpan.FromMinutes(1));
+
     private static async Task<IHost> StartAsync(TestElection test, string node)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton<Printer>();
-        builder.AddElection("shop", o => (o.NodeId, o.WarmUp) = (node, false)).UseStore(test).AddLeaderJob<Report>();
+        builder.AddElection("shop", Node(node)).UseStore(test).AddLeaderJob<Report>();
         var host = builder.Build();
         await host.StartAsync();
         return host;
