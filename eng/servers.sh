@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Finds the named tools (Redis and PostgreSQL by default), or unpacks their packages into the per-user cache. It starts
-# nothing, and except for Wine it installs nothing and needs no root. ./run calls it, and so do tests that miss a tool.
+# nothing, and except for Wine it installs nothing and needs no root. ./run, ./test and tests that miss a tool call it.
 # AppHost/Servers/ServerExecutable.cs and tests/Dashboard.Tests/Browsing/Chromium.cs search the same locations.
 #   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose] [wine]
 #                  [valkey-server] [garnet-server] [mariadbd] [mysqld] [azurite-blob]
@@ -178,7 +178,7 @@ unpack_etcd() {
     add_libraries "$tree/usr/bin/etcd" "$tree/usr/bin/etcdctl" || return 1
     write_launcher etcd usr/bin/etcd
     write_launcher etcdctl usr/bin/etcdctl
-    "$tree/bin/etcd" --version | head -n 1 | indent
+    "$tree/bin/etcd" --version | sed -n 1p | indent
 }
 
 # The headless shell needs the fewest libraries, but some distributions have only the full browser. Without a font, all

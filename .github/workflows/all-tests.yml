@@ -16,3 +16,8 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/set-up-integration
       - run: ./test all
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: test-results
+          path: artifacts/test-results

@@ -24,15 +24,18 @@ jobs:
 
   integration:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    timeout-minutes: ${{ startsWith(github.ref, 'refs/tags/') && 90 || 30 }}
     steps:
       - uses: actions/checkout@v4
         with:
           # The rolling-update tests build earlier releases from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up-integration
-      - run: ./test integration
+      - run: .ci/run
       - run: dotnet format AspireElection.sln --verify-no-changes
+      # A release must not wait for the nightly run to test its packages.
+      - run: ./test integration
+        if: startsWith(github.ref, 'refs/tags/')
 
   sql-server:
     runs-on: ubuntu-latest
@@ -60,4 +63,4 @@ jobs:
           done
           docker logs sql-server
           exit 1
-      - run: dotnet test tests/Stores.Tests --filter 'FullyQualifiedName~SqlServer&(Run=all|Run!=all)'
+      - run: ./test sqlserver

@@ -56,22 +56,31 @@ public abstract partial class StoreConformance<TStore>
     public async Task Removing_stale_members_removes_only_those_whose_heartbeat_timed_out()
     {
         var (one, two) = await OpenTwoStoresAsync();
-        await Heartbeat(one, CreateMember("node-1", "stale"));
-        Assert.Equal(0, await RemoveStale(two, TimeSpan.FromMinutes(1)));
+        await RunUnlessStalledAsync(
+            election => TryRemoveStaleMemberAsync(one, two, election),
+            "the live member's heartbeat timed out before the stale member was removed");
+    }
+
+    /// <returns>False if the test process stalled for a whole node timeout, so both members were removed.</returns>
+    private async Task<bool> TryRemoveStaleMemberAsync(IElectionStore one, IElectionStore two, string election)
+    {
+        var stale = CreateMember("node-1", "stale") with { Election = election };
+        await Heartbeat(one, stale);
+        Assert.Equal(0, await RemoveStale(two, election, TimeSpan.FromMinutes(1)));
         var (removed, sentAt) = (0, 0L);
         await Until(async () =>
         {
             sentAt = Clock.GetTimestamp();
-            await Heartbeat(two, CreateMember("node-2", "alive"));
-            return (removed += await RemoveStale(two, NodeTimeout)) > 0;
+            await Heartbeat(two, CreateMember("node-2", "alive") with { Election = election });
+            return (removed += await RemoveStale(two, election, NodeTimeout)) > 0;
         }, "the stale member is removed");
-        Assert.SkipWhen(
-            removed > 1 && Clock.GetElapsedTime(sentAt) >= NodeTimeout - ClockTolerance,
-            "Inconclusive on a busy machine: the live member's heartbeat timed out as well.");
+        if (removed > 1 && Clock.GetElapsedTime(sentAt) >= NodeTimeout - ClockTolerance)
+            return false;
         Assert.Equal(1, removed);
-        Assert.Equal("alive", Assert.Single(await List(one)).Id.Incarnation);
-        await Heartbeat(one, CreateMember("node-1", "stale"));
-        Assert.Equal(2, (await List(two)).Count);
+        Assert.Equal("alive", Assert.Single(await List(one, election)).Id.Incarnation);
+        await Heartbeat(one, stale);
+        Assert.Equal(2, (await List(two, election)).Count);
+        return true;
     }
 
     [Fact]
@@ -88,9 +97,9 @@ public abstract partial class StoreConformance<TStore>
     private static Task<IReadOnlyList<Member>> Heartbeat(IElectionStore store, Member self) =>
         store.HeartbeatAsync(self, default).AsTask().WaitAsync(WaitTimeout);
 
-    private Task<IReadOnlyList<Member>> List(IElectionStore store) =>
-        store.ListAsync(Election, default).AsTask().WaitAsync(WaitTimeout);
+    private Task<IReadOnlyList<Member>> List(IElectionStore store, string? election = null) =>
+        store.ListAsync(election ?? Election, default).AsTask().WaitAsync(WaitTimeout);
 
-    private Task<int> RemoveStale(IElectionStore store, TimeSpan nodeTimeout) =>
-        store.RemoveStaleAsync(Election, nodeTimeout, default).AsTask().WaitAsync(WaitTimeout);
+    private static Task<int> RemoveStale(IElectionStore store, string election, TimeSpan nodeTimeout) =>
+        store.RemoveStaleAsync(election, nodeTimeout, default).AsTask().WaitAsync(WaitTimeout);
 }

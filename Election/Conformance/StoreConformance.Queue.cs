@@ -98,8 +98,8 @@ public abstract partial class StoreConformance<TStore>
 
     /// <summary>
     /// Asserts the order in which waiters acquire the lease. A released lease is reserved for the next waiter only
-    /// briefly, so a waiter that a busy machine stalls loses its turn. That is not a store defect, and the test attempt
-    /// is inconclusive.
+    /// briefly, so a waiter that a busy machine stalls loses its turn. That is not a store defect, so such a run does
+    /// not count.
     /// </summary>
     private Task AssertHandoverOrderAsync((string Node, int Priority)[] arrivals, string[] expected) =>
         RunUnlessStalledAsync(

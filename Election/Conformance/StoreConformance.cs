@@ -105,18 +105,15 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
 
     /// <summary>
     /// Runs a scenario whose outcome is undefined if the process stalls, because a lease or a reservation then expires
-    /// legitimately. A stalled run is reported as skipped. If timing bounds are enforced, it is repeated instead,
-    /// and fails if no run is free of stalls.
+    /// legitimately. A stalled run is discarded and the scenario starts again, so the test passes only after a complete
+    /// run. A failed assertion is never repeated.
     /// </summary>
     /// <param name="scenario">Takes an election name. Returns false if it measured a stall.</param>
-    /// <param name="stall">Describes the process stall in the skip or failure message.</param>
+    /// <param name="stall">Describes the process stall in the failure message.</param>
     private async Task RunUnlessStalledAsync(Func<string, Task<bool>> scenario, string stall)
     {
         for (var attempt = 1; !await scenario($"{Election}-{attempt}"); attempt++)
-        {
-            Assert.SkipUnless(TimingBounds.Enforced, $"Inconclusive on a busy machine: {stall}.");
             Assert.True(attempt < 10, $"In each of {attempt} runs, {stall}.");
-        }
     }
 
     /// <summary>Skips a test of a capability that the store does not have.</summary>

@@ -24,7 +24,7 @@ public sealed class AccessibilityTests(RedisRun run, ITestOutputHelper output)
         page.AssertNoBrowserErrors();
     }
 
-    [Theory, FullTier]
+    [Theory]
     [InlineData(360, ColorScheme.Light)]
     [InlineData(1600, ColorScheme.Dark)]
     public Task Page_has_no_overflow_or_accessibility_violations_with_the_color_schemes_swapped(

@@ -6,7 +6,7 @@ namespace AspireElection.Dashboard.Tests;
 /// <summary>
 /// Verifies that the real Aspire dashboard shows the roles, console output, traces and metrics of the workers.
 /// </summary>
-[Collection("aspire"), FullTier]
+[Collection("aspire"), AlsoTimed]
 public sealed class AspireDashboardTests(AspireRun run)
 {
     [Fact]

@@ -1,1 +1,1 @@
-[assembly: AspireElection.IntegrationTier]
+[assembly: AspireElection.Suite(AspireElection.TestSuite.Topology)]

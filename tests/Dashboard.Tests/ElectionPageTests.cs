@@ -8,7 +8,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
 {
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task Page_loads_in_under_a_second()
     {
         await run.AgreeAsync();
@@ -40,7 +40,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         page.AssertNoBrowserErrors();
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Kill_button_causes_a_failover_and_the_page_shows_the_new_leader_and_the_leaderless_time()
     {
         var before = (await run.AgreeAsync()).Single(v => v.IsLeader);
@@ -146,5 +146,5 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
 [Collection("redis")]
 public sealed class RedisPageTests(RedisRun run, ITestOutputHelper output) : ElectionPageTests(run, output);
 
-[Collection("postgres"), FullTier]
+[Collection("postgres")]
 public sealed class PostgresPageTests(PostgresRun run, ITestOutputHelper output) : ElectionPageTests(run, output);

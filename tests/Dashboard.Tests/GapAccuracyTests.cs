@@ -134,9 +134,9 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     private static partial Regex GapInIncident();
 }
 
-[Collection("redis with a short lease"), FullTier]
+[Collection("redis with a short lease"), Suite(TestSuite.Timing)]
 public sealed class RedisGapAccuracyTests(ShortLeaseRedisRun run, ITestOutputHelper output)
     : GapAccuracyTests(run, output);
 
-[Collection("postgres"), FullTier]
+[Collection("postgres"), Suite(TestSuite.Timing)]
 public sealed class PostgresGapAccuracyTests(PostgresRun run, ITestOutputHelper output) : GapAccuracyTests(run, output);

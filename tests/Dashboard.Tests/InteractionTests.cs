@@ -4,7 +4,7 @@ namespace AspireElection.Dashboard.Tests;
 [Collection("redis")]
 public sealed class InteractionTests(RedisRun run)
 {
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Selected_job_run_shows_its_details_and_stays_selected_during_updates()
     {
         await using var page = await run.OpenSettledAsync(admin: false);

@@ -9,7 +9,7 @@ public sealed class OpenPagesTests(RedisRun run)
     private const int Connections = 6;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Hidden_pages_release_their_connections_so_that_another_page_can_load()
     {
         await run.AgreeAsync();
@@ -28,7 +28,7 @@ public sealed class OpenPagesTests(RedisRun run)
         await WaitUntilLiveAsync(another);
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Hidden_page_polls_and_resumes_live_updates_when_it_becomes_visible()
     {
         await run.AgreeAsync();
@@ -55,7 +55,7 @@ public sealed class OpenPagesTests(RedisRun run)
             });
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Page_over_the_connection_limit_shows_the_error_and_connects_when_a_slot_is_free()
     {
         await run.AgreeAsync();

@@ -1,2 +1,2 @@
-[assembly: AspireElection.IntegrationTier]
+[assembly: AspireElection.Suite(AspireElection.TestSuite.Stores)]
 [assembly: AspireElection.Stores.Tests.LinuxOnly]

@@ -9,6 +9,7 @@ namespace AspireElection;
 /// <summary>
 /// Ensures that every public store has a subclass of the conformance suite, so that its contract is tested.
 /// </summary>
+[Suite(TestSuite.Conformance)]
 public sealed class ConformanceCoverageTests
 {
     private static readonly Assembly[] Suites =

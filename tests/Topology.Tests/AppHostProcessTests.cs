@@ -62,7 +62,7 @@ public sealed class AppHostProcessTests
     /// Loopback requests must bypass the HTTP proxy: the workers start only after etcd passes its HTTP health check,
     /// and a dashboard is opened in the browser only once it is healthy.
     /// </summary>
-    [Fact, IntegrationTier]
+    [Fact, Suite(TestSuite.Topology), AlsoTimed]
     public async Task AppHost_links_work_despite_an_HTTP_proxy_and_only_the_admin_link_enables_failover_tests()
     {
         using var opener = new FakeExecutables();
@@ -104,7 +104,7 @@ public sealed class AppHostProcessTests
     }
 
     /// <summary>Aspire's startup does not complete until the workers are created, and they wait for Redis.</summary>
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Topology), AlsoTimed]
     public async Task The_AppHost_prints_the_Aspire_dashboard_link_and_handles_SIGTERM_while_Redis_is_unhealthy()
     {
         MachineServers.SkipUnlessSupported();
@@ -133,7 +133,7 @@ public sealed class AppHostProcessTests
         }
     }
 
-    [Fact, IntegrationTier]
+    [Fact, Suite(TestSuite.Topology), AlsoTimed]
     public async Task SIGTERM_stops_the_AppHost_and_all_its_child_processes()
     {
         using var host = new AppHostProcess(s_emptyEnvironment, "--store", "redis");
@@ -153,7 +153,7 @@ public sealed class AppHostProcessTests
             host.Processes is { Count: > 0 } remaining ? LinuxProcess.Describe(remaining) : null);
     }
 
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Topology)]
     public async Task All_child_processes_exit_within_thirty_seconds_after_the_AppHost_is_killed()
     {
         using var host = new AppHostProcess(s_emptyEnvironment, "--store", "redis");

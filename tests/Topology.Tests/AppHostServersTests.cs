@@ -3,7 +3,7 @@ namespace AspireElection.Topology.Tests;
 /// <summary>
 /// Tests whether the AppHost runs the store servers in containers or locally, based on its first lines of output.
 /// </summary>
-[IntegrationTier]
+[Suite(TestSuite.Topology)]
 public sealed class AppHostServersTests
 {
     private const string FailingRun = "run) echo 'Error: crun: operation not permitted' >&2; exit 126 ;;";
@@ -61,7 +61,7 @@ public sealed class AppHostServersTests
             c.StartsWith("image inspect docker.io/library/redis:", StringComparison.Ordinal));
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Without_a_container_engine_or_local_servers_the_AppHost_uses_the_file_store_and_says_why()
     {
         using var engines = new FakeExecutables();

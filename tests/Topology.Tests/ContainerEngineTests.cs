@@ -31,7 +31,7 @@ public sealed class ContainerEngineTests : IDisposable
         Assert.Equal($"{engine} {expected}", await new ContainerEngine(engine).ProbeAsync(s_probes, output));
     }
 
-    [Theory, IntegrationTier]
+    [Theory, Suite(TestSuite.Topology)]
     [InlineData("info")]
     [InlineData("pull")]
     [InlineData("run")]

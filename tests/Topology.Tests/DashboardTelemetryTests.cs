@@ -4,12 +4,12 @@ using System.Text.Json;
 namespace AspireElection.Topology.Tests;
 
 /// <summary>
-/// Queries the real Aspire dashboard for the workers' telemetry. Dashboard.Tests checks that telemetry in a browser in
-/// every test run.
+/// Queries the real Aspire dashboard for the workers' telemetry. Dashboard.Tests checks that telemetry in a browser.
 /// </summary>
+[Suite(TestSuite.Topology)]
 public sealed class DashboardTelemetryTests
 {
-    [Fact, FullTier]
+    [Fact]
     public async Task The_Aspire_dashboard_has_logs_traces_and_metrics_of_every_worker()
     {
         var environment = new Dictionary<string, string>

@@ -41,12 +41,12 @@ public sealed class LeaderElectionTests
             s_names.All(name => section.Contains($"<b>{name}</b> <span>4 owned, 4 running", StringComparison.Ordinal));
     }
 
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Topology)]
     public Task On_etcd_three_replicas_run_migrations_once_and_replace_a_leader_that_resigns_or_stops() =>
         ElectMigrateAndStopAsync("etcd");
 
-    [Theory, IntegrationTier]
-    [InlineData("redis", Traits = ["Run", "all"])]
+    [Theory, Suite(TestSuite.Topology), AlsoTimed]
+    [InlineData("redis")]
     [InlineData("postgres")]
     public Task Three_replicas_run_migrations_once_and_replace_a_leader_that_resigns_or_stops(string store) =>
         ElectMigrateAndStopAsync(store);
@@ -74,7 +74,7 @@ public sealed class LeaderElectionTests
         Assert.Equal(migrated, await MigrationsAsync(topology, after));
     }
 
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Topology)]
     public async Task Quorum_replicas_elect_a_leader_and_a_killed_replica_rejoins_as_the_same_peer()
     {
         AppHostProcess.SkipUnlessLinux();
@@ -100,7 +100,7 @@ public sealed class LeaderElectionTests
         Assert.Contains(restarted, v => v.NodeId == leader.NodeId);
     }
 
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Topology)]
     public async Task An_exited_worker_is_restarted_after_five_seconds()
     {
         await using var topology = await RunningTopology.StartAsync("--store", "file");

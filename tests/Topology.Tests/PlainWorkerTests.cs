@@ -7,7 +7,7 @@ namespace AspireElection.Topology.Tests;
 /// Runs an AppHost whose project has no endpoint and two elections, and calls <c>WithReplicas</c> after
 /// <c>WithElection</c>.
 /// </summary>
-[IntegrationTier]
+[Suite(TestSuite.Topology)]
 public sealed class PlainWorkerTests : IAsyncLifetime
 {
     private static readonly string[] s_replicas = ["plain-1", "plain-2"];

@@ -9,6 +9,6 @@ runs:
     - uses: mamba-org/setup-micromamba@v2
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends wine wine64
       shell: bash
-    # A tool that cannot be fetched must fail the job here; the tests would only skip.
+    # A tool that cannot be fetched fails the job here, before any test runs.
     - run: eng/servers.sh redis postgres etcd pgbouncer chromium kube-apiserver kubectl docker-compose wine valkey-server garnet-server mariadbd mysqld azurite-blob
       shell: bash

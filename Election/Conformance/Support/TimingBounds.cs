@@ -1,8 +1,8 @@
 namespace AspireElection;
 
 /// <summary>
-/// Upper bounds on elapsed time that hold only on an idle machine. They are benchmarks, so only <c>./test all</c>
-/// enforces them; the other tiers run the same tests for their behavior.
+/// Upper bounds on elapsed time that hold only on an idle machine. They are benchmarks, so only <c>./test timing</c>
+/// enforces them; the other suites run the same tests for their behavior.
 /// </summary>
 internal static class TimingBounds
 {
@@ -11,7 +11,7 @@ internal static class TimingBounds
     /// </summary>
     public static readonly TimeSpan Generous = TimeSpan.FromSeconds(20);
 
-    /// <summary>Whether the environment variable <c>TIMING_BOUNDS</c> is 1, as <c>./test all</c> sets it.</summary>
+    /// <summary>Whether the environment variable <c>TIMING_BOUNDS</c> is 1, as in the timing suite.</summary>
     public static bool Enforced { get; } = Environment.GetEnvironmentVariable("TIMING_BOUNDS") == "1";
 
     /// <summary>

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Builder;
 namespace AspireElection.AspNetCore;
 
 /// <summary>Tests the admin API that <c>MapElectionAdmin</c> adds.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class AdminApiTests : IAsyncDisposable
 {
     private readonly Replicas _replicas = new();

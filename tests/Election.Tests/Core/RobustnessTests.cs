@@ -71,7 +71,7 @@ public sealed class RobustnessTests
             }
         });
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_blocking_callback_does_not_hang_StopAsync()
     {
         await using var store = new InProcessStore(BootClock.Instance);

@@ -6,6 +6,7 @@ using AspireElection.Workers;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests how the process of the standalone page reports that it cannot bind its port.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class DashboardProcessTests
 {
     [Theory]

@@ -9,6 +9,7 @@ using AspireElection.Tests.Core;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the authorization, targets and results of failover tests that are started from the page.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class DrillPageTests : PageTestBase
 {
     private const string ResultsCaption = "Failover test results <span class=\"count\">";

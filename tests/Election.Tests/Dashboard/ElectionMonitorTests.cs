@@ -9,6 +9,7 @@ namespace AspireElection.Dashboard;
 /// <summary>
 /// Tests how often the page's election monitor reads the store, and which changes trigger an immediate rendering.
 /// </summary>
+[Suite(TestSuite.Smoke)]
 public sealed class ElectionMonitorTests : PageTestBase
 {
     private int _listReads;

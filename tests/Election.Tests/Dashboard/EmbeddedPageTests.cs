@@ -7,6 +7,7 @@ using AspireElection.Jobs;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the embedded page as a load balancer serves it: each request may reach another replica.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class EmbeddedPageTests : IAsyncDisposable
 {
     private const string SameOrigin = "Sec-Fetch-Site: same-origin";

@@ -4,6 +4,7 @@ using AspireElection.Workers;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the job commands of the standalone election page.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class JobCommandPageTests : PageTestBase
 {
     [Theory]

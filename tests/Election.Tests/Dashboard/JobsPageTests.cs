@@ -5,6 +5,7 @@ using AspireElection.Timing;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the jobs table of the page.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class JobsPageTests : PageTestBase
 {
     [Fact]

@@ -6,6 +6,7 @@ using AspireElection.Dashboard.Timeline;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests elections with more members than the page lists or queries.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestBase
 {
     [Fact]

@@ -4,6 +4,7 @@ using AspireElection.Dashboard.Nodes;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the details that the page queries from the nodes, and its links to the Aspire dashboard.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class NodesTests : PageTestBase
 {
     [Fact]

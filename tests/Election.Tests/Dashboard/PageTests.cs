@@ -8,6 +8,7 @@ using AspireElection.Workers;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the HTML of the election page without a browser.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class PageTests : PageTestBase
 {
     [Fact]
@@ -83,7 +84,7 @@ public sealed class PageTests : PageTestBase
         Assert.Equal(HttpStatusCode.OK, await dashboard.Http.StatusAsync("/", "localhost"));
     }
 
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task Live_page_shows_a_new_leader_within_a_second()
     {
         var dashboard = await DashboardAsync();

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests how often the election page reads partitions.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class PartitionMonitorTests : PageTestBase
 {
     private readonly FakeTimeProvider _clock = new(DateTimeOffset.UtcNow);

@@ -8,6 +8,7 @@ using static AspireElection.Dashboard.StoredPartitions;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests how the standalone election page shows partitioned services.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class PartitionPageTests(ITestOutputHelper output) : PageTestBase
 {
     private const string Lookup = $"/partitions.txt?election={Election}&service=relay";

@@ -4,6 +4,7 @@ using AspireElection.Dashboard.Nodes;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests a page that other machines can reach.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class PublicPageTests : PageTestBase
 {
     private const string AllInterfaces = "ASPNETCORE_HTTP_PORTS=0";

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 namespace AspireElection.Dashboard;
 
 /// <summary>Runs all failover tests of the election page in sequence against real worker processes.</summary>
-[FullTier]
+[Suite(TestSuite.Timing)]
 public sealed class ScorecardTests : PageTestBase
 {
     [Fact]

@@ -5,6 +5,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Dashboard;
 
 /// <summary>Tests the timeline, the view of a past time and the incident export against a real store.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class TimelinePageTests : PageTestBase
 {
     [Fact]

@@ -7,6 +7,7 @@ using AspireElection.Workers;
 namespace AspireElection.Dashboard;
 
 /// <summary>Verifies that neither malformed store records nor stalled clients break the page for other users.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class UntrustedInputTests : PageTestBase
 {
     [Fact]

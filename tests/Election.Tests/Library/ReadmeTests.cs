@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Simulation;
 using AspireElection.Workers;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -8,6 +9,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace AspireElection.Tests.Library;
 
 /// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs two of them.</summary>
+[Suite(TestSuite.Smoke), Collection(ExclusiveCpu.Name)]
 public sealed class ReadmeTests
 {
     // The implicit usings of the Web SDK.

@@ -6,8 +6,7 @@ using AspireElection.Tests.Stores.Quorum.Histories;
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>Validates the simulation's checkers by mutation testing: each mutant must be detected.</summary>
-[FullTier]
-[Collection(ExclusiveCpu.Name)]
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Mutants)]
 public sealed class CoreMutantTests(ITestOutputHelper output)
 {
     /// <summary>

@@ -5,7 +5,7 @@ using AspireElection.Stores.Files;
 
 namespace AspireElection.Platforms;
 
-/// <summary>File sharing as Windows enforces it. The integration tier also runs this class under Wine.</summary>
+/// <summary>File sharing as Windows enforces it. The packaging suite also runs this class under Wine.</summary>
 public sealed class SharedFileTests : FolderFixture
 {
     private const int SharingViolation = unchecked((int)0x80070020);

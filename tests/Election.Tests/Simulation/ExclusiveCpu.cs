@@ -1,8 +1,8 @@
 namespace AspireElection.Tests.Simulation;
 
 /// <summary>
-/// The collection of full-tier (slowest) tests that saturate the cores or measure time, and therefore must not run
-/// beside other tests.
+/// The collection of tests that compile, saturate the cores or measure time, and therefore must not run beside other
+/// tests.
 /// </summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class ExclusiveCpu

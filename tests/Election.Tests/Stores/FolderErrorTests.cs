@@ -32,7 +32,7 @@ public sealed class FolderErrorTests : FolderFixture
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(grant.Term, TimeSpan.FromMinutes(1), default));
     }
 
-    [Fact, IntegrationTier]
+    [Fact, Suite(TestSuite.Smoke)]
     public async Task A_full_disk_is_reported_leaves_no_partial_files_and_renewal_resumes_once_space_is_freed()
     {
         Assert.SkipUnless(

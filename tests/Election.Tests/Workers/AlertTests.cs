@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Workers;
 
 /// <summary>Tests the alert for an election that had no leader.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class AlertTests
 {
     [Fact]

@@ -5,9 +5,10 @@ using AspireElection.Workers.Demos;
 namespace AspireElection.Workers;
 
 /// <summary>Runs the demos as a user would, and checks their output, exit code and cleanup.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed partial class DemoTests
 {
-    [Fact, IntegrationTier]
+    [Fact]
     public async Task The_file_demo_elects_a_leader_and_shows_a_handover_when_the_leader_stops()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "The test expects the SIGTERM that the demo sends on Unix.");
@@ -59,7 +60,7 @@ public sealed partial class DemoTests
         Assert.Contains(worker.Output, line => line.EndsWith("reason=stopped", StringComparison.Ordinal));
     }
 
-    [Fact, IntegrationTier]
+    [Fact]
     public async Task An_interrupted_demo_stops_its_workers()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Finds leftover processes through /proc.");
@@ -77,7 +78,7 @@ public sealed partial class DemoTests
             CommandLine(p.Id).Contains(folder, StringComparison.Ordinal));
     }
 
-    [Fact, IntegrationTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task The_fan_out_demo_shows_heartbeats_acknowledgements_a_handover_and_a_failover()
     {
         await using var demo = new WorkerProcess("demo fanout");

@@ -4,6 +4,7 @@ using AspireElection.AspNetCore.Admin;
 namespace AspireElection.Workers;
 
 /// <summary>Tests the worker's admin endpoints for failover tests.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class DrillTests : IDisposable
 {
     private const string Token = "a token of some length";

@@ -1,6 +1,7 @@
 namespace AspireElection.Workers;
 
 /// <summary>Tests the worker's protection against DNS rebinding.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class HostFilteringTests
 {
     [Fact]

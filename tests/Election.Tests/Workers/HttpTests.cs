@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace AspireElection.Workers;
 
 /// <summary>Tests the HTTP responses of a running worker.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class HttpTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using AspireElection.AspNetCore;
 namespace AspireElection.Workers;
 
 /// <summary>Tests the address that a node advertises.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class OwnAddressTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 namespace AspireElection.Workers;
 
 /// <summary>Tests the flags, exit codes and signal handling of worker processes.</summary>
+[Suite(TestSuite.Smoke)]
 public sealed class ProcessTests
 {
     [Fact]
@@ -85,7 +86,7 @@ public sealed class ProcessTests
         Assert.DoesNotContain("anon_inode:inotify", open);
     }
 
-    [Fact, IntegrationTier]
+    [Fact]
     public async Task A_worker_that_is_stopped_before_its_host_has_started_exits_with_code_0()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Reads the threads of the worker from /proc.");
@@ -136,7 +137,7 @@ public sealed class ProcessTests
             });
     }
 
-    [Theory, IntegrationTier]
+    [Theory]
     // If both standard input and standard output are closed, the runtime reuses descriptors 0 and 1 for a pipe, and
     // descriptor 1 is its write end.
     [InlineData(">&-")]

@@ -8,8 +8,7 @@ namespace AspireElection.Workers;
 /// <summary>
 /// Measures the latency of a worker process. These tests run alone, because parallel tests would distort the timings.
 /// </summary>
-[FullTier]
-[Collection(ExclusiveCpu.Name)]
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Timing)]
 public sealed class ProcessTimesTests
 {
     /// <summary>The time within which a new process must respond to its first request.</summary>

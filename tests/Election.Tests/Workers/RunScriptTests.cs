@@ -6,7 +6,7 @@ namespace AspireElection.Workers;
 /// <summary>
 /// Tests which arguments <c>./run</c> and <c>./test</c> reject, and which they pass to <c>dotnet</c>.
 /// </summary>
-[IntegrationTier]
+[Suite(TestSuite.Smoke)]
 public sealed class RunScriptTests : IDisposable
 {
     private readonly string _tools;
@@ -25,6 +25,9 @@ public sealed class RunScriptTests : IDisposable
         "Unknown flag --stor: see ./run --help. Put flags for Aspire after --, as in ./run -- --stor")]
     [InlineData("run tricks", "Unknown command 'tricks': see ./run --help")]
     [InlineData("test --onyl Election.Tests", "Unknown flag --onyl: see ./test --help")]
+    [InlineData("test fault", "Unknown suite or shard 'fault': see ./test --help and ./test shards")]
+    [InlineData("test all faults", "./test all takes no suite or shard, but found 'faults': see ./test --help")]
+    [InlineData("test smoke --filter A", "--filter needs a single shard, but found: smoke-hosts smoke-topology")]
     [InlineData("test --filter", "--filter needs a value: see ./test --help")]
     public async Task The_run_and_test_scripts_reject_an_invalid_argument_with_a_one_line_error(
         string command, string expectedError)
@@ -45,8 +48,8 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("test --only Stores.Tests --filter Name=A", "dotnet test tests/Stores.Tests --filter Name=A")]
     [InlineData(
         "test integration --filter Name=A",
-        "dotnet test AspireElection.sln -maxCpuCount:1 --no-build --blame-hang-timeout 9m --blame-hang-dump-type " +
-        "none --filter (Name=A)&Run=integration&Run!=all")]
+        "dotnet test AspireElection.sln -maxCpuCount:1 --blame-hang-timeout 9m --blame-hang-dump-type none " +
+        "--filter (Name=A)&Run=integration&Run!=all")]
     [InlineData(
         "test all --filter Name=A",
         "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- " +

@@ -5,7 +5,7 @@ using AspireElection.Tests.Core;
 namespace AspireElection.Workers;
 
 /// <summary>Tests which requests to a worker are traced.</summary>
-[Collection(ProcessWideListeners.Name)]
+[Collection(ProcessWideListeners.Name), Suite(TestSuite.Smoke)]
 public sealed class TracesTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Azure.Storage.Blobs;
 
 namespace AspireElection.Stores.Tests.AzureBlob;
 
+[Suite(TestSuite.Conformance)]
 public sealed class AzureBlobConformance(AzuriteServer server) : RecordStoreConformance, IClassFixture<AzuriteServer>
 {
     private readonly BlobContainerClient _container = new(server.ConnectionString, $"c{Guid.NewGuid():N}");

@@ -5,7 +5,7 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Tests <c>deploy/compose.yaml</c>, and runs its workers without a container engine.</summary>
-[Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class ComposeTests
 {
     [Fact]
@@ -22,7 +22,7 @@ public sealed class ComposeTests
             StringComparison.Ordinal);
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task The_highest_priority_worker_leads_and_takes_over_again_after_a_restart()
     {
         var file = ComposeFile.Read();

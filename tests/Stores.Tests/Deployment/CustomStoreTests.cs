@@ -7,7 +7,7 @@ using AspireElection.Tests.Mutants;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Follows the page on custom stores outside the repository, as the author of an adapter would.</summary>
-[Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class CustomStoreTests(PackageFeed feed)
 {
     private const string Page = "docs/custom-stores.md";
@@ -23,11 +23,9 @@ public sealed class CustomStoreTests(PackageFeed feed)
         Assert.Equal([Source(Tests)], CodeBlocks.Read("Election/Conformance/README.md", "csharp"));
 
     [Fact]
-    [FullTier]
     public Task The_example_adapter_passes_the_packaged_suite() => RunSuiteAsync("Adapter", ReadProject());
 
     [Fact]
-    [FullTier]
     public Task The_example_adapter_passes_the_packaged_suite_on_the_minimum_xUnit_version()
     {
         var minimum = XDocument.Load(Path.Combine(SourceFolder.Root, "Election", "Package", "MinimumVersions.props"))
@@ -66,8 +64,7 @@ public sealed class CustomStoreTests(PackageFeed feed)
 
         var results = XDocument.Load($"{folder}/results.trx").Descendants()
             .Where(element => element.Name.LocalName == "UnitTestResult")
-            .Where(result => (string?)result.Attribute("outcome") == "Passed" ||
-                result.Value.Contains("Inconclusive on a busy machine", StringComparison.Ordinal))
+            .Where(result => (string?)result.Attribute("outcome") == "Passed")
             .Select(result => result.Attribute("testName")!.Value.Split('(')[0].Split('.')[^1]);
         var expected = typeof(RecordStoreConformance).GetMethods()
             .Where(method => method.IsDefined(typeof(FactAttribute), inherit: false))

@@ -5,14 +5,14 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Tests the container images that the SDK builds for the worker and the election page.</summary>
-[Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class ImageTests
 {
-    [Fact, FullTier]
+    [Fact]
     public Task The_worker_image_has_the_name_that_deployments_use_and_runs_as_non_root() =>
         CheckAsync("Workers", Images.Worker);
 
-    [Fact, FullTier]
+    [Fact]
     public Task The_election_page_image_has_the_name_that_deployments_use_and_runs_as_non_root() =>
         CheckAsync("Dashboard", Images.Dashboard);
 

@@ -5,7 +5,7 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Validates <c>deploy/kubernetes/</c> against a real API server without a cluster.</summary>
-[Collection(SharedKubernetes.Name)]
+[Collection(SharedKubernetes.Name), Suite(TestSuite.Packaging)]
 public sealed class KubernetesTests(KubernetesServer server)
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 /// Checks that the Aspire manifest that <c>--operation publish</c> writes for each store is complete, is not
 /// machine-specific, and lets workers elect a leader.
 /// </summary>
+[Suite(TestSuite.Packaging), Collection(SdkCommands.Name)]
 public sealed class ManifestTests : IDisposable
 {
     private const string Secret = "0123456789abcdef0123456789abcdef";
@@ -24,13 +25,13 @@ public sealed class ManifestTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Theory, FullTier]
+    [Theory]
     [InlineData("postgres", "ConnectionStrings__postgres")]
     [InlineData("quorum", "PEERS", "DATA_DIR", "ELECTION_CLUSTER_KEY")]
     public Task The_containers_of_a_postgres_or_quorum_manifest_elect_a_leader(
         string store, params string[] requiredVariables) => ElectAsync(store, requiredVariables);
 
-    [Theory, FullTier]
+    [Theory]
     [InlineData("redis", "ConnectionStrings__redis")]
     [InlineData("etcd", "ConnectionStrings__etcd")]
     [InlineData("file", "LOCK_DIR")]

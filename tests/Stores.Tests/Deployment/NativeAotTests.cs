@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Publishes a worker from the packages with Native AOT, and runs it on real servers.</summary>
 /// <remarks>The native compiler needs every core, so these tests run alone.</remarks>
-[Collection(ExclusiveMachine.Name)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Packaging)]
 public sealed class NativeAotTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     // The rows share one executable, because compiling it takes most of their time.

@@ -5,7 +5,7 @@ using System.Xml.Linq;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Checks what a feed shows of each package.</summary>
-[Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed partial class PackageContentTests(PackageFeed feed)
 {
     private static readonly string[] s_drivers =

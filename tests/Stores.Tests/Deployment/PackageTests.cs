@@ -8,7 +8,7 @@ using AspireElection.Workers;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Installs the NuGet packages in a project outside the repository, as a new user would.</summary>
-[Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed partial class PackageTests(PackageFeed feed)
 {
     [Fact]

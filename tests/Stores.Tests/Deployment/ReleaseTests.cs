@@ -4,6 +4,7 @@ using YamlDotNet.RepresentationModel;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Checks the safeguards of a release.</summary>
+[Suite(TestSuite.Packaging), Collection(SdkCommands.Name)]
 public sealed class ReleaseTests
 {
     private static readonly YamlNode s_release = Workflow("release.yml");

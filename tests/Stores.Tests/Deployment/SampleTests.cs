@@ -7,6 +7,7 @@ using Npgsql;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Runs the applications in <c>samples/</c> as their header comments describe.</summary>
+[Suite(TestSuite.Packaging)]
 public sealed class SampleTests
 {
     [Fact]

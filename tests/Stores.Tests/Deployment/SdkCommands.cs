@@ -1,10 +1,10 @@
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>
-/// Tests that publish or pack the checkout. They write to the same folders in <c>artifacts/</c>, so they
-/// run one at a time.
+/// Tests that build, publish or pack. They run one at a time, because they write to the same folders in
+/// <c>artifacts/</c>, and beside no other test, because a compiler delays the renewals of a lease.
 /// </summary>
-[CollectionDefinition(Name)]
+[CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class SdkCommands : ICollectionFixture<PackageFeed>
 {
     public const string Name = "sdk commands";

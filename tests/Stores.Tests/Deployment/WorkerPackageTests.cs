@@ -7,7 +7,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 /// <summary>
 /// The quorum package is compiled against ASP.NET Core, which must not become a requirement of the metapackage.
 /// </summary>
-[Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class WorkerPackageTests
 {
     private const string Program = """

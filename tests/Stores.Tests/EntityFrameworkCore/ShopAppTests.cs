@@ -3,6 +3,7 @@ using System.Globalization;
 namespace AspireElection.Stores.Tests.EntityFrameworkCore;
 
 /// <summary>Runs replicas of an application that elects on its own database, as real processes.</summary>
+[Suite(TestSuite.Faults)]
 public sealed class ShopAppTests
 {
     private const string CountMigrations = "SELECT count(*) FROM \"__EFMigrationsHistory\"";
@@ -45,7 +46,6 @@ public sealed class ShopAppTests
     }
 
     [Theory]
-    [FullTier]
     [InlineData("Sqlite")]
     [InlineData("Postgres")]
     public async Task The_successor_of_a_killed_migrator_completes_the_migrations(string provider)

@@ -28,7 +28,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         Assert.True(grant.Term.Token > held.Term.Token);
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_dead_successor_delays_the_election_by_at_most_its_lease_duration()
     {
         var leaseDuration = TestLeases.ForDirectCalls;
@@ -45,7 +45,7 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         Assert.Equal("next", grant.Term.Candidate.NodeId);
     }
 
-    [Fact]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task A_candidate_that_is_designated_while_it_cancels_releases_the_term()
     {
         var leading = Store();
@@ -68,13 +68,9 @@ public sealed class DirectHandoverTests(EtcdServer server) : EtcdTests(server)
         await leading.ReleaseAsync(held.Term, TestCancellation);
         await notified.WaitAsync(WaitTimeout);
         Assert.False(leaving.IsCompleted);
-        var canceled = Clock.GetTimestamp();
         await leave.CancelAsync();
         proxy.ToServer.Restore();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving.WaitAsync(WaitTimeout));
-        Assert.SkipWhen(
-            !TimingBounds.Enforced && Clock.GetElapsedTime(canceled) >= RequestTimeout.Cleanup * 0.9,
-            "The machine stalled for the second in which a canceled campaign releases its term.");
         await UntilQueueLength(0);
         Assert.True(
             (await ReadSnapshotAsync()).Term is { Released: true, Holder.NodeId: "leaving" },

@@ -7,6 +7,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>
 /// Runs the conformance suite on a dedicated etcd server, because the suite erases the server's data.
 /// </summary>
+[Suite(TestSuite.Conformance)]
 public sealed class EtcdConformance(EtcdServer server)
     : StoreConformance<EtcdStore>, IClassFixture<EtcdServer>
 {

@@ -6,8 +6,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>Checks that waiting candidates send few requests.</summary>
 public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : EtcdTests(server)
 {
-    [Fact]
-    [FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task An_idle_follower_sends_at_most_three_requests_per_lease_duration_including_heartbeats()
     {
         const int Leases = 6;

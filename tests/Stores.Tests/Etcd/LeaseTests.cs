@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 /// <summary>Tests the duration of etcd leases, and the ways in which a leader can lose one.</summary>
 public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
 {
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task The_etcd_lease_duration_is_rounded_up_to_whole_seconds()
     {
         var rounded = TestLeases.ForDirectCalls;
@@ -43,7 +43,7 @@ public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)
             store, () => CreateCandidacy("node-1", TimeSpan.FromMilliseconds(1500)), "did not respond");
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Revoking_the_lease_notifies_the_leader_immediately_and_the_next_renewal_reports_lost()
     {
         var renewalRequested = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);

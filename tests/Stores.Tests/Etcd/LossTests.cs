@@ -45,7 +45,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         await Until(() => Volatile.Read(ref renewalRequests) > 0, "the leader renews immediately after reconnecting");
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task The_next_endpoint_is_used_if_one_refuses_connections_or_hangs()
     {
         await using var unresponsive = new LoopbackListener(_ => Task.Delay(Timeout.Infinite));
@@ -61,7 +61,7 @@ public sealed class LossTests(EtcdServer server) : EtcdTests(server)
         }
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_term_survives_when_the_raft_leader_of_a_three_member_cluster_is_killed()
     {
         // The lease duration bounds the time in which etcd must elect its own next leader.

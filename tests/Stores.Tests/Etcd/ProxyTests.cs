@@ -8,7 +8,7 @@ namespace AspireElection.Stores.Tests.Etcd;
 
 public sealed class ProxyTests(EtcdServer server) : EtcdTests(server)
 {
-    [Fact, FullTier]
+    [Fact]
     public async Task A_lease_is_acquired_and_renewed_through_the_gRPC_proxy()
     {
         var address = $"127.0.0.1:{FreePorts.Next()}";

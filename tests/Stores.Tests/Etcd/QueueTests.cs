@@ -62,7 +62,7 @@ public sealed class QueueTests(EtcdServer server) : EtcdTests(server)
         await highPriority.WaitAsync(WaitTimeout);
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_dead_higher_priority_candidate_delays_the_election_by_at_most_its_lease_duration()
     {
         var leaseDuration = TestLeases.ForDirectCalls;

@@ -21,7 +21,7 @@ internal static class ConnectionFaults
             "all followers cut off",
             Fault.ProxiedStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
-            PartitionFollowersAsync),
+            PartitionFollowersAsync) { NeedsStableTerm = true },
         new(
             "everyone cut off",
             Fault.ProxiedStores,
@@ -138,21 +138,19 @@ internal static class ConnectionFaults
             other.Process.Kill();
         if (injection.Cluster.Testbed is RedisTestbed redis)
         {
-            // Drop only the reply to the acquire, which the follower sends when the leader's lease is due to expire.
-            // The resulting lease is orphaned, and only that follower can reclaim it. The leader is frozen first
-            // because the follower would release the lease of an exited leader immediately.
-            injection.Leader.Process.Freeze();
-            await redis.WaitUntilLeaseNearlyExpiresAsync(injection.LeaseDuration * 2);
-            deaf.Proxy.ToNode.Drop();
-            injection.Leader.Process.Kill();
-            // If the client loses another reply first, it may keep trying to reconnect and never send the acquire.
-            if (!await redis.WaitUntilAcquiredAsync(deaf.NodeId, injection.LeaseDuration * 3))
+            // A client that loses an earlier reply reconnects and may never send the acquire. The proxy therefore
+            // checks the lease before it forwards each reply. The lease is then orphaned, and only that follower can
+            // reclaim it.
+            deaf.Proxy.ToNode.OnChunk = (_, _) =>
             {
-                injection.ReportNotTriggered(
-                    $"{deaf.Label} did not acquire the lease while its replies were dropped, " +
-                    "so no acquire reply was lost");
-                return;
-            }
+                if (!redis.IsLeaseHeldBy(deaf.NodeId))
+                    return;
+                deaf.Proxy.ToNode.OnChunk = null;
+                deaf.Proxy.ToNode.Drop();
+            };
+            injection.Leader.Process.Kill();
+            await RunClock.UntilAsync(() => deaf.Proxy.ToNode.IsDropping, TimingBounds.Generous * 2, () =>
+                $"{deaf.Label} to acquire the lease: {injection.Cluster.Describe()}");
         }
         else
         {

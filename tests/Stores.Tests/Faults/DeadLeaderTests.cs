@@ -6,6 +6,7 @@ namespace AspireElection.Faults;
 /// A leader on the same machine is replaced immediately if its process exits, long before its lease expires. A leader
 /// that is only frozen is not.
 /// </summary>
+[Suite(TestSuite.Faults)]
 public sealed class DeadLeaderTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan s_leaseDuration = TimeSpan.FromMinutes(2);
@@ -16,13 +17,13 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
     /// </summary>
     private static readonly TimeSpan s_immediateFailover = TimeSpan.FromSeconds(2);
 
-    [Theory]
+    [Theory, AlsoTimed]
     [InlineData("redis")]
-    [InlineData("quorum", Traits = ["Run", "all"])]
+    [InlineData("quorum")]
     public Task A_killed_leader_is_replaced_immediately_but_a_killed_successor_only_after_lease_expiry(string store) =>
         KillTwoAsync(store);
 
-    [Theory, FullTier]
+    [Theory, AlsoTimed]
     [InlineData("file")]
     [InlineData("etcd")]
     public Task On_the_file_and_etcd_stores_only_the_first_of_two_killed_leaders_is_replaced_immediately(
@@ -30,7 +31,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
         KillTwoAsync(store);
 
     [Theory]
-    [InlineData("redis", Traits = ["Run", "all"])]
+    [InlineData("redis")]
     [InlineData("postgres")]
     public async Task A_leader_that_shuts_down_hands_over_long_before_its_lease_expires(string store)
     {
@@ -42,7 +43,7 @@ public sealed class DeadLeaderTests(ITestOutputHelper output)
         Assert.Empty(cluster.Recording.Violations());
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_frozen_leader_is_not_treated_as_an_exited_process()
     {
         await using var cluster = await Cluster.StartAsync("file", s_leaseDuration);

@@ -6,14 +6,15 @@ namespace AspireElection.Faults;
 /// Several processes with the same node ID, as with a copied configuration or a node that restarts before its previous
 /// process has exited.
 /// </summary>
+[Suite(TestSuite.Faults)]
 public sealed class DuplicateNodeIdTests
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(2);
 
-    [Fact]
+    [Fact, AlsoTimed]
     public Task Processes_with_the_same_node_id_never_lead_concurrently_on_Redis() => RunAsync("redis", kills: 1);
 
-    [Theory, FullTier]
+    [Theory, AlsoTimed]
     [InlineData("postgres")]
     [InlineData("etcd")]
     [InlineData("file")]

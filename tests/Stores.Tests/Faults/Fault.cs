@@ -2,10 +2,7 @@ namespace AspireElection.Faults;
 
 /// <summary>A fault to inject into real processes, and the recovery that must follow.</summary>
 /// <param name="Name">The name of the fault in test output.</param>
-/// <param name="Stores">
-/// The stores to which the fault applies. The first is the most affected store, on which every test run injects the
-/// fault.
-/// </param>
+/// <param name="Stores">The stores to which the fault applies.</param>
 /// <param name="Bound">
 /// Returns the maximum recovery time for a store and lease duration, measured from the start time passed to
 /// <see cref="FaultInjection"/>.
@@ -33,8 +30,6 @@ internal sealed record Fault(
 
     public static readonly string[] AllStores = [.. WorkerStores, .. RecordStores];
 
-    public string MostAffectedStore => Stores[0];
-
     /// <summary>
     /// Returns the maximum recovery time for a store. It is longer on etcd, which checks for expired leases only twice
     /// a second.
@@ -46,6 +41,12 @@ internal sealed record Fault(
 
     /// <summary>Whether the fault deliberately loses data, so that a run-once job may run again.</summary>
     public bool LosesData { get; init; }
+
+    /// <summary>
+    /// Whether the check requires that the leader keeps its term until the fault ends it, or throughout. On a machine
+    /// that may stall, such a fault needs a long lease duration.
+    /// </summary>
+    public bool NeedsStableTerm { get; init; }
 
     /// <summary>Whether the fault ends the leader's process.</summary>
     public bool KillsLeader { get; init; }

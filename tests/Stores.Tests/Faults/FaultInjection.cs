@@ -9,6 +9,7 @@ internal sealed class FaultInjection
 {
     private readonly Fault _fault;
     private readonly bool _isRetry;
+    private bool _isVoid;
 
     private FaultInjection(Cluster cluster, Fault fault, Node leader, Random random, bool isRetry, bool timed)
     {
@@ -61,10 +62,10 @@ internal sealed class FaultInjection
     public TimeSpan StartedAt { get; } = RunClock.Now;
 
     /// <summary>
-    /// Why the result is inconclusive and the fault must be injected again, such as a stall of the machine. Null if the
-    /// result counts.
+    /// Whether a stall may void this result. Only the first timed measurement can be void; in any other run, a missed
+    /// expectation is a failure.
     /// </summary>
-    public string? Inconclusive { get; private set; }
+    private bool MayMeasureAgain => Timed && !_isRetry;
 
     private TimeSpan Bound =>
         _fault.BoundOn(Cluster.Testbed.Store, LeaseDuration) +
@@ -82,7 +83,7 @@ internal sealed class FaultInjection
     {
         await _fault.Run(this);
         await Cluster.RestoreAsync();
-        if (Inconclusive is null || !Timed)
+        if (!_isVoid)
             return this;
         var retry = await CreateAsync(Cluster, _fault, Random, isRetry: true);
         await _fault.Run(retry);
@@ -104,35 +105,33 @@ internal sealed class FaultInjection
     {
         var since = RunClock.Now;
         var (next, _, late) = await Cluster.MeasureRecoveryAsync(_fault.Name, since, Bound);
-        // A leader that the machine did not schedule in time must step down, so a stall makes the result inconclusive.
+        // A leader that the machine did not schedule in time must step down, so a stall voids a timed measurement.
         var lost = $"{_fault.Name}: {Leader.Label} lost term {Term}, and {next.Process} leads in term {next.Term}";
         ReportUnlessStalled(
             StartedAt, since, next.Term != Term ? lost : Timed ? late : null, stallThreshold: LeaseDuration / 10);
     }
 
     /// <summary>
-    /// Records a late recovery as a failure. If a measured stall of the machine explains the delay, the result is
-    /// <see cref="Inconclusive"/> instead.
+    /// Records a late recovery as a failure. If a measured stall of the machine explains the delay, a timed
+    /// measurement is repeated once instead.
     /// </summary>
     public void ReportUnlessStalled(TimeSpan from, TimeSpan to, string? late, TimeSpan? stallThreshold = null)
     {
         if (late is null)
             return;
-        if (!_isRetry && SchedulingDelay.Between(from, to) > (stallThreshold ?? SchedulingDelay.MaxAllowance))
-            Inconclusive = late;
+        if (MayMeasureAgain && SchedulingDelay.Between(from, to) > (stallThreshold ?? SchedulingDelay.MaxAllowance))
+            _isVoid = true;
         else
             Cluster.Recording.AddOverdue(to, late);
     }
 
-    /// <summary>
-    /// Reports that the fault did not take effect. The first time is inconclusive; on the retry it is a failure.
-    /// </summary>
+    /// <summary>Records as a failure that the fault did not take effect, unless it may be measured again.</summary>
     public void ReportNotTriggered(string reason)
     {
-        if (_isRetry)
-            Cluster.Recording.AddOverdue(RunClock.Now, $"{_fault.Name}: {reason}");
+        if (MayMeasureAgain)
+            _isVoid = true;
         else
-            Inconclusive = reason;
+            Cluster.Recording.AddOverdue(RunClock.Now, $"{_fault.Name}: {reason}");
     }
 
     /// <summary>

@@ -8,6 +8,7 @@ namespace AspireElection.Faults;
 /// <summary>
 /// Each of three migrations takes effect exactly once, even if the database restarts or the leader dies while they run.
 /// </summary>
+[Suite(TestSuite.Faults)]
 public sealed class MigrationTests
 {
     private const string First = "CREATE TABLE effects (file text NOT NULL); INSERT INTO effects VALUES ('first')";
@@ -22,7 +23,7 @@ public sealed class MigrationTests
     public Task Each_migration_takes_effect_once_if_the_database_is_killed_during_a_migration() =>
         RunAsync("middle", "database killed");
 
-    [Theory, FullTier]
+    [Theory]
     [InlineData("before", "database restarted")]
     [InlineData("before", "leader killed")]
     [InlineData("middle", "database restarted")]

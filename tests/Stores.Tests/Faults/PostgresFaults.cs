@@ -40,7 +40,7 @@ internal static class PostgresFaults
             "heartbeats blocked by another session's row lock",
             ["postgres"],
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
-            RowLockAsync),
+            RowLockAsync) { NeedsStableTerm = true },
     ];
 
     private static async Task TerminatedAsync(FaultInjection injection)

@@ -5,8 +5,6 @@ namespace AspireElection.Faults;
 /// <summary>Faults of a node's process.</summary>
 internal static class ProcessFaults
 {
-    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(3);
-
     public static IEnumerable<Fault> All =>
     [
         new(
@@ -15,16 +13,20 @@ internal static class ProcessFaults
             (store, lease) => store == "postgres" ? RecoveryBounds.Immediate : RecoveryBounds.LeaseExpiry(lease),
             KilledAsync) { KillsLeader = true, Weight = 8 },
         new(
-            "leader terminated, its job drains 3 s",
+            "leader terminated, its job drains for longer than the lease",
             Fault.AllStores,
             (_, _) => RecoveryBounds.Immediate,
-            DrainedAsync) { KillsLeader = true },
+            DrainedAsync) { KillsLeader = true, NeedsStableTerm = true },
         new(
             "leader terminated",
             Fault.AllStores,
             (_, _) => RecoveryBounds.Immediate,
             TerminatedAsync) { KillsLeader = true, Weight = 6 },
-        new("leader resigns", Fault.AllStores, (_, _) => RecoveryBounds.Immediate, ResignedAsync) { Weight = 12 },
+        new(
+            "leader resigns",
+            Fault.AllStores,
+            (_, _) => RecoveryBounds.Immediate,
+            ResignedAsync) { NeedsStableTerm = true, Weight = 12 },
         new(
             "leader frozen for three leases",
             Fault.AllStores,
@@ -34,8 +36,11 @@ internal static class ProcessFaults
             "leader's thread pool starved for three leases",
             Fault.AllStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
-            StarvedAsync),
+            StarvedAsync) { NeedsStableTerm = true },
     ];
+
+    /// <summary>Returns how long a job drains, so that the leader must renew its lease meanwhile.</summary>
+    public static TimeSpan DrainTime(TimeSpan leaseDuration) => leaseDuration + TimeSpan.FromSeconds(2);
 
     private static async Task KilledAsync(FaultInjection injection)
     {
@@ -53,7 +58,6 @@ internal static class ProcessFaults
     private static async Task ResignedAsync(FaultInjection injection)
     {
         await injection.WaitRandomPhaseAsync();
-        // On a busy machine the leader may have lost its term in the meantime, which leaves nothing to hand over.
         if (await injection.Leader.Process.PostAsync($"/election/{Testbed.Election}/resign") == 202)
             await WaitForSuccessorAsync(injection);
         else
@@ -62,19 +66,20 @@ internal static class ProcessFaults
 
     private static async Task DrainedAsync(FaultInjection injection)
     {
-        await injection.Leader.Process.PostAsync($"/drain?ms={Drain.TotalMilliseconds}");
+        var drain = DrainTime(injection.LeaseDuration);
+        await injection.Leader.Process.PostAsync($"/drain?ms={drain.TotalMilliseconds}");
         if (!await WaitForJobAsync(injection))
             return;
         var terminatedAt = injection.Leader.Process.Terminate();
         await WaitForSuccessorAsync(injection);
         var old = injection.Cluster.Recording.Periods.Single(r => r.Term == injection.Term);
         // The lease must have been renewed during the drain, which is longer than the lease duration.
-        if (old.LastConfirmedAt < terminatedAt + Drain - TimeSpan.FromMilliseconds(200))
+        if (old.LastConfirmedAt < terminatedAt + drain - TimeSpan.FromMilliseconds(200))
             injection.ReportUnlessStalled(
                 terminatedAt,
-                terminatedAt + Drain,
+                terminatedAt + drain,
                 $"the leader led for {(old.LastConfirmedAt - terminatedAt).TotalMilliseconds:0} ms of a drain of " +
-                $"{Drain.TotalMilliseconds:0} ms: {injection.Cluster.EventsSince(injection.StartedAt)}");
+                $"{drain.TotalMilliseconds:0} ms: {injection.Cluster.EventsSince(injection.StartedAt)}");
     }
 
     private static async Task FrozenAsync(FaultInjection injection)
@@ -133,8 +138,8 @@ internal static class ProcessFaults
     private static async Task WaitForSuccessorAsync(FaultInjection injection)
     {
         var old = injection.Cluster.Recording.Periods.Single(r => r.Term == injection.Term);
-        await RunClock.UntilAsync(() => old.EndedAt is not null, TimingBounds.Limit(Drain * 3), () =>
-            $"{injection.Leader.Label} to resign");
+        var limit = TimingBounds.Limit(DrainTime(injection.LeaseDuration) * 3);
+        await RunClock.UntilAsync(() => old.EndedAt is not null, limit, () => $"{injection.Leader.Label} to resign");
         await injection.ExpectNewTermAsync(old.EndedAt!.Value);
     }
 }

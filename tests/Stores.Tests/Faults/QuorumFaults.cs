@@ -18,7 +18,7 @@ internal static class QuorumFaults
             "follower cut off from its peers",
             ["quorum"],
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
-            PartitionFollowerAsync),
+            PartitionFollowerAsync) { NeedsStableTerm = true },
         new("leader pauses its renewals", ["quorum"], (_, lease) => RecoveryBounds.LeaseExpiry(lease), PausedAsync),
         new(
             "majority killed and started again",

@@ -6,6 +6,7 @@ namespace AspireElection.Faults;
 /// Verifies the safety checks of the fault test harness with synthetic histories: incorrect elections, and correct ones
 /// that closely resemble them.
 /// </summary>
+[Suite(TestSuite.Faults)]
 public sealed class RecordingTests
 {
     private readonly Recording _recording = new((_, _) => TimeSpan.Zero);

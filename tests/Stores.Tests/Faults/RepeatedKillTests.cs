@@ -4,7 +4,7 @@ using AspireElection.Faults.Harness;
 namespace AspireElection.Faults;
 
 /// <summary>Repeatedly kills the leader at a random point in its lease.</summary>
-[Collection(ExclusiveMachine.Name), FullTier]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]
 public sealed class RepeatedKillTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromMilliseconds(300);

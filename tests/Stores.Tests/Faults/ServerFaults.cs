@@ -20,9 +20,9 @@ internal static class ServerFaults
             UnavailableAsync),
         new(
             "server frozen for less than the trust window",
-            ["postgres", "redis", "etcd", "kubernetes", .. Fault.RecordServers],
+            Fault.ServerStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
-            FrozenBrieflyAsync),
+            FrozenBrieflyAsync) { NeedsStableTerm = true },
         new(
             "server frozen for three leases",
             Fault.ServerStores,
@@ -56,14 +56,14 @@ internal static class ServerFaults
 
     /// <summary>
     /// Freezes the server so briefly that the leader must keep its term: for less than the trust window minus the
-    /// renewal interval, with some slack for signal delivery.
+    /// renewal interval, with some slack for signal delivery, and with more on a machine that may stall.
     /// </summary>
     private static async Task FrozenBrieflyAsync(FaultInjection injection)
     {
         await injection.WaitRandomPhaseAsync();
         injection.Server.Freeze();
-        await FaultInjection.WaitAsync(
-            injection.TrustWindow - injection.LeaseDuration / 3 - injection.LeaseDuration / 10);
+        var slack = injection.LeaseDuration / (injection.Timed ? 10 : 3);
+        await FaultInjection.WaitAsync(injection.TrustWindow - injection.LeaseDuration / 3 - slack);
         injection.Server.Continue();
         await injection.ExpectSameTermAsync();
         await FaultInjection.WaitAsync(injection.LeaseDuration);

@@ -5,6 +5,7 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Faults;
 
 /// <summary>Checks which work a sample application loses or repeats when its processes and its store fail.</summary>
+[Suite(TestSuite.Faults)]
 public sealed class ShopTests : IAsyncLifetime
 {
     private const string ReportStarted = "begins the report";
@@ -35,7 +36,7 @@ public sealed class ShopTests : IAsyncLifetime
         File.Delete(_journal);
     }
 
-    [Theory, FullTier]
+    [Theory]
     [InlineData(ShopCommand.Redis)]
     [InlineData(ShopCommand.Postgres)]
     public async Task A_nightly_job_repeats_only_runs_interrupted_by_a_kill_stop_freeze_or_store_restart(string store)

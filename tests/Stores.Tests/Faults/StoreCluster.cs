@@ -1,17 +1,19 @@
 using AspireElection.Faults.Harness;
+using AspireElection.Stores.Tests;
 
 namespace AspireElection.Faults;
 
 /// <summary>
-/// A cluster that consecutive tests share. It is re-created after a failed test and when the store changes.
+/// A cluster that consecutive tests share. It is re-created after a failed test, and when the store or the lease
+/// duration changes.
 /// </summary>
 public sealed class StoreCluster : IAsyncDisposable
 {
     public static readonly TimeSpan TimedLease = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The lease duration of tests without time limits: long enough for a leader to keep its term most of the time
-    /// while other tests occupy the cores.
+    /// The lease duration of faults without time limits whose checks also hold if a stall ends a term. It is short
+    /// because most of them wait for the lease to expire.
     /// </summary>
     private static readonly TimeSpan s_untimedLease = TimeSpan.FromSeconds(2);
 
@@ -34,7 +36,8 @@ public sealed class StoreCluster : IAsyncDisposable
         var fault = FaultTable.Find(faultName);
         try
         {
-            var cluster = await ClusterOnAsync(store, timed ? TimedLease : s_untimedLease);
+            var cluster = await ClusterOnAsync(
+                store, timed ? TimedLease : fault.NeedsStableTerm ? TestLeases.Short : s_untimedLease);
             cluster.RecordBaselineSizes();
             var injection = await FaultInjection.CreateAsync(cluster, fault, new Random(1), timed: timed);
             injection = await injection.RunAndRestoreAsync();
@@ -46,8 +49,6 @@ public sealed class StoreCluster : IAsyncDisposable
             Assert.True(
                 cluster.Recording.Problems() is [],
                 string.Join('\n', [.. cluster.Recording.Problems(), cluster.Describe()]));
-            if (injection.Inconclusive is { } reason)
-                Assert.Skip($"Inconclusive on a busy machine: {reason}.");
         }
         catch
         {
@@ -58,10 +59,11 @@ public sealed class StoreCluster : IAsyncDisposable
 
     private async Task<Cluster> ClusterOnAsync(string store, TimeSpan leaseDuration)
     {
-        if (_cluster is not null && _store == store)
+        if (_cluster?.LeaseDuration == leaseDuration && _store == store)
             return _cluster;
         await DisposeAsync();
-        (_cluster, _store) = (await Cluster.StartAsync(store, leaseDuration), store);
+        var drainLimit = $"DRAIN_LIMIT={ProcessFaults.DrainTime(leaseDuration).TotalSeconds + 1}s";
+        (_cluster, _store) = (await Cluster.StartAsync(store, leaseDuration, variables: drainLimit), store);
         await _cluster.CheckJobsAsync();
         return _cluster;
     }

@@ -10,7 +10,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
 {
     private static readonly TimeSpan s_leaseDuration = TestLeases.Short;
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_leader_from_another_library_is_reported_and_replaced_only_after_its_lease_expires()
     {
         await using var foreign = StartForeignElector("their-node");
@@ -43,7 +43,7 @@ public sealed class ForeignElectorTests(KubernetesServer server) : KubernetesFac
         Assert.StartsWith("our-node_", lease.Spec.HolderIdentity);
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Another_librarys_elector_respects_our_leader_and_takes_over_after_the_lease_is_released()
     {
         await using var ours = Candidate("our-node", s_leaseDuration);

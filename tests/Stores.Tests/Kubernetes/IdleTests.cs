@@ -6,8 +6,7 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 /// <summary>Idle nodes send few requests, yet handovers are fast.</summary>
 public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output) : KubernetesFacts(server)
 {
-    [Fact]
-    [FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task An_idle_follower_sends_one_request_per_lease_duration_and_a_leader_one_per_renewal()
     {
         var leaseDuration = TimeSpan.FromSeconds(2);
@@ -45,8 +44,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
         Assert.True(leader.IsLeader);
     }
 
-    [Fact]
-    [FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task A_leader_that_skips_heartbeats_stays_listed_and_still_sees_member_changes()
     {
         var leaseDuration = TestLeases.Short;
@@ -78,8 +76,7 @@ public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output)
             seenBy.Members.FirstOrDefault(m => m.Id.NodeId == node)?.LastHeartbeat;
     }
 
-    [Fact]
-    [FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task The_next_candidate_acquires_the_lease_within_50_ms_of_its_release()
     {
         var (one, two) = (Store(), Store());

@@ -9,6 +9,7 @@ namespace AspireElection.Stores.Tests.Kubernetes;
 /// Runs the conformance suite on a real API server. An election stores nothing but Leases, so deleting them simulates
 /// data loss.
 /// </summary>
+[Suite(TestSuite.Conformance)]
 public sealed class KubernetesConformance(KubernetesServer server)
     : StoreConformance<KubernetesStore>, IClassFixture<KubernetesServer>
 {

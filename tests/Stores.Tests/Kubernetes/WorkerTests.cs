@@ -60,7 +60,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
         await second.WaitUntilLeaderAsync();
     }
 
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task A_killed_leader_on_the_same_machine_is_replaced_before_its_lease_expires()
     {
         await using var first = new WorkerProcess(Flags("n1", "admin", "60s"));

@@ -9,7 +9,7 @@ namespace AspireElection.Load;
 /// <summary>
 /// Checks that many candidates and elections keep one leader each through handover and failover, with few requests.
 /// </summary>
-[Collection(ExclusiveMachine.Name)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]
 public sealed class LoadTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);
@@ -18,7 +18,7 @@ public sealed class LoadTests(ITestOutputHelper output)
 
     private readonly Dictionary<(string Election, string Node, long Term), ReportedLeadership> _periods = [];
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Redis_supports_1000_candidates_in_one_election()
     {
         await using var server = new RedisServer();
@@ -27,7 +27,7 @@ public sealed class LoadTests(ITestOutputHelper output)
             CountRedisRequestsAsync(server));
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Redis_supports_2000_elections_in_one_process()
     {
         await using var server = new RedisServer();
@@ -36,7 +36,7 @@ public sealed class LoadTests(ITestOutputHelper output)
             CountRedisRequestsAsync(server));
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Postgres_supports_200_candidates_in_one_election()
     {
         await using var server = new PostgresServer();
@@ -45,7 +45,7 @@ public sealed class LoadTests(ITestOutputHelper output)
             CountPostgresRequestsAsync(server));
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Postgres_supports_500_elections_in_one_process()
     {
         await using var server = new PostgresServer();

@@ -7,7 +7,7 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Load;
 
 /// <summary>Measures the memory and CPU time that an idle process uses for each election that it leads.</summary>
-[Collection(ExclusiveMachine.Name)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]
 public sealed class ResourceUsageTests(ITestOutputHelper output)
 {
     /// <summary>
@@ -22,11 +22,11 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
     /// </summary>
     private const int MaxMicrosecondsPerRenewal = 130;
 
-    [Fact, FullTier]
+    [Fact]
     public Task Leading_2000_elections_on_redis_stays_within_the_memory_and_cpu_budget() =>
         AssertWithinBudgetAsync(2_000, TimeSpan.FromSeconds(1));
 
-    [Fact, FullTier]
+    [Fact]
     public Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget() =>
         AssertWithinBudgetAsync(10_000, TimeSpan.FromSeconds(10));
 

@@ -1,14 +1,14 @@
+using AspireElection.Faults;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Stores.Tests.Mutants;
 
 /// <summary>Verifies on a real server that the Redis tests detect every mutant.</summary>
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]
 public sealed class RedisMutantTests(ITestOutputHelper output)
 {
-    // Compiling mutants saturates the CPU and the thread pool, so tests running in parallel would miss their deadlines.
     [Fact]
-    [FullTier]
     public async Task Every_mutant_is_detected()
     {
         await using var server = new RedisServer();
@@ -16,7 +16,6 @@ public sealed class RedisMutantTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [FullTier]
     public async Task Every_mutant_that_causes_a_hang_is_detected()
     {
         await using var server = new RedisServer();
@@ -25,11 +24,10 @@ public sealed class RedisMutantTests(ITestOutputHelper output)
 }
 
 /// <summary>Verifies on a real server that the PostgreSQL tests detect every mutant.</summary>
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]
 public sealed class PostgresMutantTests(ITestOutputHelper output)
 {
-    // Compiling mutants saturates the CPU and the thread pool, so tests running in parallel would miss their deadlines.
     [Fact]
-    [FullTier]
     public async Task Every_mutant_is_detected()
     {
         await using var server = new PostgresServer();
@@ -37,7 +35,6 @@ public sealed class PostgresMutantTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [FullTier]
     public async Task Every_mutant_that_causes_a_hang_is_detected()
     {
         await using var server = new PostgresServer();
@@ -46,11 +43,10 @@ public sealed class PostgresMutantTests(ITestOutputHelper output)
 }
 
 /// <summary>Verifies on a real server that the etcd tests detect every mutant.</summary>
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]
 public sealed class EtcdMutantTests(ITestOutputHelper output)
 {
-    // Compiling mutants saturates the CPU and the thread pool, so tests running in parallel would miss their deadlines.
     [Fact]
-    [FullTier]
     public async Task Every_mutant_is_detected()
     {
         await using var server = new EtcdServer();
@@ -59,7 +55,7 @@ public sealed class EtcdMutantTests(ITestOutputHelper output)
 }
 
 /// <summary>Checks without compiling that the source text which each mutant replaces still exists.</summary>
-[FullTier]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]
 public sealed class StoreMutantSourceTests
 {
     [Fact]

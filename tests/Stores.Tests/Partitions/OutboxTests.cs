@@ -4,12 +4,13 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Stores.Tests.Partitions;
 
 /// <summary>Runs <c>samples/Outbox</c> as three processes.</summary>
+[Suite(TestSuite.Faults)]
 public sealed class OutboxTests
 {
     [Theory]
     [InlineData("postgres", 1, 1)]
-    [InlineData("postgres", 2, 3, Traits = ["Run", "all"])]
-    [InlineData("redis", 3, 3, Traits = ["Run", "all"])]
+    [InlineData("postgres", 2, 3)]
+    [InlineData("redis", 3, 3)]
     public async Task Every_message_is_relayed_once_and_in_order_through_kills_freezes_and_rolling_updates(
         string store, int seed, int rounds)
     {

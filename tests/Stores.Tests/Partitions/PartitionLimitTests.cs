@@ -5,8 +5,7 @@ using AspireElection.Hosting;
 namespace AspireElection.Stores.Tests.Partitions;
 
 /// <summary>Runs each store at its documented limit, with the default options.</summary>
-[FullTier]
-[Collection(ExclusiveMachine.Name)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]
 public sealed class PartitionLimitTests
 {
     /// <summary>Sets a lower count, to find what a machine sustains.</summary>

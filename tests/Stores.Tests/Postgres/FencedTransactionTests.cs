@@ -54,7 +54,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         Assert.Equal(6, await QueryScalarAsync<long>("SELECT token FROM election_fence WHERE election = $1", Election));
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task The_wait_for_a_predecessors_running_statement_is_bounded_by_the_lock_timeout()
     {
         var leaseDuration = TimeSpan.FromSeconds(2);

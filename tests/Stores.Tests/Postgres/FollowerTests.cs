@@ -13,8 +13,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     private const string LastHeartbeatSql =
         "SELECT last_heartbeat FROM node_records WHERE election = $1 AND id = 'follower'";
 
-    [Fact]
-    [FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task With_default_settings_an_idle_follower_makes_one_round_trip_every_ten_seconds()
     {
         await using var proxy = new CountingProxy(Server.Port);
@@ -76,7 +75,6 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
-    [FullTier]
     public async Task An_advisory_lock_wait_that_times_out_is_restarted_in_the_same_session()
     {
         const string Waiting =
@@ -122,7 +120,7 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         Assert.True((await waiting).Term.Token > leader.Term.Token);
     }
 
-    [Theory]
+    [Theory, AlsoTimed]
     [InlineData("LOCK TABLE node_records IN ACCESS EXCLUSIVE MODE")]
     [InlineData("SELECT FROM node_records FOR UPDATE")]
     public async Task A_waiter_whose_heartbeat_is_blocked_still_waits_and_acquires_the_lease(string lockSql)

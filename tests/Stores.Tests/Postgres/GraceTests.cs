@@ -12,7 +12,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(60);
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Dead_waiters_leave_the_queue_and_each_frozen_one_delays_the_handover_only_briefly()
     {
         var store = CreateStore();
@@ -54,7 +54,6 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    [FullTier]
     public async Task A_waiter_queues_again_after_ten_seconds_so_that_it_does_not_hold_back_vacuum()
     {
         const string Oldest =

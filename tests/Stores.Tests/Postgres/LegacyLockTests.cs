@@ -41,7 +41,6 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
-    [FullTier]
     public async Task A_queued_candidate_acquires_the_lease_before_an_old_version_follower_and_blocks_it()
     {
         var (leader, store) = (await StartOldLeaderAsync(), CreateStore());
@@ -72,7 +71,7 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
                 Election));
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_wait_for_the_legacy_lock_that_times_out_is_restarted_in_the_same_session()
     {
         const string WaitStartSql =

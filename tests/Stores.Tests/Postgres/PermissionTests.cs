@@ -52,7 +52,7 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         await Acquire(store, CreateCandidacy("node-1"));
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Permissions_on_the_existing_election_tables_are_sufficient_to_run_an_election()
     {
         var owner = CreateStore(AsOwner());
@@ -114,7 +114,7 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         Assert.Contains(message, await GetAcquireErrorAsync(CreateStore(AsRole())), StringComparison.Ordinal);
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task The_timeouts_of_the_database_role_do_not_end_a_lock_wait_a_term_or_a_waiter_registration()
     {
         await RunAsOwnerAsync($"GRANT CREATE ON SCHEMA public TO {_name}");
@@ -193,7 +193,7 @@ public sealed class PermissionTests(PostgresServer server) : PostgresFacts(serve
         Assert.True((await next).Term.Token > grant.Term.Token);
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Failing_notifications_do_not_prevent_acquiring_or_releasing_a_lease()
     {
         // Simulate a server whose notification queue is full.

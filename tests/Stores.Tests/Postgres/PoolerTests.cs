@@ -51,7 +51,7 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true, Traits = ["Run", "all"])]
+    [InlineData(true)]
     public async Task A_busy_transaction_pooler_is_refused_every_time_and_no_backend_is_changed(bool roundRobin)
     {
         await using var pooler = await PgBouncer.StartAsync(Server, "transaction", roundRobin);

@@ -5,6 +5,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres;
 
+[Suite(TestSuite.Conformance)]
 public sealed class PostgresConformance(PostgresServer server)
     : StoreConformance<PostgresStore>, IClassFixture<PostgresServer>
 {

@@ -19,7 +19,7 @@ public sealed class RecoveryTests : RecoveryFacts
     }
 
     [Theory]
-    [InlineData(true, Traits = ["Run", "all"])]
+    [InlineData(true)]
     [InlineData(false)]
     public async Task After_a_backend_crash_the_next_term_waits_for_the_lease_to_expire(bool released)
     {
@@ -40,7 +40,7 @@ public sealed class RecoveryTests : RecoveryFacts
     [Fact]
     public Task After_a_standby_promotion_the_next_term_waits_for_lease_expiry() => PromoteAsync(released: false);
 
-    [Fact, FullTier]
+    [Fact]
     public Task After_a_standby_promotion_the_next_term_waits_even_for_a_released_lease_to_expire() =>
         PromoteAsync(released: true);
 
@@ -71,7 +71,7 @@ public sealed class RecoveryTests : RecoveryFacts
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true, Traits = ["Run", "all"])]
+    [InlineData(true)]
     public async Task A_term_that_was_lost_in_a_crash_must_expire_even_if_the_previous_term_was_released(
         bool isPreviousHolder)
     {
@@ -94,7 +94,7 @@ public sealed class RecoveryTests : RecoveryFacts
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true, Traits = ["Run", "all"])]
+    [InlineData(true)]
     public async Task A_term_is_flushed_to_disk_only_if_a_crash_could_lose_its_duration_or_reuse_its_token(
         bool isSynchronousCommitOff)
     {

@@ -8,7 +8,7 @@ public sealed class RestartTests : RecoveryFacts
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, false)]
-    [InlineData(false, true, Traits = ["Run", "all"])]
+    [InlineData(false, true)]
     [InlineData(true, true)]
     public async Task After_a_server_restart_only_an_unreleased_term_must_expire_and_after_a_crash_every_term_must(
         bool released, bool killed)

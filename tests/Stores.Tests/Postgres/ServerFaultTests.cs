@@ -5,7 +5,7 @@ namespace AspireElection.Stores.Tests.Postgres;
 /// <summary>Tests a server that is unresponsive, is a standby, or has lost its synchronous standby.</summary>
 public sealed class ServerFaultTests : DedicatedServerFacts
 {
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task Canceling_a_renewal_while_the_server_is_unresponsive_does_not_end_the_session()
     {
         var store = CreateStore();

@@ -9,9 +9,9 @@ public sealed class SeveralHostsTests : DedicatedServerFacts
 {
     private static readonly TimeSpan s_leaseDuration = TestLeases.Short;
 
-    [Theory]
+    [Theory, AlsoTimed]
     [InlineData(true)]
-    [InlineData(false, Traits = ["Run", "all"])]
+    [InlineData(false)]
     public async Task A_node_leads_on_the_promoted_standby_while_the_old_primary_is_unresponsive(bool isFollower)
     {
         await Acquire(CreateStore(), CreateCandidacy("earlier", s_leaseDuration, election: "earlier"));
@@ -56,7 +56,7 @@ public sealed class SeveralHostsTests : DedicatedServerFacts
         Assert.Equal("value", (await later.ReadAsync(Election, "key", TestCancellation))["key"]);
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_primary_that_was_made_read_only_is_skipped()
     {
         var standby = DisposeAfterTest(await PostgresServer.StandbyOfAsync(Server));

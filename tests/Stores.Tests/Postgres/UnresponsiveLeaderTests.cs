@@ -7,11 +7,12 @@ namespace AspireElection.Stores.Tests.Postgres;
 /// Tests that an unresponsive leader loses its lease after exactly the lease duration, regardless of other server
 /// activity.
 /// </summary>
+[AlsoTimed]
 public sealed class UnresponsiveLeaderTests(PostgresServer server)
     : PostgresFacts(server), IClassFixture<PostgresServer>
 {
     [Theory]
-    [InlineData("Keepalive=1;Command Timeout=3", Traits = ["Run", "all"])]
+    [InlineData("Keepalive=1;Command Timeout=3")]
     [InlineData("Pooling=true;Minimum Pool Size=1;Multiplexing=true")]
     [InlineData(
         "Max Auto Prepare=20;Enlist=true;Options=-c idle_session_timeout=3000 -c statement_timeout=3000 -c " +
@@ -67,7 +68,7 @@ public sealed class UnresponsiveLeaderTests(PostgresServer server)
         await Acquire(CreateStore(), CreateCandidacy("node-2", leaseDuration));
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_flood_of_notifications_does_not_prolong_the_lease_of_a_frozen_leader()
     {
         var leaseDuration = TestLeases.Short;

@@ -3,6 +3,7 @@ namespace AspireElection.Stores.Tests.Quorum;
 /// <summary>
 /// Tests real worker processes on the quorum store: partitions, refused peers, voter promotion and restarts.
 /// </summary>
+[Suite(TestSuite.Faults)]
 public sealed class PartitionTests
 {
     [Fact]
@@ -41,7 +42,7 @@ public sealed class PartitionTests
             async () => (await peers.GetAsync(old, "/health")).Status == 200, "the old leader is healthy again");
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Only_eligible_peers_lead_including_those_made_eligible_later()
     {
         await using var peers = await PartitionablePeers.StartAsync(3, "--lease-duration 3s --initial-leader a");
@@ -60,7 +61,7 @@ public sealed class PartitionTests
         Assert.NotEqual("a", next.Node);
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_peer_with_a_different_cluster_key_or_peer_list_logs_its_refusal_and_the_rest_keep_a_leader()
     {
         await using var peers = await PartitionablePeers.StartAsync(3);
@@ -86,7 +87,7 @@ public sealed class PartitionTests
         }
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_second_process_with_the_same_peer_id_exits_with_a_one_line_error()
     {
         await using var peers = await PartitionablePeers.StartAsync(1);

@@ -46,7 +46,7 @@ public sealed class ClusterTests : IAsyncLifetime
             await server.DisposeAsync();
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_release_notifies_the_waiter_in_any_hash_slot_and_also_publishes_on_the_untagged_channel()
     {
         using var one = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
@@ -77,7 +77,7 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     /// <summary>The ACL imitates ElastiCache Serverless, which refuses channels in other hash slots.</summary>
-    [Fact, FullTier]
+    [Fact]
     public async Task A_handover_with_a_channel_prefix_needs_only_the_channel_in_the_hash_slot_of_the_election()
     {
         using var admin = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
@@ -99,7 +99,7 @@ public sealed class ClusterTests : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_disconnected_leader_is_replaced_whichever_server_holds_its_lease()
     {
         using var two = await ConnectionMultiplexer.ConnectAsync(ConnectionString);

@@ -3,7 +3,7 @@ using AspireElection.Stores.Tests.Servers;
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>
-/// Tests Valkey and Garnet. The full test tier also runs the whole conformance suite on both servers.
+/// Tests Valkey and Garnet. The conformance suite also runs on both servers.
 /// </summary>
 public sealed class CompatibleServerTests : RespServerTests
 {

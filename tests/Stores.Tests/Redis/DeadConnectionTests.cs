@@ -34,7 +34,7 @@ public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)
     /// <summary>
     /// With its default timeout, the Redis client replaces each of its two dead connections after 20 s.
     /// </summary>
-    [Fact, FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task A_node_with_dead_connections_leads_again_long_before_the_default_client_timeout_would_allow()
     {
         var proxy = DisposeAfterTest(new TcpProxy(Server.Port));

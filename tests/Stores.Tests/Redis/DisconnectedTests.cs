@@ -18,7 +18,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
     /// Process exit detection is off, as if the leader ran on another machine. The lease outlasts the test's timeout,
     /// so only the leader's closed connection explains the failover.
     /// </summary>
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_killed_leader_is_replaced_long_before_its_lease_expires()
     {
         await using var workers = new WorkerProcesses();
@@ -32,7 +32,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1), watch.Elapsed, "The failover after a kill");
     }
 
-    [Fact, FullTier]
+    [Fact, AlsoTimed]
     public async Task A_frozen_leader_is_replaced_only_after_its_lease_expires()
     {
         var leaseDuration = TimeSpan.FromSeconds(10);
@@ -52,7 +52,7 @@ public sealed class DisconnectedTests(RedisServer server, ITestOutputHelper outp
             Assert.InRange(watch.Elapsed, TimeSpan.FromSeconds(6), TimeSpan.FromSeconds(12));
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_leader_whose_connection_is_closed_steps_down_immediately_and_is_replaced()
     {
         await using var one = new Candidate(Election, await StoreAsync(), Options("node-1"));

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Tests.Redis;
 /// <summary>A released lease goes to one successor. Dead waiters are skipped, and no other waiter wakes up.</summary>
 public sealed class HandoverTests(RedisServer server) : RedisTests(server)
 {
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_release_wakes_one_of_fifty_waiters_at_the_cost_of_two_requests()
     {
         var leading = await WarmStoreAsync();

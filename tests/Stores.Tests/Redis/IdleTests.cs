@@ -4,7 +4,7 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Tests.Redis;
 
 /// <summary>Waiting candidates are notified instead of polling.</summary>
-[FullTier]
+[Suite(TestSuite.Timing)]
 public sealed class IdleTests(RedisServer server) : RedisTests(server)
 {
     [Fact]

@@ -13,7 +13,7 @@ public sealed class LateServerTests
 {
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(60);
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_host_starts_without_its_server_and_leads_once_the_server_is_available()
     {
         await using var server = new RedisServer();

@@ -75,7 +75,6 @@ public sealed class OrphanTests(RedisServer server) : RedisTests(server)
     /// interleavings.
     /// </summary>
     [Fact]
-    [FullTier]
     public async Task A_late_lease_grant_for_an_abandoned_attempt_is_harmless_in_repeated_runs()
     {
         for (var attempt = 0; attempt < 4; attempt++)

@@ -2,41 +2,37 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Stores.Tests.Redis;
 
+[Suite(TestSuite.Conformance)]
 public sealed class RedisConformance(RedisServer server) : RedisStoreConformance, IClassFixture<RedisServer>
 {
     protected override string ConnectionString => server.ConnectionString;
 }
 
-[FullTier]
+[Suite(TestSuite.Conformance)]
 public sealed class ValkeyConformance(ValkeyServer server) : RedisStoreConformance, IClassFixture<ValkeyServer>
 {
     protected override string ConnectionString => server.Address;
 }
 
-[FullTier]
+[Suite(TestSuite.Conformance)]
 public sealed class GarnetConformance(GarnetServer server) : RedisStoreConformance, IClassFixture<GarnetServer>
 {
     protected override string ConnectionString => server.Address;
 }
 
 /// <summary>With Sentinel the store sends its commands to a specific server, which is a separate code path.</summary>
-[FullTier]
-public sealed class SentinelConformance : RedisStoreConformance
+[Suite(TestSuite.Conformance)]
+public sealed class SentinelConformance(SentinelConformance.Servers servers)
+    : RedisStoreConformance, IClassFixture<SentinelConformance.Servers>
 {
-    private SentinelDeployment? _deployment;
+    protected override string ConnectionString => servers.Deployment.ConnectionString;
 
-    protected override string ConnectionString => _deployment!.ConnectionString;
-
-    public override async ValueTask InitializeAsync()
+    public sealed class Servers : IAsyncLifetime
     {
-        await (_deployment = new SentinelDeployment()).StartAsync();
-        await base.InitializeAsync();
-    }
+        internal SentinelDeployment Deployment { get; } = new();
 
-    public override async ValueTask DisposeAsync()
-    {
-        await base.DisposeAsync();
-        if (_deployment is not null)
-            await _deployment.DisposeAsync();
+        public async ValueTask InitializeAsync() => await Deployment.StartAsync();
+
+        public ValueTask DisposeAsync() => Deployment.DisposeAsync();
     }
 }

@@ -14,7 +14,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
     /// </summary>
     private const int StampedeThreshold = 25;
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_reserved_lease_cannot_be_acquired_by_another_candidate_even_with_a_higher_priority()
     {
         var leading = await WarmStoreAsync();
@@ -38,7 +38,7 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
             AssertWaited(better, releasedAt, ReservationDuration);
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_lease_reserved_for_a_waiter_that_never_acquires_it_passes_to_another_waiter()
     {
         var leading = await WarmStoreAsync();
@@ -64,10 +64,9 @@ public sealed class ReservationTests(RedisServer server) : RedisTests(server)
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
     }
 
-    [Theory]
+    [Theory, Suite(TestSuite.Timing)]
     [InlineData(0)]
     [InlineData(12)]
-    [FullTier]
     public async Task Fifty_waiters_do_not_stampede_when_the_lease_expires(int deadAhead)
     {
         var leaseDuration = TimeSpan.FromSeconds(2);

@@ -78,7 +78,7 @@ public sealed class SentinelTests : RespServerTests
         Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_Sentinel_with_an_older_epoch_does_not_move_the_store_to_its_primary()
     {
         var (redis, lagging) = (await DeployAsync(), await DeployAsync());

@@ -3,7 +3,6 @@ using Azure.Storage.Blobs;
 namespace AspireElection.Stores.Tests.Servers;
 
 /// <summary>Checks that the servers keep and lose their data as the fault tests assume.</summary>
-[FullTier]
 public sealed class RestartedServerTests
 {
     [Theory, InlineData("mariadb"), InlineData("mysql")]

@@ -95,5 +95,5 @@ public abstract class MySqlFamilyErrorTests(ServerDatabase database) : SqlTestBa
 [Collection<SqlOnMariaDb>]
 public sealed class MariaDbErrorTests(MariaDbDatabase database) : MySqlFamilyErrorTests(database);
 
-[Collection<SqlOnMySql>, FullTier]
+[Collection<SqlOnMySql>]
 public sealed class MySqlErrorTests(MySqlDatabase database) : MySqlFamilyErrorTests(database);

@@ -19,17 +19,17 @@ public abstract class SqlConformance(SqlDatabase database) : RecordStoreConforma
     }
 }
 
-[Collection<SqlOnMariaDb>]
+[Collection<SqlOnMariaDb>, Suite(TestSuite.Conformance)]
 public sealed class MariaDbConformance(MariaDbDatabase database) : SqlConformance(database);
 
-[Collection<SqlOnMySql>, FullTier]
+[Collection<SqlOnMySql>, Suite(TestSuite.Conformance)]
 public sealed class MySqlConformance(MySqlDatabase database) : SqlConformance(database);
 
-[Collection<SqlOnPostgres>]
+[Collection<SqlOnPostgres>, Suite(TestSuite.Conformance)]
 public sealed class PooledPostgresConformance(PooledPostgresDatabase database) : SqlConformance(database);
 
-[Collection<SqlOnSqlite>]
+[Collection<SqlOnSqlite>, Suite(TestSuite.Conformance)]
 public sealed class SqliteConformance(SqliteDatabase database) : SqlConformance(database);
 
-[Collection<SqlOnSqlServer>]
+[Collection<SqlOnSqlServer>, Suite(TestSuite.SqlServer)]
 public sealed class SqlServerConformance(SqlServerDatabase database) : SqlConformance(database);

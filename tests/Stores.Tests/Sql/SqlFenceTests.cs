@@ -131,7 +131,7 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
 [Collection<SqlOnMariaDb>]
 public sealed class MariaDbFenceTests(MariaDbDatabase database) : IdleLimitFenceTests(database);
 
-[Collection<SqlOnMySql>, FullTier]
+[Collection<SqlOnMySql>]
 public sealed class MySqlFenceTests(MySqlDatabase database) : IdleLimitFenceTests(database);
 
 [Collection<SqlOnPostgres>]
@@ -140,5 +140,5 @@ public sealed class PooledPostgresFenceTests(PooledPostgresDatabase database) : 
 [Collection<SqlOnSqlite>]
 public sealed class SqliteFenceTests(SqliteDatabase database) : SqlFenceTests(database);
 
-[Collection<SqlOnSqlServer>]
+[Collection<SqlOnSqlServer>, Suite(TestSuite.SqlServer)]
 public sealed class SqlServerFenceTests(SqlServerDatabase database) : SqlFenceTests(database);

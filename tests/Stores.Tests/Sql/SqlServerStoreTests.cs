@@ -4,7 +4,7 @@ namespace AspireElection.Stores.Tests.Sql;
 /// On SQL Server, the store adds <c>ConnectRetryCount=0</c> to its connection string. The driver pools by connection
 /// string, so the store's connections form a separate pool of the same size.
 /// </summary>
-[Collection<SqlOnSqlServer>]
+[Collection<SqlOnSqlServer>, Suite(TestSuite.SqlServer)]
 public sealed class SqlServerStoreTests(SqlServerDatabase database) : SqlStoreTests(database)
 {
     /// <summary>

@@ -80,7 +80,7 @@ public abstract class SqlStoreTests(SqlDatabase database) : SqlTestBase(database
 [Collection<SqlOnMariaDb>]
 public sealed class MariaDbStoreTests(MariaDbDatabase database) : SharedPoolStoreTests(database);
 
-[Collection<SqlOnMySql>, FullTier]
+[Collection<SqlOnMySql>]
 public sealed class MySqlStoreTests(MySqlDatabase database) : SharedPoolStoreTests(database);
 
 [Collection<SqlOnPostgres>]

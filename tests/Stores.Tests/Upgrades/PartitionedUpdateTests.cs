@@ -1,3 +1,4 @@
+using AspireElection.Stores.Tests.Deployment;
 using AspireElection.UpgradeNode;
 
 namespace AspireElection.Stores.Tests.Upgrades;
@@ -6,6 +7,7 @@ namespace AspireElection.Stores.Tests.Upgrades;
 /// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between the
 /// release that defines their formats and the current build.
 /// </summary>
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class PartitionedUpdateTests(NodeBuilds builds) : IClassFixture<NodeBuilds>
 {
     /// <summary>A job that is wrongly due would start with the term, so it runs before this many ticks have.</summary>

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Serialization;
 using AspireElection.Faults;
 using AspireElection.Faults.Harness;
+using AspireElection.Stores.Tests.Deployment;
 using AspireElection.Workers;
 
 namespace AspireElection.Stores.Tests.Upgrades;
@@ -36,7 +37,7 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     public Task A_rolling_update_with_the_first_Kubernetes_release_never_has_two_leaders(string store) =>
         UpdateAsync(EarlierRelease.Kubernetes, store);
 
-    [Theory, MemberData(nameof(FirstStores)), FullTier]
+    [Theory, MemberData(nameof(FirstStores))]
     public Task A_rolling_update_with_the_first_release_never_has_two_leaders(string store) =>
         UpdateAsync(EarlierRelease.First, store);
 
@@ -209,7 +210,8 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     private sealed record Job([property: JsonPropertyName("job")] string Name, long Runs, string State);
 }
 
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class ForwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: true);
 
-[FullTier]
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class BackwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: false);

@@ -13,6 +13,7 @@ namespace AspireElection.Stores.Tests.Windows;
 /// <summary>
 /// Runs the library on the Windows runtime. Wine enforces the file sharing rules of Windows, but it is not Windows.
 /// </summary>
+[Suite(TestSuite.Packaging), Collection(SdkCommands.Name)]
 public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 {
     [Fact]
@@ -26,8 +27,6 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
             Command.AssemblyPath("Election.Tests"),
             [
                 .. classes.SelectMany(type => new[] { "-class", type.FullName! }),
-                "-trait-",
-                "Run=all",
                 "-result-xml",
                 Wine.WindowsPath(report),
             ],
@@ -37,7 +36,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         var results = XDocument.Load(report).Descendants("test")
             .ToLookup(test => (string?)test.Attribute("result"), test => (string?)test.Attribute("method"));
         var expected = classes.SelectMany(type => type.GetMethods())
-            .Where(method => method.IsDefined(typeof(FactAttribute)) && !method.IsDefined(typeof(FullTierAttribute)))
+            .Where(method => method.IsDefined(typeof(FactAttribute)))
             .Select(method => method.Name);
         Assert.Empty(expected.Except(results["Pass"]).Except(results["Skip"]));
         // A few conformance tests are skipped because they do not apply to the file store or to Wine.
@@ -51,8 +50,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     [InlineData("FileShop", ".UseFile()")]
     [InlineData(
         "SqliteShop",
-        ".UseSql(_ => new Microsoft.Data.Sqlite.SqliteConnection(\"Data Source=shop.db\"))",
-        Traits = ["Run", "all"])]
+        ".UseSql(_ => new Microsoft.Data.Sqlite.SqliteConnection(\"Data Source=shop.db\"))")]
     public async Task The_readme_example_elects_one_leader_and_fails_over_when_it_is_killed(string name, string store)
     {
         await wine.RequireAsync();
@@ -89,7 +87,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         ];
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Partitions_continue_from_their_checkpoints_after_a_join_and_after_a_kill()
     {
         await wine.RequireAsync();

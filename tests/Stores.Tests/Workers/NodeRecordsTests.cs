@@ -25,7 +25,7 @@ public sealed class NodeRecordsTests(PostgresServer postgres) : IClassFixture<Po
         await _source.DisposeAsync();
     }
 
-    [Fact, FullTier]
+    [Fact]
     public async Task Node_records_stay_accurate_while_nodes_join_lead_crash_and_leave()
     {
         using var stopWatching = new CancellationTokenSource();

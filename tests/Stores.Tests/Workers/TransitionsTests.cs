@@ -18,9 +18,9 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     private static readonly string[] StepOrder = ["silence", "drain", "release", "grant", "first job"];
 
     [Theory]
-    [InlineData("redis", "died", Traits = ["Run", "all"])]
-    [InlineData("redis", "disconnected", Traits = ["Run", "all"])]
-    [InlineData("redis", "expired", Traits = ["Run", "all"])]
+    [InlineData("redis", "died")]
+    [InlineData("redis", "disconnected")]
+    [InlineData("redis", "expired")]
     [InlineData("postgres", "expired")]
     public async Task A_resignation_and_a_kill_are_recorded_with_their_reason_and_leaderless_time(
         string kind, string reason)

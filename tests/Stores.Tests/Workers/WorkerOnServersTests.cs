@@ -12,7 +12,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
     : IClassFixture<PostgresServer>, IClassFixture<RedisServer>
 {
     [Theory]
-    [InlineData("redis", Traits = ["Run", "all"])]
+    [InlineData("redis")]
     [InlineData("postgres")]
     public async Task Jobs_run_on_the_leader_and_continue_on_its_successor(string store)
     {
@@ -58,10 +58,10 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         await UntilJobAsync(worker, "migrations", j => j.GetProperty("state").GetString() == "done");
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public Task A_worker_waits_for_PostgreSQL_that_is_unavailable_at_startup() => AssertWaitsForServerAsync("postgres");
 
-    [Fact, FullTier]
+    [Fact, AlsoTimed]
     public Task A_worker_waits_for_Redis_that_is_unavailable_at_startup() => AssertWaitsForServerAsync("redis");
 
     private static async Task AssertWaitsForServerAsync(string store)
@@ -87,7 +87,7 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         Assert.Equal((200, "Healthy\n"), await worker.GetAsync("/health"));
     }
 
-    [Theory, FullTier]
+    [Theory, AlsoTimed]
     [InlineData("redis")]
     [InlineData("postgres")]
     public async Task A_leader_shuts_down_promptly_when_its_server_is_frozen(string store)

@@ -15,6 +15,7 @@ namespace AspireElection.Failover;
 /// Verifies that a leader's process counts as exited only when that is certain: its liveness socket is closed and the
 /// process no longer exists.
 /// </summary>
+[Suite(TestSuite.Smoke)]
 public sealed class ProcessExitWatchTests : IDisposable
 {
     private readonly string _socketName = RandomNumberGenerator.GetHexString(LivenessSocket.Length, lowercase: true);

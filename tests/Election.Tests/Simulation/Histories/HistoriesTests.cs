@@ -13,13 +13,9 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     private const int DefaultCount = 300;
     private const int RecordStoreCount = 50;
 
-    /// <remarks>
-    /// In <c>./test all</c>, <c>HISTORIES</c> applies only to <see cref="LongHistoriesTests"/>, which runs with no
-    /// other tests.
-    /// </remarks>
     [Fact]
     public void Random_histories_satisfy_every_invariant() =>
-        Explore(output, TimingBounds.Enforced ? DefaultCount : FromEnvironment("HISTORIES", DefaultCount));
+        Explore(output, FromEnvironment("HISTORIES", DefaultCount));
 
     [Fact]
     public void Simulated_faults_of_a_record_store_violate_no_invariant() =>
@@ -63,15 +59,8 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 
     [Fact]
-    public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL()
-    {
-        for (ulong seed = 1; seed <= (TimingBounds.Enforced ? 3000UL : 40UL); seed++)
-        {
-            var plan = PlanGenerator.Generate(seed, StoreKind.Session, WorldMutant.None) with { WaitsForExpiry = true };
-            if (new History(plan).Run() is { } failure)
-                Assert.Fail(failure.Text());
-        }
-    }
+    public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL() =>
+        ExploreWithoutFailoverOnDisconnect(40);
 
     [Fact]
     public void A_seed_replays_the_same_simulated_history_on_any_thread()
@@ -93,7 +82,17 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         })];
     }
 
-    internal static void Explore(ITestOutputHelper output, ulong count, StoreKind? onlyStore = null)
+    internal static void ExploreWithoutFailoverOnDisconnect(ulong count)
+    {
+        for (ulong seed = 1; seed <= count; seed++)
+        {
+            var plan = PlanGenerator.Generate(seed, StoreKind.Session, WorldMutant.None) with { WaitsForExpiry = true };
+            if (new History(plan).Run() is { } failure)
+                Assert.Fail(failure.Text());
+        }
+    }
+
+    internal static void Explore(ITestOutputHelper output, ulong count, StoreKind? onlyStore = null, ulong skip = 0)
     {
         // With the default number of histories, leave one CPU core to the tests that run concurrently and hold real
         // leases.
@@ -102,7 +101,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
             ? Enum.Parse<StoreKind>(store)
             : null);
         var result = Exploration.Explore(
-            FromEnvironment("FIRST_SEED", 1), (int)count, TimeSpan.FromMinutes(60), threads, storeKind);
+            FromEnvironment("FIRST_SEED", 1) + skip, (int)count, TimeSpan.FromMinutes(60), threads, storeKind);
         output.WriteLine(result.ToString());
         if (result.Failures is not [var failure, ..])
         {

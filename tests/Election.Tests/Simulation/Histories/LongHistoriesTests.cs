@@ -1,16 +1,31 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>Runs <see cref="HistoriesTests"/> with many more seeds.</summary>
-[FullTier]
-[Collection(ExclusiveCpu.Name)]
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
-    [Fact]
-    public void Many_simulated_fault_histories_satisfy_every_invariant() =>
-        HistoriesTests.Explore(output, HistoriesTests.FromEnvironment("HISTORIES", 20_000));
+    private const int Parts = 4;
+
+    private static ulong Count => HistoriesTests.FromEnvironment("HISTORIES", 100_000);
+
+    /// <remarks>The seeds are split into parts, so that each part fits into a shard.</remarks>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(Parts)]
+    public void Many_simulated_fault_histories_satisfy_every_invariant(int part)
+    {
+        var perPart = (Count + Parts - 1) / Parts;
+        HistoriesTests.Explore(output, perPart, skip: perPart * (ulong)(part - 1));
+    }
 
     /// <summary>Record stores get the same share of seeds as the file store and etcd.</summary>
     [Fact]
-    public void Many_simulated_faults_of_a_record_store_violate_no_invariant() => HistoriesTests.Explore(
-        output, (HistoriesTests.FromEnvironment("HISTORIES", 20_000) + 5) / 6, StoreKind.Records);
+    public void Many_simulated_faults_of_a_record_store_violate_no_invariant() =>
+        HistoriesTests.Explore(output, (Count + 5) / 6, StoreKind.Records);
+
+    [Fact]
+    public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_in_many_histories() =>
+        HistoriesTests.ExploreWithoutFailoverOnDisconnect(3000);
 }

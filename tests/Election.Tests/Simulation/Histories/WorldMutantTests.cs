@@ -1,8 +1,7 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>Verifies that the checkers can fail: they must detect each mutant of the simulated environment.</summary>
-[FullTier]
-[Collection(ExclusiveCpu.Name)]
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Mutants)]
 public sealed class WorldMutantTests(ITestOutputHelper output)
 {
     private const int MaxHistories = 12_000;

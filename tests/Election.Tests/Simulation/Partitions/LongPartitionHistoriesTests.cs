@@ -1,8 +1,7 @@
 namespace AspireElection.Tests.Simulation.Partitions;
 
 /// <summary>Runs <see cref="PartitionHistoriesTests"/> with many more seeds.</summary>
-[FullTier]
-[Collection(ExclusiveCpu.Name)]
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongPartitionHistoriesTests
 {
     [Fact]

@@ -16,9 +16,9 @@ internal static class Seeds
 
     public static StoreKind StoreOf(ulong seed) => s_stores[seed % (ulong)s_stores.Length];
 
-    /// <summary>Runs a scenario on Redis and on PostgreSQL, and in the full tier ten times on every store.</summary>
+    /// <summary>Runs a scenario on Redis and on PostgreSQL. The histories suite sets more seeds.</summary>
     public static void Run(Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) =>
-        Run(TimingBounds.Enforced ? 30UL : 2UL, seed =>
+        Run(2, seed =>
         {
             using var cluster = new Cluster(configure(new ClusterSetup(seed, StoreOf(seed))));
             scenario(cluster);

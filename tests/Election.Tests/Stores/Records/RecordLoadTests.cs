@@ -17,8 +17,7 @@ public sealed class RecordLoadTests(ITestOutputHelper output)
     public void Three_nodes_that_share_100_elections_send_at_most_150_requests_a_second() =>
         Assert.InRange(MeasureRate(3, 100), 1, 150);
 
-    [Fact]
-    [FullTier]
+    [Fact, Suite(TestSuite.Histories)]
     public void Requests_per_node_at_most_double_from_10_to_100_candidates() =>
         Assert.InRange(MeasureRate(100, 1) / 100, 0, 2 * MeasureRate(10, 1) / 10);
 

@@ -4,7 +4,7 @@ using AspireElection.Stores.Records;
 namespace AspireElection.Tests.Stores.Records;
 
 /// <summary>Verifies that the suite passes on a distant server, with the longest poll period that it allows.</summary>
-[FullTier]
+[Suite(TestSuite.Timing)]
 public sealed class SlowRecordConformance : RecordStoreConformance
 {
     private readonly MemoryRecordStore _records = new();

@@ -10,8 +10,8 @@ namespace AspireElection.Faults.Harness;
 internal sealed class NodeProcess : IAsyncDisposable
 {
     /// <summary>
-    /// How often the node's status is polled. The integration test tier polls less often than the full tier to save
-    /// CPU. The events that the node prints give the exact interval of every term in both tiers.
+    /// How often the node's status is polled. The faults suite polls less often than the timing suite to save
+    /// CPU. The events that the node prints give the exact interval of every term in both suites.
     /// </summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(TimingBounds.Enforced ? 10 : 30);
     private static readonly TimeSpan PollIntervalAfterError = TimeSpan.FromMilliseconds(50);

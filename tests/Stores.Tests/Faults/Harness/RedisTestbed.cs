@@ -63,19 +63,11 @@ internal sealed class RedisTestbed(bool failoverOnDisconnect = false) : Testbed
         }
     }
 
-    /// <summary>Waits until the server records the node as the lease holder. Returns false on timeout.</summary>
-    public async Task<bool> WaitUntilAcquiredAsync(string nodeId, TimeSpan limit)
-    {
-        for (var end = RunClock.Now + limit; RunClock.Now < end; await Task.Delay(2))
-        {
-            string? holder = await Admin.StringGetAsync(LeaseKey);
-            if (holder is not null && !holder.StartsWith("reserved", StringComparison.Ordinal) &&
-                holder.Contains($":{nodeId}#", StringComparison.Ordinal))
-                return true;
-        }
-
-        return false;
-    }
+    /// <summary>Whether the server records the node as the holder of the lease.</summary>
+    public bool IsLeaseHeldBy(string nodeId) =>
+        (string?)Admin.StringGet(LeaseKey) is { } holder &&
+        !holder.StartsWith("reserved", StringComparison.Ordinal) &&
+        holder.Contains($":{nodeId}#", StringComparison.Ordinal);
 
     public override async ValueTask DisposeAsync()
     {

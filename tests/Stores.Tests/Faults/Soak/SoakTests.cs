@@ -2,13 +2,13 @@ using AspireElection.Tests.Mutants;
 
 namespace AspireElection.Faults.Soaks;
 
-/// <summary>The one-minute soak test that <c>./test all</c> runs.</summary>
-[Collection(ExclusiveMachine.Name)]
+/// <summary>The one-minute soak test of the timing suite.</summary>
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]
 public sealed class SoakTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(60);
 
-    [Fact, FullTier]
+    [Fact]
     public async Task A_minute_of_random_faults_causes_no_safety_violation_and_misses_no_recovery_time_limit()
     {
         var soak = new Soak(Soak.AvailableStores, Duration, Environment.TickCount, output.WriteLine);

@@ -9,8 +9,7 @@ namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
 /// <summary>
 /// Runs two stores with 500 candidates each, as a user with the connection limit of a default server.
 /// </summary>
-[Collection(SharedSessionsPostgres.Name)]
-[FullTier]
+[Collection(SharedSessionsPostgres.Name), Suite(TestSuite.Timing)]
 public sealed class ManyElectionsTests(PostgresServer server, ITestOutputHelper output) : SharedSessionFacts(server)
 {
     private const int Count = 500;

@@ -79,7 +79,7 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedSessionFac
         await held;
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task A_locked_row_does_not_delay_the_release_of_other_leases()
     {
         var (one, two, elections) = (CreateStore(), CreateStore(), Elections(10));

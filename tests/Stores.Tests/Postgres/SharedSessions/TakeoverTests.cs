@@ -27,7 +27,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
             "all previous leaders are notified");
     }
 
-    [Fact]
+    [Fact, AlsoTimed]
     public async Task The_leases_of_a_killed_process_fail_over_immediately_to_the_highest_ranked_candidate()
     {
         var process = CreateProxy();
@@ -115,8 +115,7 @@ public sealed class TakeoverTests(PostgresServer server, ITestOutputHelper outpu
         await Acquire(store, CreateCandidacy("node-1"));
     }
 
-    [Fact]
-    [FullTier]
+    [Fact, Suite(TestSuite.Timing)]
     public async Task Five_thousand_leases_of_a_killed_process_fail_over()
     {
         var proxy = CreateProxy();

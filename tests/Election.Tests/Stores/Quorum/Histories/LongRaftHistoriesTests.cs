@@ -3,8 +3,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
 /// <summary>Runs <see cref="RaftHistoriesTests"/> with many more seeds.</summary>
-[FullTier]
-[Collection(ExclusiveCpu.Name)]
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongRaftHistoriesTests(ITestOutputHelper output)
 {
     [Fact]

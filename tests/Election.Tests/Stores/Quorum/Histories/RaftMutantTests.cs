@@ -8,8 +8,7 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 /// <summary>
 /// Validates the Raft simulation's checkers by mutation testing: each mutant of the protocol must be detected.
 /// </summary>
-[FullTier]
-[Collection(ExclusiveCpu.Name)]
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Mutants)]
 public sealed class RaftMutantTests(ITestOutputHelper output)
 {
     /// <summary>The maximum number of histories per mutant. The search stops at the first failure.</summary>

@@ -1,0 +1,119 @@
+# Runs tests with a hang timeout, and judges and counts their results. ./test and .ci/run source this file after
+# common.sh and shards.sh.
+# shellcheck shell=bash
+
+results=$root/artifacts/test-results
+# How long a run may go without a test starting or ending.
+hang_timeout=9m
+passed=0 failed=0 skipped=0 failed_runs=()
+
+# run_tests NAME DOTNET_TEST_ARGUMENTS...: streams the output, keeps it in NAME.log and adds the results to the totals.
+# A run fails if a test fails, hangs or is skipped unexpectedly, or if no test passes.
+run_tests() {
+    local name=$1 log=$results/$1.log began=$SECONDS code=0 group run_passed run_failed run_skipped unexpected
+    shift
+    mkdir -p "$results"
+    step "$name"
+    # A pipe would stay open as long as any process that the run leaves behind. timeout starts a process group, which
+    # Ctrl+C does not reach, so the trap passes the signal on.
+    : > "$log"
+    timeout --kill-after=30 30m dotnet test --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none \
+        --results-directory "$results" "$@" < /dev/null >> "$log" 2>&1 &
+    group=$!
+    trap 'stop_group "$group"; exit 130' INT TERM
+    tail --pid="$group" --sleep-interval=0.2 --lines=+1 --follow "$log" &
+    wait "$group" || code=$?
+    wait $!
+    trap - INT TERM
+    if [ "$code" -ge 124 ]; then stop_group "$group"; fi
+    # Sums lines such as "Passed! - Failed: 0, Passed: 11, Skipped: 0, Total: 11, Duration: 1 s - Election.Tests.dll".
+    read -r run_passed run_failed run_skipped < <(awk -F'[:,]' '
+        /^(Passed|Failed|Skipped)! +- Failed: / { failed += $2; passed += $4; skipped += $6 }
+        END { print passed + 0, failed + 0, skipped + 0 }' "$log")
+    unexpected=$((run_skipped - $(skips "$log" | grep -c '^Expected' || :)))
+    # A run that crashed has printed its skips, but no totals.
+    [ "$unexpected" -gt 0 ] || unexpected=0
+    skips "$log" | sed -n 's/^Unexpected/  Failed by an unexpected skip:/p' | tee -a "$log"
+    run_failed=$((run_failed + unexpected)) run_skipped=$((run_skipped - unexpected))
+    # A build error, a crash or a hang reports no failed test, so count it as one failure.
+    if [ "$run_failed" -eq 0 ] && { [ "$code" -ne 0 ] || [ "$run_passed" -eq 0 ]; }; then
+        run_failed=1
+        echo "  Failed without a failed test: $run_passed tests passed, and the exit code is $code" | tee -a "$log"
+    fi
+    passed=$((passed + run_passed)) failed=$((failed + run_failed)) skipped=$((skipped + run_skipped))
+    summary="$run_passed passed, $run_failed failed, $run_skipped skipped in $((SECONDS - began)) s"
+    step "$name: $summary"
+    [ "$run_failed" -eq 0 ] || failed_runs+=("$name")
+    [ "$run_failed" -eq 0 ]
+}
+
+# stop_group ID: a test process that runs a generic host does not exit on SIGTERM, so it is killed after its servers
+# have had time to remove their folders.
+stop_group() {
+    if kill -TERM -- "-$1" 2> /dev/null; then sleep 2; fi
+    kill -KILL -- "-$1" 2> /dev/null || :
+}
+
+# skips LOG: prints each skipped test after "Expected" if eng/expected-skips.txt lists it, otherwise after "Unexpected".
+skips() {
+    awk '
+        NR == FNR { if (NF && !/^#/) expected[$1]; next }
+        /^  Skipped / {
+            verdict = "Unexpected"
+            for (name in expected) if (index($2, "." name)) verdict = "Expected"
+            print verdict, $2
+        }' "$root/eng/expected-skips.txt" "$1"
+}
+
+# run_shards NAME SHARD...: runs built shards of one suite and project in one process.
+run_shards() {
+    local name=$1 project setting shard filter='' threads=''
+    shift
+    project=$(shard_field "$1" 3).Tests setting=$(shard_field "$1" 5)
+    for shard in "$@"; do filter+="|($(shard_filter "$shard"))"; done
+    filter=${filter#|}
+    if [ -n "${only_filter-}" ]; then filter="($filter)&($only_filter)"; fi
+    case $1 in
+        timing-*)
+            local -x TIMING_BOUNDS=1
+            threads=1
+            ;;
+        conformance-* | faults-* | stores-* | topology-* | packaging-*)
+            # These tests start hundreds of short-lived processes, where tiered optimization and spinning only cost time.
+            local -x DOTNET_TC_CallCountingDelayMs=5000 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_TieredPGO=0
+            ;;
+    esac
+    if [ -n "$setting" ]; then local -x "${setting?}"; fi
+    run_tests "$name" "$root/artifacts/bin/$project/debug/$project.dll" --filter "$filter" \
+        --logger "trx;LogFileName=$name.trx" ${threads:+-- "xUnit.MaxParallelThreads=$threads"}
+}
+
+# fetch_tools SHARD...: tests fetch a missing tool themselves, but the download would then run beside their leases.
+fetch_tools() {
+    local tools
+    tools=$(tools_of "$@")
+    # shellcheck disable=SC2086 # one word per tool
+    [ -z "$tools" ] || "$root/eng/servers.sh" $tools || warn 'The tests that need a missing tool will fail.'
+}
+
+build_solution() {
+    local began=$SECONDS
+    step 'dotnet build'
+    # The build's time is the compiler's, and most of that its analyzers'. On two cores it saves a third if it does not
+    # profile itself, and collects rarely and on one thread (the size is 256 MB, in hexadecimal).
+    DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
+        dotnet build "$root/AspireElection.sln" --verbosity quiet < /dev/null || return
+    step "dotnet build: $((SECONDS - began)) s"
+}
+
+# Repeats the failures, because a log viewer may show only the end of the output, and prints the totals.
+report() {
+    local name
+    for name in ${failed_runs[@]+"${failed_runs[@]}"}; do
+        step "$name failed: see ${results#"$root"/}/$name.log"
+        awk '/^  Failed / { left = 15 } /^  (Skipped|Passed) / { left = 0 } left-- > 0 && shown++ < 60' \
+            "$results/$name.log" | cut -c1-400
+    done
+    printf '%s passed, %s failed, %s skipped\n' "$passed" "$failed" "$skipped"
+    [ "$failed" -eq 0 ]
+}

@@ -1,0 +1,81 @@
+using System.Diagnostics;
+using AspireElection.Tests.Mutants;
+using AspireElection.Workers;
+
+namespace AspireElection.Tests.Shards;
+
+/// <summary>
+/// Runs <c>./test all</c> in a repository with two shards. A stub <c>dotnet</c> prints the file that is named after the
+/// shard's filter, so nothing is built.
+/// </summary>
+[Suite(TestSuite.Smoke)]
+public sealed class ShardRunTests : IAsyncLifetime
+{
+    private const string Passed = "Passed!  - Failed:     0, Passed:     3, Skipped:     0, Total:     3";
+
+    private const string OneSkipped = "Passed!  - Failed:     0, Passed:     2, Skipped:     1, Total:     3";
+
+    private readonly LockFolder _folder = new();
+
+    public async ValueTask InitializeAsync()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Shards need the GNU core utilities.");
+        // A shell writes the executables. A child process of a parallel test could inherit a handle that this process
+        // has open for writing, and such a file cannot be executed.
+        var (code, _) = await ShellAsync($$"""
+            mkdir repository tools && cd repository && git init --quiet &&
+            cp -R '{{SourceFolder.Root}}/test' '{{SourceFolder.Root}}/eng' '{{SourceFolder.Root}}/.gitignore' . &&
+            printf 'logic-one 1 Election logic:One\nlogic-two 1 Election logic\n' > eng/shards.txt &&
+            echo 'Known.Skips_on_' > eng/expected-skips.txt &&
+            printf '%s\n' '#!/bin/sh' 'case $* in build*) ;; *"!~One"*) cat ../two ;; *) cat ../one ;; esac' \
+                > ../tools/dotnet &&
+            chmod u+x ../tools/dotnet
+            """);
+        Assert.Equal(0, code);
+        Reply("one", Passed);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _folder.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    [Fact]
+    public async Task A_shard_runs_again_only_if_it_failed_or_a_file_has_changed()
+    {
+        Reply("two", "Failed!  - Failed:     1, Passed:     2, Skipped:     0, Total:     3");
+        Assert.Equal((1, "5 passed, 1 failed, 0 skipped"), await RunAllAsync());
+
+        Reply("two", Passed);
+        Assert.Equal((0, "3 passed, 0 failed, 0 skipped"), await RunAllAsync());
+        Assert.StartsWith("==> Every shard has passed", (await RunAllAsync()).LastLine, StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync($"{_folder.Path}/repository/Uncommitted.cs", "");
+        Assert.Equal((0, "6 passed, 0 failed, 0 skipped"), await RunAllAsync());
+    }
+
+    [Theory]
+    [InlineData($"  Skipped Tests.Known.Skips_on_Linux [1 ms]\n{OneSkipped}", 0, "5 passed, 0 failed, 1 skipped")]
+    [InlineData($"  Skipped Tests.Other.Skips_on_Linux [1 ms]\n{OneSkipped}", 1, "5 passed, 1 failed, 0 skipped")]
+    [InlineData(OneSkipped, 1, "5 passed, 1 failed, 0 skipped")]
+    [InlineData("  Skipped Tests.Known.Skips_on_Linux [1 ms]\nThe host crashed", 1, "3 passed, 1 failed, 0 skipped")]
+    [InlineData("No test matches the given testcase filter", 1, "3 passed, 1 failed, 0 skipped")]
+    public async Task A_shard_fails_if_it_skips_an_unlisted_test_or_passes_none(string output, int code, string totals)
+    {
+        Reply("two", output);
+        Assert.Equal((code, totals), await RunAllAsync());
+    }
+
+    private void Reply(string shard, string output) => File.WriteAllText($"{_folder.Path}/{shard}", output + "\n");
+
+    private Task<(int Code, string? LastLine)> RunAllAsync() =>
+        ShellAsync("PATH=$PWD/tools:$PATH repository/test all");
+
+    private async Task<(int Code, string? LastLine)> ShellAsync(string script)
+    {
+        await using var shell = new WorkerProcess(
+            new ProcessStartInfo("/bin/sh", ["-c", script]) { WorkingDirectory = _folder.Path }, []);
+        return (await shell.WaitForExitAsync(), shell.Output is [.., var last] ? last : null);
+    }
+}

@@ -1,0 +1,49 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using AspireElection.Tests.Mutants;
+
+namespace AspireElection.Tests.Shards;
+
+/// <summary>Checks that <c>eng/shards.txt</c> leaves no test out of <c>./test all</c>.</summary>
+public sealed partial class ShardTableTests
+{
+    private static readonly string[][] s_rows =
+    [
+        .. File.ReadLines(Path.Combine(SourceFolder.Root, "eng", "shards.txt"))
+            .Where(line => line.Length > 0 && line[0] != '#')
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)),
+    ];
+
+    [Fact]
+    public void Every_trait_that_a_project_uses_has_a_shard_for_the_rest_of_its_tests()
+    {
+        var used =
+            from folder in Directory.GetDirectories(Path.Combine(SourceFolder.Root, "tests"), "*.Tests")
+            from file in Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
+            from match in Marker().Matches(File.ReadAllText(file))
+            let trait = match.Groups[1].Success ? match.Groups[1].Value.ToLowerInvariant() : "also-timed"
+            select $"{Path.GetFileNameWithoutExtension(folder)} {trait}";
+
+        Assert.Equal(
+            used.Append("Election logic").Distinct().Order(),
+            s_rows.Where(row => !row[3].Contains(':')).Select(row => $"{row[2]} {row[3]}").Order());
+    }
+
+    [Fact]
+    public void Every_shard_has_a_unique_name_and_takes_at_most_ten_minutes()
+    {
+        // A name also selects the shards that it is a prefix of.
+        Assert.All(s_rows, row => Assert.Single(
+            s_rows, other => $"{other[0]}-".StartsWith($"{row[0]}-", StringComparison.Ordinal)));
+        Assert.All(
+            s_rows, row => Assert.InRange(double.Parse(row[1].TrimStart('~'), CultureInfo.InvariantCulture), 0.1, 10));
+    }
+
+    [Fact]
+    public void The_script_knows_the_suites_in_their_order_of_precedence() => Assert.Contains(
+        $"suite_traits='{string.Join(' ', Enum.GetNames<TestSuite>()).ToLowerInvariant()}'",
+        File.ReadLines(Path.Combine(SourceFolder.Root, "eng", "shards.sh")));
+
+    [GeneratedRegex(@"TestSuite\.(\w+)\)|[\[ ]AlsoTimed[\],]")]
+    private static partial Regex Marker();
+}

@@ -1,0 +1,1 @@
+[assembly: AspireElection.Suite(AspireElection.TestSuite.Smoke)]
