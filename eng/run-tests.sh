@@ -12,15 +12,16 @@ passed=0 failed=0 skipped=0 failed_runs=()
 run_tests() {
     local name=$1 log=$results/$1.log began=$SECONDS code=0 group run_passed run_failed run_skipped unexpected
     shift
-    mkdir -p "$results"
+    rm -rf "${results:?}/$name"
+    mkdir -p "$results/$name"
     step "$name"
     # A pipe would stay open as long as any process that the run leaves behind. timeout starts a process group, which
     # Ctrl+C does not reach, so the trap passes the signal on.
     : > "$log"
     timeout --kill-after=30 30m dotnet test --blame-hang-timeout "$hang_timeout" --blame-hang-dump-type none \
-        --results-directory "$results" "$@" < /dev/null >> "$log" 2>&1 &
+        --results-directory "$results/$name" --logger trx "$@" < /dev/null >> "$log" 2>&1 &
     group=$!
-    trap 'stop_group "$group"; exit 130' INT TERM
+    trap 'stop_group "$group"; step "Interrupted in $name; before it:"; report || :; exit 130' INT TERM
     tail --pid="$group" --sleep-interval=0.2 --lines=+1 --follow "$log" &
     wait "$group" || code=$?
     wait $!
@@ -33,12 +34,16 @@ run_tests() {
     unexpected=$((run_skipped - $(skips "$log" | grep -c '^Expected' || :)))
     # A run that crashed has printed its skips, but no totals.
     [ "$unexpected" -gt 0 ] || unexpected=0
-    skips "$log" | sed -n 's/^Unexpected/  Failed by an unexpected skip:/p' | tee -a "$log"
+    if [ "$unexpected" -gt 0 ]; then explain_skips "$name" | tee -a "$log"; fi
     run_failed=$((run_failed + unexpected)) run_skipped=$((run_skipped - unexpected))
     # A build error, a crash or a hang reports no failed test, so count it as one failure.
     if [ "$run_failed" -eq 0 ] && { [ "$code" -ne 0 ] || [ "$run_passed" -eq 0 ]; }; then
         run_failed=1
-        echo "  Failed without a failed test: $run_passed tests passed, and the exit code is $code" | tee -a "$log"
+        if [ "$code" -eq 0 ]; then
+            echo '  Failed because no test ran. To search all shards for a test, run ./test all --filter NAME.'
+        else
+            echo "  Failed with a build error, a crash or a hang: dotnet test exited with code $code."
+        fi | tee -a "$log"
     fi
     passed=$((passed + run_passed)) failed=$((failed + run_failed)) skipped=$((skipped + run_skipped))
     summary="$run_passed passed, $run_failed failed, $run_skipped skipped in $((SECONDS - began)) s"
@@ -65,6 +70,18 @@ skips() {
         }' "$root/eng/expected-skips.txt" "$1"
 }
 
+# explain_skips NAME: prints the unexpected skips of a run, and their reasons, which only the .trx files have.
+explain_skips() {
+    local test
+    echo '  Failed because of unexpected skips. Provide what the tests need, or list them in eng/expected-skips.txt:'
+    for test in $(skips "$results/$1.log" | sed -n 's/^Unexpected \([^(]*\).*/\1/p' | sort -u | sed -n 1,10p); do
+        find "$results/$1" -name '*.trx' -exec cat {} + | awk -v test="$test" '
+            /<UnitTestResult / { found = index($0, "testName=\"" test) && /outcome="NotExecuted"/ }
+            found && /<Message>/ && reason == "" { reason = $0; gsub(/ *<[^>]*>/, "", reason) }
+            END { print "    " test ": " reason }'
+    done
+}
+
 # run_shards NAME SHARD...: runs built shards of one suite and project in one process.
 run_shards() {
     local name=$1 project setting shard filter='' threads=''
@@ -79,13 +96,13 @@ run_shards() {
             threads=1
             ;;
         conformance-* | faults-* | stores-* | topology-* | packaging-*)
-            # These tests start hundreds of short-lived processes, where tiered optimization and spinning only cost time.
+            # In the hundreds of short-lived processes of these tests, tiered optimization and spinning only cost time.
             local -x DOTNET_TC_CallCountingDelayMs=5000 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_TieredPGO=0
             ;;
     esac
     if [ -n "$setting" ]; then local -x "${setting?}"; fi
     run_tests "$name" "$root/artifacts/bin/$project/debug/$project.dll" --filter "$filter" \
-        --logger "trx;LogFileName=$name.trx" ${threads:+-- "xUnit.MaxParallelThreads=$threads"}
+        ${threads:+-- "xUnit.MaxParallelThreads=$threads"}
 }
 
 # fetch_tools SHARD...: tests fetch a missing tool themselves, but the download would then run beside their leases.

@@ -15,7 +15,7 @@ internal sealed record ElectionRuntime(TimeProvider Clock, ElectionThreads Threa
 
     /// <summary>
     /// Gets the runtime that a host has registered, or the default. The application's <see cref="TimeProvider"/> is
-    /// ignored, because a fake clock that stands still would let a leader trust a lease that has expired in the store.
+    /// ignored, because a fake clock that never advances would let a leader trust an expired lease.
     /// </summary>
     public static ElectionRuntime Of(IServiceProvider services) => services.GetService<ElectionRuntime>() ?? Default;
 }

@@ -27,7 +27,7 @@ public sealed class RunScriptTests : IDisposable
     [InlineData("test --onyl Election.Tests", "Unknown flag --onyl: see ./test --help")]
     [InlineData("test fault", "Unknown suite or shard 'fault': see ./test --help and ./test shards")]
     [InlineData("test all faults", "./test all takes no suite or shard, but found 'faults': see ./test --help")]
-    [InlineData("test smoke --filter A", "--filter needs a single shard, but found: smoke-hosts smoke-topology")]
+    [InlineData("test smoke --filter A", "--filter needs a single shard; name one of: smoke-hosts smoke-topology")]
     [InlineData("test --filter", "--filter needs a value: see ./test --help")]
     public async Task The_run_and_test_scripts_reject_an_invalid_argument_with_a_one_line_error(
         string command, string expectedError)
