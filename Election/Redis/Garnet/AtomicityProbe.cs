@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
@@ -37,18 +38,12 @@ internal static class AtomicityProbe
         {
             await using var writer = await ConnectionMultiplexer.ConnectAsync(options);
             await using var reader = await ConnectionMultiplexer.ConnectAsync(options);
-            var (hold, passes) = (MinHold, 0);
-            while (hold <= MaxHold)
-            {
-                var unique = key.Append(Guid.NewGuid().ToString("N"));
-                var outcome = await RunOnceAsync(writer.GetDatabase(), reader.GetDatabase(), unique, hold, clock);
-                if (outcome == Outcome.Visible)
-                    return false;
-                if (outcome == Outcome.Inconclusive)
-                    hold *= 2;
-                else if (++passes == RequiredPasses)
-                    return true;
-            }
+            var (writes, turn) = (writer.GetDatabase(), key.Append("turn"));
+            await WaitForTurnAsync(writes, turn, clock);
+            var outcome = await RunUntilConclusiveAsync(writes, reader.GetDatabase(), key, clock);
+            await writes.KeyDeleteAsync(turn);
+            if (outcome != Outcome.Inconclusive)
+                return outcome == Outcome.Isolated;
         }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
@@ -56,6 +51,34 @@ internal static class AtomicityProbe
         }
 
         throw Unverified(connection, "it did not serve a second connection in time", null);
+    }
+
+    /// <summary>
+    /// The script occupies a server thread, so nodes that probe concurrently can leave none for each other's reads. The
+    /// result does not depend on the turn, and a node that does not get one probes regardless.
+    /// </summary>
+    private static async Task WaitForTurnAsync(IDatabase database, RedisKey turn, TimeProvider clock)
+    {
+        var deadline = clock.After(RequestTimeout.Max);
+        while (!await database.StringSetAsync(turn, 1, RequestTimeout.Max, When.NotExists) &&
+            clock.GetTimestamp() < deadline)
+            await Task.Delay(MinHold, clock);
+    }
+
+    private static async Task<Outcome> RunUntilConclusiveAsync(
+        IDatabase writer, IDatabase reader, RedisKey key, TimeProvider clock)
+    {
+        var (hold, passes) = (MinHold, 0);
+        while (hold <= MaxHold)
+        {
+            var outcome = await RunOnceAsync(writer, reader, key.Append(Guid.NewGuid().ToString("N")), hold, clock);
+            if (outcome == Outcome.Inconclusive)
+                hold *= 2;
+            else if (outcome == Outcome.Visible || ++passes == RequiredPasses)
+                return outcome;
+        }
+
+        return Outcome.Inconclusive;
     }
 
     private static async Task<Outcome> RunOnceAsync(
