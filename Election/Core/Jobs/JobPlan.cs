@@ -11,6 +11,11 @@ internal sealed class JobPlan
     /// </summary>
     private const int CrashLoopThreshold = 3;
 
+    /// <summary>
+    /// The wall clock is rechecked this often, because it may be adjusted while a job waits for its cron occurrence.
+    /// </summary>
+    private static readonly TimeSpan WallClockCheckInterval = TimeSpan.FromMinutes(1);
+
     private readonly JobRun _run;
     private readonly JobStateWriter _writer;
     private readonly Leadership _leadership;
@@ -90,9 +95,14 @@ internal sealed class JobPlan
     /// The timestamp at which to check again whether the job is due, or <see cref="long.MaxValue"/> if no run is
     /// planned.
     /// </summary>
-    public long CheckAt => _control.Applied.IsSuspended ? long.MaxValue : DueAt;
+    public long CheckAt => _occurrence is null || _control.Applied.IsSuspended
+        ? RunsAt
+        : Math.Min(RunsAt, _clock.After(WallClockCheckInterval));
 
-    /// <summary>The value of <see cref="CheckAt"/> if the job is neither paused nor disabled.</summary>
+    /// <summary>The timestamp of the next run, or <see cref="long.MaxValue"/> if none is planned.</summary>
+    private long RunsAt => _control.Applied.IsSuspended ? long.MaxValue : DueAt;
+
+    /// <summary>The value of <see cref="RunsAt"/> if the job is neither paused nor disabled.</summary>
     private long DueAt { get; set; }
 
     private RunTimes Times => new(_clock);
@@ -107,19 +117,15 @@ internal sealed class JobPlan
     /// <summary>Requests an immediate run, regardless of the schedule. Returns false if the job may not run.</summary>
     public bool TryRequestRun() => _control.AcceptsRunRequests && (_isRunRequested = true);
 
-    /// <summary>
-    /// Returns whether the job is due. A cron occurrence is checked against the wall clock at least once per minute.
-    /// </summary>
+    /// <summary>Returns whether the job is due. For a cron occurrence, the wall clock decides.</summary>
     public bool IsDue()
     {
         if (IsRunRequested)
             return true;
-        if (_clock.GetTimestamp() < CheckAt)
-            return false;
-        if (_occurrence is not { } occurrence || _clock.GetUtcNow() >= occurrence)
-            return true;
+        if (_occurrence is not { } occurrence || _control.Applied.IsSuspended)
+            return _clock.GetTimestamp() >= RunsAt;
         DueAt = Times.AtOccurrence(occurrence).At;
-        return false;
+        return _clock.GetUtcNow() >= occurrence;
     }
 
     /// <summary>
@@ -135,7 +141,7 @@ internal sealed class JobPlan
             (!_isAmended && _control.Unsaved is null && (_occurrence is null || _state.NextRun == _occurrence)))
             return;
         _state = _state with { Schedule = _schedule.ToString(), NextRun = _occurrence ?? Times.ToWallClock(DueAt) };
-        await _writer.WriteResultAsync(_state, _runs, null, _control, CheckAt, stopping);
+        await _writer.WriteResultAsync(_state, _runs, null, _control, RunsAt, stopping);
     }
 
     /// <summary>Applies the commands that arrived since the last call.</summary>
@@ -214,7 +220,7 @@ internal sealed class JobPlan
             // The job's state already records one succeeded version, so the version list is written only if there are
             // more.
             await _writer.WriteResultAsync(
-                _state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, _control, CheckAt, stopping);
+                _state, _runs, _versions.Count > 1 && RunsOnce ? _versions : null, _control, RunsAt, stopping);
             _run.NotifyRunRecorded(_state with { LastRuns = [.. _runs] });
             return end;
         }

@@ -3,15 +3,13 @@ using AspireElection.Timing;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Computes when a job is due by its schedule. A result is the timestamp at which to check the job, or
+/// Computes when a job is due by its schedule. A result is the timestamp at which the job is due, or
 /// <see cref="long.MaxValue"/> for never, and for a cron schedule also the occurrence by the wall clock.
 /// </summary>
 internal readonly struct RunTimes(TimeProvider clock)
 {
-    /// <summary>
-    /// The wall clock is rechecked this often, because it may be adjusted while a job waits for its cron occurrence.
-    /// </summary>
-    private static readonly TimeSpan WallClockCheckInterval = TimeSpan.FromMinutes(1);
+    /// <summary>Keeps the timestamp of a distant cron occurrence from overflowing.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromDays(3650);
 
     /// <summary>Computes a job's next regular run from the state that a leader recorded.</summary>
     /// <param name="schedule">The job's schedule.</param>
@@ -72,7 +70,7 @@ internal readonly struct RunTimes(TimeProvider clock)
     }
 
     public (long At, DateTimeOffset? Occurrence) AtOccurrence(DateTimeOffset? occurrence) =>
-        (occurrence is { } time ? ToTimestamp(time, WallClockCheckInterval) : long.MaxValue, occurrence);
+        (occurrence is { } time ? ToTimestamp(time, MaxWait) : long.MaxValue, occurrence);
 
     public DateTimeOffset? ToWallClock(long timestamp) => timestamp == long.MaxValue
         ? null
