@@ -39,7 +39,8 @@ internal sealed class ServiceJob(HostedServices services, int position) : ILeade
             await WaitAsync(run.ExecuteTask, stopping);
         }
 
-        var wasStopped = stopping.IsCancellationRequested;
+        // A lost lease can end the work before the stopping token is canceled.
+        var wasStopped = stopping.IsCancellationRequested || !context.Leadership.IsTrusted;
         await run.StopAsync(new Disposal(isSingleton ? null : service), call => CollectAsync(errors, call));
         if (run.ExecuteTask is { } work)
             await CollectAsync(
@@ -47,7 +48,8 @@ internal sealed class ServiceJob(HostedServices services, int position) : ILeade
                 () => work,
                 isExpected: error => error is OperationCanceledException && (wasStopped || errors.Count > 0));
         Throw(errors, wasStopped);
-        stopping.ThrowIfCancellationRequested();
+        if (wasStopped || stopping.IsCancellationRequested)
+            throw new OperationCanceledException(stopping);
         JobLog.ServiceReturned(services.Logger, Name, context.Term.Election);
         return JobOutcome.Done;
     }

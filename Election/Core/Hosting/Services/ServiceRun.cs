@@ -8,11 +8,12 @@ internal sealed class ServiceRun(
     IHostedService service, HostedServices services, ServiceOrder order, int position, Leadership leadership)
     : IDisposable
 {
-    // BackgroundService links its stopping token to the token passed to StartAsync. The host never cancels that token
-    // after the start, so that StopAsync is what ends ExecuteAsync.
+    // BackgroundService links its stopping token to the token passed to StartAsync. As in the host, StopAsync is what
+    // ends ExecuteAsync in a handover.
     private readonly CancellationTokenSource _start = new();
     private readonly IHostedLifecycleService? _lifecycle = service as IHostedLifecycleService;
     private CancellationTokenRegistration _whenStopped;
+    private CancellationTokenRegistration _whenLost;
     private bool _isStarted;
 
     /// <summary>Null unless the service is a <see cref="BackgroundService"/> that has started.</summary>
@@ -20,6 +21,9 @@ internal sealed class ServiceRun(
 
     public async Task StartAsync(CancellationToken stopping)
     {
+        // Another node may already lead, so this cannot wait for StopAsync, which needs the thread pool. Each service
+        // is canceled separately, because its callbacks may block.
+        _whenLost = leadership.Lost.UnsafeRegister(_ => services.Runtime.Threads.Cancel(_start), null);
         using var timeout = new CancellationTokenSource(services.Host.StartupTimeout, services.Clock);
         await using var whenTimedOut = timeout.Token.Register(_start.Cancel);
         await using var whenStopped = stopping.Register(_start.Cancel);
@@ -61,8 +65,8 @@ internal sealed class ServiceRun(
         // Half of the drain limit is reserved, so that a service that is slow to stop cannot leave the others without
         // time.
         var deadline = services.Clock.After(services.DrainLimit / 2);
+        // The cleanup gets this time after a lost lease too, because many services stop nothing with a canceled token.
         using var limit = new CancellationTokenSource(services.DrainLimit, services.Clock);
-        await using var whenLost = leadership.Lost.Register(limit.Cancel);
         // Another node may lead after the drain limit, so cancel the service's work even if an overridden StopAsync
         // never calls the base class.
         await using var whenLimitReached = limit.Token.Register(_start.Cancel);
@@ -83,11 +87,25 @@ internal sealed class ServiceRun(
         if (leadership.StopReason != LossReason.Stopped)
             await collect(_start.CancelAsync);
 
-        Task CallAsync(int phase, Func<Task> call) => collect(() => order.StopAsync(position, phase, call, deadline));
+        Task CallAsync(int phase, Func<Task> call) => collect(async () =>
+        {
+            try
+            {
+                await order.StopAsync(position, phase, call, deadline);
+            }
+            catch (OperationCanceledException canceled) when (limit.IsCancellationRequested)
+            {
+                throw new TimeoutException(
+                    FormattableString.Invariant(
+                        $"The service did not stop within the drain limit of {services.DrainLimit.TotalSeconds} s."),
+                    canceled);
+            }
+        });
     }
 
     public void Dispose()
     {
+        _whenLost.Dispose();
         _whenStopped.Dispose();
         // The stopping token runs its callbacks one at a time and may not have canceled the service's start token yet.
         if (_whenStopped != default)
