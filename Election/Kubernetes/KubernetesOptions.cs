@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using k8s;
 
 namespace AspireElection.Stores.Kubernetes;
@@ -14,9 +15,14 @@ public sealed class KubernetesOptions
         // With HTTP/2, all requests and watches share one connection. If a firewall silently dropped it, they would all
         // hang for minutes.
         configuration.DisableHttp2 = true;
-        configuration.FirstMessageHandlerSetup = static handler =>
+        // Given these, the client would install a validation callback that ignores the server's host name.
+        var authorities = configuration.SslCaCerts;
+        configuration.SslCaCerts = null;
+        configuration.FirstMessageHandlerSetup = handler =>
         {
             var sockets = (SocketsHttpHandler)handler;
+            if (authorities is not null)
+                sockets.SslOptions.CertificateChainPolicy = TrustOnly(authorities);
             sockets.ConnectTimeout = RequestTimeout.Max;
             // The election creates its own spans. HTTP tracing would add a trace for every renewal, and one that lasts
             // minutes for every watch.
@@ -65,6 +71,17 @@ public sealed class KubernetesOptions
                 $"{ConfigurationAdvice}",
                 exception);
         }
+    }
+
+    private static X509ChainPolicy TrustOnly(X509Certificate2Collection authorities)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        policy.CustomTrustStore.AddRange(authorities);
+        return policy;
     }
 
     private static KubernetesClientConfiguration CreateInClusterConfiguration()

@@ -36,12 +36,21 @@ public sealed class ErrorTests(KubernetesServer server) : KubernetesFacts(server
         await AssertFailsAsync(Trusting(other.File), "is not trusted");
     }
 
-    [Fact]
-    public Task A_host_name_that_the_certificate_lacks_is_reported()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("kubernetes.default.svc")]
+    public async Task A_certificate_of_the_clusters_authority_is_accepted_for_its_names(string? serverName)
     {
-        // KubernetesClient checks the host name only against the system's trust store, not with a configured CA.
-        var configuration = Server.Configuration();
-        configuration.SkipTlsVerify = false;
+        var configuration = Trusting(Server.CaFile);
+        configuration.TlsServerName = serverName;
+        await using var store = new KubernetesStore(new KubernetesOptions(configuration, Namespace));
+        await store.ReadAsync(Election, string.Empty, TestCancellation);
+    }
+
+    [Fact]
+    public Task A_certificate_of_the_clusters_authority_is_refused_for_another_host_name()
+    {
+        var configuration = Trusting(Server.CaFile);
         configuration.TlsServerName = "another-name.test";
         return AssertFailsAsync(configuration, "is not valid for the host name");
     }

@@ -56,6 +56,9 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
             Namespace = namespaceName,
         };
 
+    /// <summary>The PEM file with the server's certificate and the authority that it generated.</summary>
+    public string CaFile => Path.Combine(_folder, "certs", "apiserver.crt");
+
     public IKubernetes Client() => new k8s.Kubernetes(Configuration());
 
     internal KubernetesStore Store(string namespaceName = "default", int? port = null) =>
