@@ -7,14 +7,18 @@ public static class ElectionDashboardExtensions
 {
     /// <summary>
     /// Maps the election page, which shows the leader, members, jobs and history of each election of this host:
-    /// <c>app.MapElectionDashboard("/election")</c>. The page updates live, works without JavaScript, and requires no
-    /// other services or middleware.
+    /// <c>app.MapElectionDashboard("/election").RequireAuthorization("admins")</c>. The page updates live, and works
+    /// without JavaScript.
     /// </summary>
+    /// <remarks>
+    /// Without <c>RequireAuthorization</c> or a fallback policy, anyone can read the page, and a warning is logged
+    /// unless the environment is Development.
+    /// </remarks>
     /// <param name="app">The application to add the election page to.</param>
     /// <param name="pattern">The route prefix of the page. Default: <c>/election</c>.</param>
     /// <param name="policy">
     /// The authorization policy whose users may also pause, resume and run jobs, and make this node resign. Default:
-    /// null, which makes the page read-only. To restrict who can view the page, add <c>.RequireAuthorization(…)</c>.
+    /// null, which makes the page read-only. This policy does not restrict who can read the page.
     /// </param>
     /// <exception cref="InvalidOperationException">No election is registered with the host.</exception>
     public static RouteGroupBuilder MapElectionDashboard(
@@ -33,8 +37,10 @@ public static class ElectionDashboardExtensions
             LocalCandidate = CandidateOf,
             Policy = policy,
         };
-        return app.MapPage(
+        var page = app.MapPage(
             pattern, new ElectionPage(settings, election => CandidateOf(election).Store, app.ServiceProvider));
+        page.WarnIfOpen(app.ServiceProvider);
+        return page;
 
         Candidate CandidateOf(string election) => candidates.First(c => c.Election == election);
     }

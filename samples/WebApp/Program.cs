@@ -1,5 +1,5 @@
 // Every replica serves requests, and only the leader runs Shipping and the cleanup job. To start a second replica:
-//   ConnectionStrings__redis=localhost:6379 dotnet run --urls http://127.0.0.1:5001
+//   ConnectionStrings__redis=localhost:6379 dotnet run -- --environment Development --urls http://127.0.0.1:5001
 using AspireElection;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
@@ -14,7 +14,9 @@ builder.AddElection("shop").UseRedis("redis")
 var app = builder.Build();
 app.MapGet("/", (ILeaderElection election) => $"Every replica serves this endpoint. This one is a {election.Role}.");
 app.MapPost("/reindex", () => "Only the leader serves this endpoint. Followers redirect to it.").RequireLeader("shop");
-app.MapElectionDashboard("/election"); // Add .RequireAuthorization() if others can reach the application.
+// In other environments, add authentication and map the page with .RequireAuthorization().
+if (app.Environment.IsDevelopment())
+    app.MapElectionDashboard("/election");
 app.MapHealthChecks("/health");
 await app.RunAsync();
 

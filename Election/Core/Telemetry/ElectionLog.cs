@@ -144,6 +144,15 @@ internal static partial class ElectionLog
     public static partial void TookOver(
         ILogger logger, string before, string ending, string node, string election, long term, string gap);
 
+    [LoggerMessage(39, LogLevel.Warning,
+        "Election '{Election}': a guarantee of the {Store} store is weaker than documented: {Reason}")]
+    public static partial void GuaranteeWeakened(ILogger logger, string election, string store, string reason);
+
+    [LoggerMessage(52, LogLevel.Warning,
+        "The election page at {Path} requires no authorization, and shows node addresses, job errors and partition "
+        + "keys. Add .RequireAuthorization(…) to MapElectionDashboard")]
+    public static partial void PageIsOpen(ILogger logger, string? path);
+
     [LoggerMessage(80, LogLevel.Information,
         "Election '{Election}': more than one process has used the node ID {Node}; logs show this one as {Label}")]
     public static partial void NodeIdShared(ILogger logger, string election, string node, string label);

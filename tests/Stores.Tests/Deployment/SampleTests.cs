@@ -30,10 +30,14 @@ public sealed class SampleTests
     {
         await using var redis = new RedisServer();
         await redis.StartAsync();
-        await using var one =
-            Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
-        await using var two =
-            Start("WebApp", $"ConnectionStrings__redis={redis.ConnectionString}", "ASPNETCORE_URLS=http://127.0.0.1:0");
+        string[] variables =
+        [
+            $"ConnectionStrings__redis={redis.ConnectionString}",
+            "ASPNETCORE_URLS=http://127.0.0.1:0",
+            "DOTNET_ENVIRONMENT=Development",
+        ];
+        await using var one = Start("WebApp", variables);
+        await using var two = Start("WebApp", variables);
         using var http = new HttpClient(new HttpClientHandler { AllowAutoRedirect = false });
         await UntilAsync(one, "one replica responds and the other redirects to it", async () =>
         {

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.AspNetCore.Admin;
-using Microsoft.AspNetCore.Authorization;
 
 namespace AspireElection.Dashboard.Drills;
 
@@ -48,20 +47,16 @@ internal sealed class AdminSession(PageSettings settings)
     /// Returns the admin key if an authorization policy is configured and the user satisfies it; otherwise null.
     /// </summary>
     public async Task<string?> GetKeyAsync(HttpContext http) =>
-        settings.Policy is not null && await SatisfiesPolicyAsync(http) ? _key : null;
+        settings.Policy is { } policy && await PageAuthorization.SatisfiesAsync(http, policy) ? _key : null;
 
     /// <summary>
     /// Whether the request may give commands. Both checks prevent cross-site request forgery: another site can post a
     /// form here, but can neither read the admin key nor hide its origin.
     /// </summary>
     public async Task<bool> IsAuthorizedAsync(HttpContext http, string? key) =>
-        settings.Policy is null
-            ? IsValidKey(key)
-            : !RequestOrigin.IsCrossOrigin(http.Request) && await SatisfiesPolicyAsync(http);
-
-    private async Task<bool> SatisfiesPolicyAsync(HttpContext http) => settings.Policy is not { } policy
-        || (await http.RequestServices.GetRequiredService<IAuthorizationService>()
-            .AuthorizeAsync(http.User, policy)).Succeeded;
+        settings.Policy is { } policy
+            ? !RequestOrigin.IsCrossOrigin(http.Request) && await PageAuthorization.SatisfiesAsync(http, policy)
+            : IsValidKey(key);
 
     /// <summary>Creates the token of a new admin link for another browser.</summary>
     public string CreateLinkToken()
