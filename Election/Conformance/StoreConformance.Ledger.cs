@@ -4,8 +4,8 @@ using AspireElection.Timing;
 namespace AspireElection.Conformance;
 
 /// <summary>
-/// The ledger: key-value state and logs that leaders write for their successors. A write is fenced by the newest term
-/// that has written.
+/// The ledger: key-value state and logs that leaders write for their successors. Most of these tests make
+/// up their terms.
 /// </summary>
 public abstract partial class StoreConformance<TStore>
 {

@@ -74,6 +74,12 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     /// </summary>
     protected virtual TimeSpan ClockTolerance => TimeSpan.FromMilliseconds(2);
 
+    /// <summary>
+    /// Kills the server and starts it again with its data, for the test of durability. The default does nothing, so the
+    /// test then shows only that a write is committed.
+    /// </summary>
+    protected virtual Task CrashServerAsync() => Task.CompletedTask;
+
     /// <summary>Creates a store client that is disposed at the end of the test.</summary>
     private protected async Task<IElectionStore> OpenStoreAsync() =>
         DisposeAfterTest(await CreateStoreAsync().WaitAsync(WaitTimeout));

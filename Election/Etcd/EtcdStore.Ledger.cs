@@ -9,6 +9,8 @@ public sealed partial class EtcdStore
     /// <summary>A ledger write is only retried if a concurrent write changed the fence key or the target key.</summary>
     private const int MaxWriteAttempts = 100;
 
+    private readonly WriteQueue _writes = new();
+
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
@@ -23,7 +25,11 @@ public sealed partial class EtcdStore
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        await WriteAsync(term, EtcdKeys.Ledger(term.Election) + key, _ => value, isIdempotent: true, cancellationToken);
+        var target = EtcdKeys.Ledger(term.Election) + key;
+        await _writes.RunAsync(
+            target,
+            () => WriteAsync(term, target, _ => value, isIdempotent: true, cancellationToken),
+            cancellationToken);
     }
 
     /// <inheritdoc/>

@@ -32,6 +32,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     private readonly TimeProvider _clock;
     private readonly LeaseApi _api;
     private readonly Permissions _permissions;
+    private readonly FirstReadFence _fence;
     private volatile bool _disposed;
 
     /// <summary>Creates a Kubernetes store. No request is sent until the store is first used.</summary>
@@ -70,6 +71,8 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         _clock = clock;
         _api = new LeaseApi(client, space, clock);
         _permissions = new Permissions(client, space, clock);
+        _fence = new FirstReadFence(term => GetLeases(term.Election).Ledger
+            .WriteAsync(term, static _ => { }, isIdempotent: true, CancellationToken.None).AsTask());
         _observations = new Observations(Kind, observed => GetLeases(observed.Election).Leader.Watch(observed));
     }
 
@@ -89,7 +92,8 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         return await _permissions.AcquireAsync(
-            () => GetLeases(candidacy.Election).Leader.AcquireAsync(candidacy, cancellationToken), cancellationToken);
+            () => _fence.TrackAsync(GetLeases(candidacy.Election).Leader.AcquireAsync(candidacy, cancellationToken)),
+            cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -105,6 +109,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
+        _fence.Forget(term);
         return GetLeases(term.Election).Leader.ReleaseAsync(term, cancellationToken);
     }
 
@@ -146,6 +151,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
+        await _fence.BeforeReadAsync(election, cancellationToken);
         return (await GetLeases(election).Ledger.ReadAsync(cancellationToken)).Read(prefix);
     }
 
@@ -173,6 +179,7 @@ public sealed class KubernetesStore : IElectionStore, IStoreCapabilities
         string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
+        await _fence.BeforeReadAsync(election, cancellationToken);
         return (await GetLeases(election).Ledger.ReadAsync(cancellationToken)).ReadLog(log);
     }
 

@@ -22,18 +22,36 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             RETURNING 1)
         """;
 
+    // The fence table also has a row "election/key" for each key, with the stamp of its last write. No election has a
+    // slash in its name.
     private const string Write = Fence + """
-        , written AS (
-            INSERT INTO election_ledger (election, key, value, token) SELECT $1, $5, $6, $2 FROM fence
+        , stamped AS (
+            INSERT INTO election_ledger_fence AS s (election, token, node_id, incarnation)
+            SELECT $1 || '/' || $5, $7, $8, '' FROM fence
+            ON CONFLICT (election) DO UPDATE SET token = excluded.token, node_id = excluded.node_id
+                WHERE s.node_id <> excluded.node_id OR s.token <= excluded.token
+            RETURNING 1),
+        written AS (
+            INSERT INTO election_ledger (election, key, value, token) SELECT $1, $5, $6, $2 FROM stamped
             ON CONFLICT (election, key) DO UPDATE SET value = excluded.value, token = excluded.token)
-        SELECT count(*) FROM fence
-        """;
+        """ + CommitDurably;
 
     private const string Append = Fence + """
         , written AS (
             INSERT INTO election_log (election, log, entry, token) SELECT $1, $5, $6, $2 FROM fence)
-        SELECT count(*) FROM fence
+        """ + CommitDurably;
+
+    private const string CommitDurably = """
+
+        SELECT count(*), CASE WHEN current_setting('synchronous_commit') = 'off'
+            THEN set_config('synchronous_commit', 'local', true) END
+        FROM fence
         """;
+
+    // This waits for a write of the previous term that began before the grant. It does not wait for a standby, whose
+    // outage must not prevent reads.
+    private const string FenceOnly =
+        Fence + " SELECT count(*), set_config('synchronous_commit', 'local', true) FROM fence";
 
     // The log is trimmed by a separate statement in the same transaction, because only a new snapshot includes the
     // appended log entry.
@@ -53,8 +71,17 @@ internal sealed class PostgresLedger(PooledStatements pool) : ILedger
             cancellationToken))
             .ToDictionary();
 
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        RunFencedAsync(term, () => [Sql.ForTerm(term, Write, Escape(key), Escape(value))], cancellationToken);
+    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        var stamp = WriteStamp.Next(term);
+        return RunFencedAsync(
+            term,
+            () => [Sql.ForTerm(term, Write, Escape(key), Escape(value), stamp.Sequence, stamp.Writer)],
+            cancellationToken);
+    }
+
+    public Task WriteFenceAsync(Term term) =>
+        RunFencedAsync(term, () => [Sql.ForTerm(term, FenceOnly)], CancellationToken.None).AsTask();
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {

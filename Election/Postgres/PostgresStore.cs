@@ -28,6 +28,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     private readonly PostgresLeases _leases;
     private readonly PostgresMembership _membership;
     private readonly PostgresLedger _ledger;
+    private readonly FirstReadFence _fence;
     private readonly PostgresObservation _observation;
     private readonly Observations _observers;
 
@@ -79,6 +80,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
         _pool = new PooledStatements(_connections, schema, errors, clock);
         _membership = new PostgresMembership(_pool, piggybacked);
         _ledger = new PostgresLedger(_pool);
+        _fence = new FirstReadFence(_ledger.WriteFenceAsync);
         _observation = new PostgresObservation(
             () => new ListeningSession(_connections, pooler, schema, clock), errors, clock, ElectionThreads.Default);
         _observers = new Observations(Kind, _observation.CreateWatch);
@@ -117,7 +119,9 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        return _leases.AcquireAsync(candidacy, cancellationToken);
+        if (DataSourceCopies.Limitation is { } limitation)
+            candidacy.ReportLimitation(limitation);
+        return _fence.TrackAsync(_leases.AcquireAsync(candidacy, cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -136,6 +140,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     public ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
+        _fence.Forget(term);
         return _leases.ReleaseAsync(term);
     }
 
@@ -172,11 +177,12 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
+    public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return _ledger.ReadAsync(election, prefix, cancellationToken);
+        await _fence.BeforeReadAsync(election, cancellationToken);
+        return await _ledger.ReadAsync(election, prefix, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -194,11 +200,12 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     }
 
     /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<string>> ReadLogAsync(
+    public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
         string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return _ledger.ReadLogAsync(election, log, cancellationToken);
+        await _fence.BeforeReadAsync(election, cancellationToken);
+        return await _ledger.ReadLogAsync(election, log, cancellationToken);
     }
 
     /// <summary>

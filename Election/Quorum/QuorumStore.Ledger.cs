@@ -25,6 +25,8 @@ public sealed partial class QuorumStore
 
     private static readonly TimeSpan LedgerRetryDelay = TimeSpan.FromMilliseconds(20);
 
+    private readonly WriteQueue _writes = new();
+
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken)
@@ -48,7 +50,11 @@ public sealed partial class QuorumStore
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return WriteAsync(term, new LedgerCommand(key, value, null), cancellationToken);
+        ArgumentNullException.ThrowIfNull(term);
+        return new(_writes.RunAsync(
+            $"{term.Election}/{key}",
+            () => WriteAsync(term, new LedgerCommand(key, value, null), cancellationToken),
+            cancellationToken));
     }
 
     /// <inheritdoc/>

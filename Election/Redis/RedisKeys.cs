@@ -34,6 +34,9 @@ internal static class RedisKeys
 
     public static RedisKey Ledger(string election) => Key(election, "ledger");
 
+    /// <summary>The last <see cref="WriteStamp"/> of each ledger key.</summary>
+    public static RedisKey Stamps(string election) => Key(election, "stamps");
+
     public static RedisKey Log(string election, string log) => Key(election, "log:" + log);
 
     /// <summary>

@@ -18,14 +18,22 @@ internal sealed class RedisLedger(RedisCalls calls)
             .ToDictionary(StringComparer.Ordinal);
     }
 
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken) =>
-        WriteAsync(RedisScript.Write, term, RedisKeys.Ledger(term.Election), [key, value], cancellationToken);
+    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    {
+        var stamp = WriteStamp.Next(term);
+        return WriteAsync(
+            RedisScript.Write,
+            term,
+            [RedisKeys.Ledger(term.Election), RedisKeys.Stamps(term.Election)],
+            [key, value, stamp.Writer, stamp.Sequence],
+            cancellationToken);
+    }
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
         return WriteAsync(
-            RedisScript.Append, term, RedisKeys.Log(term.Election, log), [entry, keep], cancellationToken);
+            RedisScript.Append, term, [RedisKeys.Log(term.Election, log)], [entry, keep], cancellationToken);
     }
 
     public async ValueTask<IReadOnlyList<string>> ReadLogAsync(
@@ -37,9 +45,9 @@ internal sealed class RedisLedger(RedisCalls calls)
     }
 
     private async ValueTask WriteAsync(
-        RedisScript script, Term term, RedisKey target, RedisValue[] values, CancellationToken cancellationToken)
+        RedisScript script, Term term, RedisKey[] targets, RedisValue[] values, CancellationToken cancellationToken)
     {
-        RedisKey[] keys = [RedisKeys.Fence(term.Election), target];
+        RedisKey[] keys = [RedisKeys.Fence(term.Election), .. targets];
         RedisValue[] arguments = [term.Token, term.Candidate.ToString(), .. values];
         var result = await calls.ExecuteAsync(db => db.EvaluateAsync(script, keys, arguments), cancellationToken);
         if ((int)result == 0)

@@ -29,6 +29,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
 {
     private readonly TimeProvider _clock;
     private readonly ConnectionWatch _connection;
+    private readonly ClientCheck _client;
     private readonly RedisCalls _calls;
     private readonly RedisMembers _members;
     private readonly RedisLedger _ledger;
@@ -70,6 +71,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         ArgumentNullException.ThrowIfNull(clock);
         ArgumentOutOfRangeException.ThrowIfNegative(confirmByReplicas);
         _clock = clock;
+        _client = new ClientCheck(connection);
         _calls = new RedisCalls(connection, clock);
         _members = new RedisMembers(_calls);
         _ledger = new RedisLedger(_calls);
@@ -118,6 +120,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
+        _client.Run(candidacy);
         _calls.DeadConnectionTimeout?.Register(candidacy.LeaseDuration);
         var queueEntry = new RedisQueueEntry(_calls, _clock, _confirmation, candidacy);
         var entry = KeyValuePair.Create((candidacy.Election, candidacy.Id), queueEntry);

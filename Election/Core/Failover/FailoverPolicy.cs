@@ -19,6 +19,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     private string? _watchedProcess;
     private long _lastFailoverAt = long.MinValue;
     private volatile bool _isDisabled;
+    private bool _hasReportedLimitation;
 
     public FailoverMode Mode => mode;
 
@@ -100,6 +101,14 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
 
     public void CannotReplace(string error) =>
         ElectionLog.FailoverOnDisconnectUnavailable(context.Logger, context.Election, error);
+
+    /// <summary>Logs once, and not for side elections, which share the store of the main one.</summary>
+    public void ReportLimitation(string limitation)
+    {
+        if (context.Node.Purpose == CandidatePurpose.Application &&
+            !Interlocked.Exchange(ref _hasReportedLimitation, true))
+            ElectionLog.GuaranteeWeakened(context.Logger, context.Election, context.Store.Kind, limitation);
+    }
 
     /// <summary>
     /// Refuses an early failover within one lease duration of the previous crash. Whatever crashed one leader may crash

@@ -201,6 +201,9 @@ public sealed class Candidacy
     /// </summary>
     internal void CannotReplace(string error) => _listener?.CannotReplace(error);
 
+    /// <summary>Reports that a guarantee is weaker than documented, because of the store's client.</summary>
+    internal void ReportLimitation(string limitation) => _listener?.ReportLimitation(limitation);
+
     private static void RaiseTo(ref long highest, long token)
     {
         long known;

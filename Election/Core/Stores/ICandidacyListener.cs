@@ -14,4 +14,7 @@ internal interface ICandidacyListener
 
     /// <inheritdoc cref="Candidacy.CannotReplace"/>
     void CannotReplace(string error);
+
+    /// <inheritdoc cref="Candidacy.ReportLimitation"/>
+    void ReportLimitation(string limitation);
 }

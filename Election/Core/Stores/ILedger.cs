@@ -6,11 +6,20 @@ namespace AspireElection;
 /// </summary>
 /// <remarks>
 /// <list type="number">
+/// <item>Any node can read the ledger. A write specifies a term, and the store checks and applies it atomically.</item>
 /// <item>
-/// Any node can read the ledger. A write specifies a term, and is refused if a newer term, or another holder of the
-/// same fencing token, has already written.
+/// <b>Fencing.</b> Once the holder of a newer term has read or written the ledger through the store that granted that
+/// term, the writes of earlier terms are refused and change nothing. So are those of another holder of the same fencing
+/// token. A store may refuse them sooner, from the moment at which it grants the newer term.
 /// </item>
-/// <item>The store checks and applies a write atomically.</item>
+/// <item>
+/// <b>Durability.</b> An acknowledged write is committed: every later read on any node sees it, and it survives a crash
+/// of the writer, and of a server that is configured to be durable.
+/// </item>
+/// <item>
+/// <b>Order.</b> The writes of one term to one key take effect in the order of the calls, even if an earlier call is
+/// still running, has failed or was canceled. Concurrent appends to a log have no defined order.
+/// </item>
 /// <item>Logs are bounded: an append keeps only the newest entries.</item>
 /// <item>
 /// The library reserves the keys <c>jobs/…</c>, <c>checkpoints/…</c>, <c>handover</c> and <c>handover/…</c>, and
@@ -43,7 +52,7 @@ public interface ILedger
     /// <param name="value">The value to write.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <exception cref="StaleTermException">
-    /// A newer term, or another holder of the same fencing token, has already written. Nothing was written.
+    /// A newer term, or another holder of the same fencing token, has fenced this term off. Nothing was written.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unreachable or refused the request. The value may have been written.
@@ -60,7 +69,7 @@ public interface ILedger
     /// <param name="keep">The number of log entries to keep, including the new one. Must be at least 1.</param>
     /// <param name="cancellationToken">A token that cancels the operation.</param>
     /// <exception cref="StaleTermException">
-    /// A newer term, or another holder of the same fencing token, has already written. Nothing was written.
+    /// A newer term, or another holder of the same fencing token, has fenced this term off. Nothing was written.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unreachable or refused the request. The entry may have been written, so a retry can duplicate it.

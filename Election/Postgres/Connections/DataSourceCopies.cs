@@ -42,6 +42,12 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
     private readonly Dictionary<string, NpgsqlDataSource> _copies = [];
     private bool _disposed;
 
+    /// <summary>What the store cannot do with this version of Npgsql, or null.</summary>
+    public static string? Limitation => CanCopy
+        ? null
+        : "the store cannot read the settings of this Npgsql version's data source, so its sessions lack the data " +
+            "source's root certificates, connection initializer and Kerberos options; update AspireElection.Postgres";
+
     public NpgsqlDataSource Source => source;
 
     public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(source) is not null;

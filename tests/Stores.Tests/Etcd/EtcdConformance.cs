@@ -18,6 +18,8 @@ public sealed class EtcdConformance(EtcdServer server)
 
     protected override bool SupportsLongerRenewal => false;
 
+    protected override Task CrashServerAsync() => server.CrashAsync();
+
     protected override Task<EtcdStore> CreateStoreAsync() => Task.FromResult(EtcdHelpers.CreateStore(server));
 
     protected override async Task<int> CountWaitingAsync(string election) =>

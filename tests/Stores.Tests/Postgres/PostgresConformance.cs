@@ -25,6 +25,8 @@ public sealed class PostgresConformance(PostgresServer server)
         await _source.DisposeAsync();
     }
 
+    protected override Task CrashServerAsync() => server.CrashAsync();
+
     protected override Task<PostgresStore> CreateStoreAsync() =>
         Task.FromResult(new PostgresStore(server.ConnectionString, Clock));
 

@@ -27,6 +27,23 @@ public sealed class CompatibleServerTests : RespServerTests
         Assert.StartsWith(":0", await garnet.SendAsync($"EXISTS {Key("seat")}"), StringComparison.Ordinal);
     }
 
+    /// <summary>Each check of the scripts occupies a server thread, and the server starts with one per core.</summary>
+    [Fact]
+    public async Task Many_nodes_that_start_together_all_pass_the_check_of_Garnet()
+    {
+        var garnet = await StartAsync(new GarnetServer());
+        await ElectAndHandOverAsync(garnet);
+        List<IElectionStore> stores = [];
+        while (stores.Count < 6)
+            stores.Add(await StoreAsync(garnet.Address));
+
+        await Task.WhenAll(stores.Select(async (store, node) =>
+        {
+            var grant = await Acquire(store, CreateCandidacy($"node-{node}", election: "together"));
+            await store.ReleaseAsync(grant.Term, TestCancellation);
+        }));
+    }
+
     [Fact]
     public async Task Garnet_without_Lua_is_refused_with_the_flags_that_it_needs()
     {

@@ -87,6 +87,13 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
         _frozen = false;
     }
 
+    /// <summary>Kills the server, and starts it again with the data that it had written.</summary>
+    public Task CrashAsync()
+    {
+        Kill();
+        return RestartAsync(keepData: true);
+    }
+
     /// <summary>
     /// Sends SIGSTOP to all of the server's processes, so connections stay open but get no responses.
     /// </summary>

@@ -20,7 +20,10 @@ public abstract class SqlConformance(SqlDatabase database) : RecordStoreConforma
 }
 
 [Collection<SqlOnMariaDb>, Suite(TestSuite.Conformance)]
-public sealed class MariaDbConformance(MariaDbDatabase database) : SqlConformance(database);
+public sealed class MariaDbConformance(MariaDbDatabase database) : SqlConformance(database)
+{
+    protected override Task CrashServerAsync() => database.Server.CrashAsync();
+}
 
 [Collection<SqlOnMySql>, Suite(TestSuite.Conformance)]
 public sealed class MySqlConformance(MySqlDatabase database) : SqlConformance(database);

@@ -34,6 +34,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     private readonly CancellationTokenSource _disposing = new();
     private readonly Lock _gate = new();
     private Observations? _observations;
+    private FirstReadFence? _fence;
     private FolderWatch? _watch;
 
     static FileStore() => StoreCapabilities.Declare("file", new() { MaxPartitions = 512 });
@@ -104,7 +105,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _disposing.Token);
         try
         {
-            return await files.Lease.AcquireAsync(candidacy, linked.Token);
+            return await Fence.TrackAsync(files.Lease.AcquireAsync(candidacy, linked.Token));
         }
         catch (OperationCanceledException)
         {
@@ -128,6 +129,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
+        Fence.Forget(term);
         return GetFiles(term.Election).Lease.ReleaseAsync(term);
     }
 
@@ -167,7 +169,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<IReadOnlyDictionary<string, string>> ReadAsync(
         string election, string prefix, CancellationToken cancellationToken) =>
-        Use(election, files => files.Ledger.Read().Read(prefix), cancellationToken);
+        ReadLedgerAsync(election, ledger => ledger.Read(prefix), cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
@@ -192,7 +194,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     /// <inheritdoc/>
     public ValueTask<IReadOnlyList<string>> ReadLogAsync(
         string election, string log, CancellationToken cancellationToken) =>
-        Use(election, files => files.Ledger.Read().ReadLog(log), cancellationToken);
+        ReadLedgerAsync(election, ledger => ledger.ReadLog(log), cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -204,6 +206,14 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         lock (_gate)
             (watch, _watch) = (_watch, null);
         watch?.Return();
+    }
+
+    private async ValueTask<T> ReadLedgerAsync<T>(
+        string election, Func<LedgerDocument, T> read, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        await Fence.BeforeReadAsync(election, cancellationToken);
+        return await Use(election, files => read(files.Ledger.Read()), cancellationToken);
     }
 
     private ValueTask<T> Use<T>(string election, Func<Files, T> use, CancellationToken cancellationToken)
@@ -223,6 +233,9 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     }
 
     private TimeProvider Clock => clock;
+
+    private FirstReadFence Fence => _fence ?? LazyInitializer.EnsureInitialized(
+        ref _fence, () => new(term => GetFiles(term.Election).Ledger.WriteAsync(term, static _ => { })));
 
     private FolderWatch Watch()
     {

@@ -34,6 +34,9 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
             Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>The term that holds the lease, or null.</summary>
+    public Term? Holder => Volatile.Read(ref _term);
+
     public int WaiterCount
     {
         get

@@ -103,7 +103,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string prefix, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(GetElection(election).Ledger.Read(d => d.Read(prefix)));
+        return ValueTask.FromResult(GetElection(election).Read(d => d.Read(prefix)));
     }
 
     /// <inheritdoc/>
@@ -130,7 +130,7 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         string election, string log, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return ValueTask.FromResult(GetElection(election).Ledger.Read(d => d.ReadLog(log)));
+        return ValueTask.FromResult(GetElection(election).Read(d => d.ReadLog(log)));
     }
 
     /// <inheritdoc/>
@@ -174,6 +174,8 @@ public sealed class InProcessStore(TimeProvider clock, Action<string>? dropped =
         public MemberList Members { get; private set; } = new(clock);
 
         public TermLedger Ledger { get; private set; } = new();
+
+        public T Read<T>(Func<LedgerDocument, T> read) => Ledger.Read(Lease.Holder, read);
 
         public void Wipe()
         {

@@ -18,6 +18,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     private readonly IRecordStore _records;
     private readonly RecordClient _client;
     private readonly Observations _observations;
+    private readonly FirstReadFence _fence;
     private readonly TimeSpan _pollPeriod;
     private int _isDisposed;
 
@@ -42,6 +43,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
             throw new ArgumentException(problem, nameof(options));
         (_records, _pollPeriod) = (records, options.PollPeriod);
         _client = new RecordClient(records, options, clock, nextRandom);
+        _fence = new FirstReadFence(term => WriteLedgerAsync(term, static _ => { }, CancellationToken.None));
         _observations = new Observations(
             Kind, observed => new RecordLeaseWatch(GetRecords(observed.Election).Lease, clock, observed));
     }
@@ -69,7 +71,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
         var entry = new RecordQueueEntry(GetRecords(candidacy.Election).Lease, _client, candidacy);
-        return await LeaseWaiter.AcquireAsync(entry, _client.Clock, cancellationToken);
+        return await _fence.TrackAsync(LeaseWaiter.AcquireAsync(entry, _client.Clock, cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -89,6 +91,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
+        _fence.Forget(term);
         await GetRecords(term.Election).Lease.ReleaseAsync(term, cancellationToken).AbandonOn(cancellationToken);
     }
 
@@ -141,7 +144,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return (await GetRecords(election).Ledger.ReadAsync().AbandonOn(cancellationToken)).Read(prefix);
+        return (await ReadLedgerAsync(election, cancellationToken)).Read(prefix);
     }
 
     /// <inheritdoc/>
@@ -169,7 +172,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return (await GetRecords(election).Ledger.ReadAsync().AbandonOn(cancellationToken)).ReadLog(log);
+        return (await ReadLedgerAsync(election, cancellationToken)).ReadLog(log);
     }
 
     /// <summary>Disposes the adapter. Leases that are still held are left to expire.</summary>
@@ -198,6 +201,12 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
 
     private async Task<bool> IsHeldAsync(Term term) =>
         (await GetRecords(term.Election).Lease.ReadAsync(RequestTimeout.Max)).Lease.IsHeldUnder(term);
+
+    private async Task<LedgerDocument> ReadLedgerAsync(string election, CancellationToken cancellationToken)
+    {
+        await _fence.BeforeReadAsync(election, cancellationToken);
+        return await GetRecords(election).Ledger.ReadAsync().AbandonOn(cancellationToken);
+    }
 
     private async Task WriteLedgerAsync(Term term, Action<LedgerDocument> change, CancellationToken cancellationToken)
     {

@@ -20,7 +20,8 @@ public sealed class PacingTests
     [InlineData(29UL)]
     public void A_stopping_node_waits_for_the_newcomer_although_a_record_store_delays_its_reads(ulong seed)
     {
-        using var cluster = new Cluster(new ClusterSetup(seed, StoreKind.Records));
+        using var cluster = new Cluster(
+            new ClusterSetup(seed, StoreKind.Records) { SettlingTime = TimeSpan.FromSeconds(4) });
         StopJustAfterJoin(cluster);
     }
 

@@ -81,6 +81,7 @@ internal sealed class RedisClient
     private object? InvokeDatabase(string method, object?[] args) => method switch
     {
         "get_Database" => 0,
+        "get_Multiplexer" => Multiplexer,
         "ScriptEvaluateAsync" => EvaluateAsync((byte[])args[0]!, (RedisKey[])args[1]!, (RedisValue[])args[2]!),
         "HashGetAllAsync" => ReadAsync((RedisKey)args[0]!),
         _ => throw new NotSupportedException(method),

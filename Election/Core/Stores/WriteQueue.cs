@@ -1,7 +1,10 @@
-namespace AspireElection.Stores.Records;
+using AspireElection.Timing;
+
+namespace AspireElection.Stores;
 
 /// <summary>
-/// Runs this process's writes to a record one at a time, because they would only conflict with each other.
+/// Runs this process's writes to a key one at a time and in call order. Concurrent conditional writes would conflict
+/// with each other, and their retries would reorder them.
 /// </summary>
 /// <remarks>
 /// If the store is unavailable for one write, those behind it fail too. Otherwise each would wait for its own timeout,
@@ -10,15 +13,25 @@ namespace AspireElection.Stores.Records;
 internal sealed class WriteQueue
 {
     private readonly Lock _gate = new();
-    private Task<StoreUnavailableException?>? _last;
+    private readonly Dictionary<string, Task<StoreUnavailableException?>> _last = [];
 
-    public async Task<T> RunAsync<T>(Func<Task<T>> write)
+    /// <summary>Queues a write without a result. Canceling ends the wait, and later writes still follow it.</summary>
+    public Task RunAsync(string key, Func<ValueTask> write, CancellationToken cancellationToken) => RunAsync(
+        async () =>
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            await write();
+            return true;
+        },
+        key).AbandonOn(cancellationToken);
+
+    public async Task<T> RunAsync<T>(Func<Task<T>> write, string key = "")
     {
         var done = new TaskCompletionSource<StoreUnavailableException?>(
             TaskCreationOptions.RunContinuationsAsynchronously);
         Task<StoreUnavailableException?>? previous;
         lock (_gate)
-            (previous, _last) = (_last, done.Task);
+            (previous, _last[key]) = (_last.GetValueOrDefault(key), done.Task);
         StoreUnavailableException? failure = null;
         try
         {
@@ -34,7 +47,11 @@ internal sealed class WriteQueue
         finally
         {
             lock (_gate)
-                _last = _last == done.Task ? null : _last;
+            {
+                if (_last[key] == done.Task)
+                    _last.Remove(key);
+            }
+
             done.SetResult(failure);
         }
     }

@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Records;
+namespace AspireElection.Stores;
 
 /// <summary>Lets concurrent callers share the result of one request.</summary>
 internal sealed class SharedCall<T>

@@ -1,0 +1,53 @@
+using System.Diagnostics.CodeAnalysis;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Redis;
+
+/// <summary>Refuses a client that can elect two leaders, and reports one on which a safeguard is unavailable.</summary>
+internal sealed class ClientCheck(IConnectionMultiplexer connection)
+{
+    private const string Remedy =
+        "pass the unwrapped result of ConnectionMultiplexer.Connect or a connection string to UseRedis, and if you " +
+        "already do, update AspireElection.Redis";
+
+    /// <summary>The client replaces a dead connection within two lease durations of this length by itself.</summary>
+    private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(10);
+
+    private readonly bool _lacksOptions = connection.LiveOptions() is null;
+    private readonly bool _lacksSentinels =
+        connection.Sentinels() is null && connection.CopyOptions().ServiceName is { Length: > 0 };
+
+    /// <exception cref="StoreUnavailableException">The client is a connection group.</exception>
+    public void Run(Candidacy candidacy)
+    {
+        // A wrapper hides the type of its multiplexer, but its databases usually do not.
+        if (connection is not ConnectionMultiplexer &&
+            (IsGroup(connection) || IsGroup(connection.GetDatabase().Multiplexer)))
+        {
+            throw new StoreUnavailableException(
+                "redis: the client is a connection group (ConnectGroupAsync), in which each replica can choose " +
+                "another server and lead there; give the election a separate client for one server or cluster")
+            {
+                IsUnsuitable = true,
+            };
+        }
+
+        if (_lacksSentinels)
+        {
+            candidacy.ReportLimitation(
+                "the client's connection to the Sentinels is inaccessible, so a planned failover can elect two " +
+                $"leaders; {Remedy}");
+        }
+        else if (_lacksOptions && candidacy.LeaseDuration < LongLease)
+        {
+            candidacy.ReportLimitation(
+                "the client's options are inaccessible, so replacing a dead connection takes four times its " +
+                $"asyncTimeout instead of two lease durations; {Remedy}");
+        }
+    }
+
+    /// <summary>The interface is matched by name, because the oldest supported client does not have it.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "An application with a group uses the type.")]
+    private static bool IsGroup(IConnectionMultiplexer? client) =>
+        client?.GetType().GetInterfaces().Any(type => type.Name == "IConnectionGroup") == true;
+}
