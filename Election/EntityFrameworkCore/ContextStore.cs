@@ -3,7 +3,11 @@ using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
+using AspireElection.Timing;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
@@ -21,7 +25,7 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
         try
         {
             using var scope = CreateContext();
-            return Providers.IsInMemory(scope.Context.Database) ? CreateInProcess() : Create(GetConnection(scope));
+            return Providers.IsInMemory(scope.Context.Database) ? CreateInProcess() : Create(scope);
         }
         catch (UnusableConnectionException unusable)
         {
@@ -51,13 +55,37 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
         return () => (DbConnection)template.Clone();
     }
 
-    private IElectionStore Create(DbConnection connection)
+    /// <summary>Lets the interceptors choose the SQLite file, which need not exist yet.</summary>
+    private static DbConnection OpenOnce(ContextScope scope)
     {
+        using var detached = CallerContext.Leave();
+        var connection = scope.Context.GetService<IRelationalConnection>();
+        try
+        {
+            if (connection.OpenAsync(CancellationToken.None, errorsExpected: true).GetAwaiter().GetResult())
+                connection.CloseAsync().GetAwaiter().GetResult();
+        }
+        catch (Exception)
+        {
+            // The application gets the same error when it uses the context. The election needs only the file's name.
+        }
+
+        return connection.DbConnection;
+    }
+
+    private IElectionStore Create(ContextScope scope)
+    {
+        var connection = GetConnection(scope);
         var dialect = Dialect.Of(connection, options.Dialect, nameof(SqlStoreOptions));
-        // A missing setting must not look like an in-memory database, in which every replica would lead.
-        if (string.IsNullOrWhiteSpace(connection.ConnectionString))
-            throw new UnusableConnectionException("The connection string is empty; check the configuration.");
         options.Dialect = dialect.Kind;
+        var hasInterceptors =
+            scope.Context.GetService<IInterceptors>().Aggregate<IDbConnectionInterceptor>() is not null;
+        if (hasInterceptors && dialect.Kind == SqlDialect.Sqlite)
+            connection = OpenOnce(scope);
+        // A missing setting must not look like an in-memory database, in which every replica would lead.
+        if (string.IsNullOrWhiteSpace(connection.ConnectionString) &&
+            (!hasInterceptors || dialect.Kind == SqlDialect.Sqlite))
+            throw new UnusableConnectionException("The connection string is empty; check the configuration.");
         if (dialect.Kind == SqlDialect.Sqlite)
         {
             return SqliteSibling.Locate(connection) is { } sibling
@@ -65,7 +93,7 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
                 : CreateInProcess();
         }
 
-        var address = new DatabaseAddress(connection);
+        var address = new DatabaseAddress(connection, ContextName, hasInterceptors);
         using var another = CreateContext();
         return SharedSqlStores.Get(
             services,

@@ -12,15 +12,14 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
 {
     private readonly Dialect _dialect;
     private readonly TableName _table;
-    private readonly SqlErrors _errors;
     private readonly StatementRunner _runner;
 
     public SqlRecordStore(SqlTarget target, SqlStoreOptions options)
     {
         _dialect = target.Dialect;
         _table = _dialect.Name(options.Schema, options.Table);
-        _errors = new SqlErrors(target, _table);
-        _runner = new StatementRunner(target, _errors);
+        var errors = new SqlErrors(target, _table);
+        _runner = new StatementRunner(target, new SessionCheck(_dialect, _table, errors), errors);
     }
 
     public async ValueTask<StoredRecord?> ReadAsync(string key, CancellationToken cancellationToken) =>
@@ -76,7 +75,7 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
                 : CreateCommand(connection, _dialect.UpdateRecord(_table), [key, version, value, expectedVersion]);
             try
             {
-                return await command.ExecuteNonQueryAsync(abort) > 0;
+                return await _dialect.TryWriteAsync(command, abort);
             }
             catch (DbException exception) when (_dialect.Classify(exception) == SqlFailure.Conflict)
             {
@@ -90,9 +89,8 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
             async (connection, abort) =>
             {
                 await using var command = CreateCommand(connection, _dialect.SelectTime, []);
-                return await command.ExecuteScalarAsync(abort) is { } time and not DBNull
-                    ? DateTimeOffset.FromUnixTimeMilliseconds(Convert.ToInt64(time, CultureInfo.InvariantCulture))
-                    : throw _errors.AutocommitIsOff();
+                return DateTimeOffset.FromUnixTimeMilliseconds(
+                    Convert.ToInt64(await command.ExecuteScalarAsync(abort), CultureInfo.InvariantCulture));
             },
             cancellationToken);
 

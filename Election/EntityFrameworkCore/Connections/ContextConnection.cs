@@ -12,7 +12,7 @@ namespace AspireElection.Stores.EntityFrameworkCore;
 /// Commands go directly to the driver, so EF Core neither logs nor retries them.
 /// </remarks>
 /// <param name="createContext">Creates a context whose connection no other context uses.</param>
-/// <param name="address">The database that the context had when the host started.</param>
+/// <param name="address">The database on which the election started.</param>
 internal sealed class ContextConnection(Func<ContextScope> createContext, DatabaseAddress address) : DbConnection
 {
     private ContextScope? _scope;
@@ -45,10 +45,11 @@ internal sealed class ContextConnection(Func<ContextScope> createContext, Databa
         await CloseAsync();
         _scope = createContext();
         var connection = _scope.Context.GetService<IRelationalConnection>();
-        address.ThrowIfDifferent(connection.DbConnection);
         // The election reports an outage once, whereas EF Core would log an error for each attempt.
         await connection.OpenAsync(cancellationToken, errorsExpected: true);
         _opened = connection;
+        // An interceptor can choose the database while the connection is opened.
+        address.ThrowIfDifferent(connection.DbConnection);
     }
 
     public override void Close()

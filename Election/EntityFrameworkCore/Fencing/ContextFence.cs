@@ -19,8 +19,19 @@ internal static class ContextFence
         database.CurrentTransaction is not null || GetSystemTransaction(database) is not null;
 
     /// <summary>A stale term rolls the transaction back, so that a caller cannot catch the error and commit.</summary>
+    /// <param name="database">The context's database.</param>
+    /// <param name="term">The writer's term.</param>
+    /// <param name="options">The fence table and the idle timeout.</param>
+    /// <param name="endsThroughContext">
+    /// Whether EF Core is known to see the transaction end. It does not if the application has attached it.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
     public static async Task FenceAsync(
-        DatabaseFacade database, Term term, SqlFenceOptions options, CancellationToken cancellationToken)
+        DatabaseFacade database,
+        Term term,
+        SqlFenceOptions options,
+        bool endsThroughContext,
+        CancellationToken cancellationToken)
     {
         var table = new FenceTable(database.GetDbConnection(), options);
         if (database.CurrentTransaction is { } transaction)
@@ -28,6 +39,13 @@ internal static class ContextFence
             try
             {
                 await table.FenceAsync(transaction.GetDbTransaction(), term, cancellationToken);
+                if (GuardedTransactions.TryAdd(database, table, watchesEnd: true) is { } guard)
+                {
+                    await (endsThroughContext
+                        ? guard.GuardSessionAsync(reportsErrors: true, cancellationToken)
+                        : guard.MarkAsync(cancellationToken));
+                }
+
                 return;
             }
             catch

@@ -157,11 +157,12 @@ public static class DbContextFence
         this DatabaseFacade database, Term term, SqlFenceOptions options, CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
-        ArgumentNullException.ThrowIfNull(database);
+        ThrowIfNull(database, term, options);
         var transaction = await database.BeginTransactionAsync(cancellationToken);
         try
         {
-            await database.FenceAsync(term, options, cancellationToken);
+            if (ContextFence.IsRequired(database))
+                await ContextFence.FenceAsync(database, term, options, endsThroughContext: true, cancellationToken);
             return transaction;
         }
         catch
@@ -194,7 +195,7 @@ public static class DbContextFence
         using var detached = CallerContext.Leave();
         ThrowIfNull(database, term, options);
         if (ContextFence.IsRequired(database))
-            await ContextFence.FenceAsync(database, term, options, cancellationToken);
+            await ContextFence.FenceAsync(database, term, options, endsThroughContext: false, cancellationToken);
     }
 
     /// <summary>Fences the transaction that the context has, or returns true if it needs a new one.</summary>
@@ -206,7 +207,7 @@ public static class DbContextFence
             return false;
         if (!ContextFence.HasTransaction(database))
             return true;
-        await ContextFence.FenceAsync(database, term, options, cancellationToken);
+        await ContextFence.FenceAsync(database, term, options, endsThroughContext: false, cancellationToken);
         return false;
     }
 

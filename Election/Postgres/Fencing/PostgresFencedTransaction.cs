@@ -131,10 +131,22 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
     }
 
     /// <summary>Commits the transaction. Its changes are not visible to other sessions until then.</summary>
-    public Task CommitAsync(CancellationToken cancellationToken = default)
+    /// <exception cref="InvalidOperationException">A statement has failed, which aborted the transaction.</exception>
+    public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
-        return _transaction.CommitAsync(cancellationToken);
+        try
+        {
+            // The commit of an aborted transaction rolls back without an error, but a savepoint fails.
+            await Connection.RunAsync([new("SAVEPOINT election_fence")], cancellationToken);
+            await _transaction.CommitAsync(cancellationToken);
+        }
+        catch (PostgresException aborted) when (aborted.SqlState == PostgresErrorCodes.InFailedSqlTransaction)
+        {
+            throw new InvalidOperationException(
+                "A statement has failed, so the fenced transaction cannot commit. Repeat the work in a new one.",
+                aborted);
+        }
     }
 
     /// <summary>Rolls back the transaction if it was not committed, and returns the connection to the pool.</summary>

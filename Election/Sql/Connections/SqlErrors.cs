@@ -24,8 +24,14 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
         : $"a statement did not complete in time; {LockAdvice}");
 
     public StoreUnavailableException AutocommitIsOff() => Create(
-        "sessions start without autocommit, so writes would never be committed; turn autocommit on (on SQL Server, " +
-        "turn IMPLICIT_TRANSACTIONS off) for the election's connections");
+        "a session started without autocommit, so its writes would never be committed; turn autocommit on for the " +
+        "election's connections (on MySQL, check init_connect; on SQL Server, turn IMPLICIT_TRANSACTIONS off)");
+
+    /// <summary>The node would find no leader in the other table, and elect a second one.</summary>
+    public StoreUnavailableException Moved(string from, string to) => Create(
+        UntrustedText.Line($"a connection leads to {to} instead of {from}") +
+        "; an election needs one database and schema, so give it connections that do not depend on a tenant, or " +
+        "restart all replicas if it has moved");
 
     public StoreUnavailableException Translate(Exception exception)
     {

@@ -76,7 +76,8 @@ internal sealed record SqlTarget(
         return database.Length == 0 ? server : $"{server}, database {database}";
     }
 
-    private static string? Find(DbConnectionStringBuilder settings, params string[] synonyms) =>
+    /// <summary>Returns a setting by any of its names, ignoring case and spaces.</summary>
+    public static string? Find(DbConnectionStringBuilder settings, params string[] synonyms) =>
         settings.Keys.Cast<string>()
             .Where(key => synonyms.Contains(
                 key.Replace(" ", string.Empty, StringComparison.Ordinal), StringComparer.OrdinalIgnoreCase))

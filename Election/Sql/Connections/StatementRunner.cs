@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Sql;
 
 /// <summary>Runs the store's statements, and ends each at its timeout whatever the driver does.</summary>
 [SuppressMessage("Design", "CA2213", Justification = "The semaphore has no wait handle to free.")]
-internal sealed class StatementRunner(SqlTarget target, SqlErrors errors) : IAsyncDisposable
+internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, SqlErrors errors) : IAsyncDisposable
 {
     private const int MaxConcurrency = 8;
 
@@ -53,6 +53,7 @@ internal sealed class StatementRunner(SqlTarget target, SqlErrors errors) : IAsy
         T result;
         try
         {
+            await sessions.EnsureSuitableAsync(connection, abort);
             result = await statement(connection, abort);
             // The driver's cancellation may still be on its way, and would hit the connection's next statement.
             abort.ThrowIfCancellationRequested();

@@ -17,7 +17,7 @@ internal abstract class Dialect
 
     public abstract SqlDialect Kind { get; }
 
-    /// <summary>Returns the server's time in milliseconds since 1970, or null if autocommit is off.</summary>
+    /// <summary>Returns the server's time in milliseconds since 1970.</summary>
     public abstract string SelectTime { get; }
 
     /// <summary>
@@ -47,6 +47,12 @@ internal abstract class Dialect
     }
 
     public static Dialect Of(SqlDialect kind) => All.Single(dialect => dialect.Kind == kind);
+
+    /// <summary>
+    /// Returns the name of the place in which the session finds the table, an empty string if it is unknown or cannot
+    /// vary, or null if autocommit is off. The statement is null if sessions do not differ.
+    /// </summary>
+    public virtual string? DescribeSession(TableName table) => null;
 
     public virtual string SelectRecords(TableName table, int keys) =>
         $"SELECT record_key, version, content FROM {table} " +
@@ -88,6 +94,28 @@ internal abstract class Dialect
     /// <summary>Undoes <see cref="LimitIdleTime"/>. Null if that ends with the transaction.</summary>
     public virtual string? ResetIdleTime => null;
 
+    /// <summary>
+    /// Keeps the statements after the end of the current transaction from being committed, and returns 1 if autocommit
+    /// was on. The statement is null if the server or its driver refuses them anyway.
+    /// </summary>
+    /// <param name="reportsErrors">Whether the caller runs <see cref="RenewGuard"/> after each error.</param>
+    public virtual string? GuardSession(bool reportsErrors) => null;
+
+    /// <summary>Makes <see cref="GuardSession"/> take effect if an error has just ended the transaction.</summary>
+    public virtual string? RenewGuard => null;
+
+    /// <summary>Rolls those statements back, and undoes <see cref="GuardSession"/>.</summary>
+    public virtual string? ReleaseSession(bool autocommit) => null;
+
+    /// <summary>Prepares the current transaction for <see cref="CheckTransaction"/>, or null.</summary>
+    public virtual string? MarkTransaction => null;
+
+    /// <summary>
+    /// Fails with <see cref="SqlFailure.TransactionEnded"/> unless the marked transaction can still commit. Null if the
+    /// driver's commit fails in that case.
+    /// </summary>
+    public virtual string? CheckTransaction => null;
+
     /// <summary>Whether creating a table commits the current transaction.</summary>
     public virtual bool CommitsOnCreate => false;
 
@@ -96,6 +124,10 @@ internal abstract class Dialect
     /// <summary>Opens one of the store's connections.</summary>
     public virtual Task OpenAsync(DbConnection connection, CancellationToken cancellationToken) =>
         connection.OpenAsync(cancellationToken);
+
+    /// <summary>Runs a conditional write, and returns whether it affected a row.</summary>
+    public virtual async Task<bool> TryWriteAsync(DbCommand write, CancellationToken cancellationToken) =>
+        await write.ExecuteNonQueryAsync(cancellationToken) > 0;
 
     public DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
     {

@@ -10,8 +10,14 @@ internal sealed class MySqlDialect : Dialect
 
     public override SqlDialect Kind => SqlDialect.MySql;
 
-    public override string SelectTime =>
-        "SELECT IF(@@autocommit, TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) DIV 1000, NULL)";
+    public override string SelectTime => "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) DIV 1000";
+
+    /// <summary>Applies to later transactions only, or immediately if there is none.</summary>
+    public override string RenewGuard => "SET SESSION TRANSACTION READ ONLY";
+
+    public override string MarkTransaction => "SAVEPOINT election_fence";
+
+    public override string CheckTransaction => "RELEASE SAVEPOINT election_fence";
 
     public override string ResetIdleTime => "SET SESSION wait_timeout = DEFAULT";
 
@@ -24,6 +30,19 @@ internal sealed class MySqlDialect : Dialect
     public override TimeSpan CommandTimeout => TimeSpan.FromMinutes(1);
 
     protected override string ConnectionType => "MySqlConnection";
+
+    /// <summary>
+    /// The first statement after a deadlock can still write, unless the guard is renewed. Turning autocommit off covers
+    /// it too, but EF Core's providers turn it on again in each save, which would commit the transaction.
+    /// </summary>
+    public override string GuardSession(bool reportsErrors) =>
+        $"SELECT @@autocommit; {RenewGuard}{(reportsErrors ? string.Empty : "; SET autocommit = 0")}";
+
+    public override string ReleaseSession(bool autocommit) =>
+        $"ROLLBACK; SET SESSION TRANSACTION READ WRITE; SET autocommit = {(autocommit ? "1" : "0")}";
+
+    public override string DescribeSession(TableName table) =>
+        $"SELECT IF(@@autocommit, {(table.Schema is null ? "COALESCE(DATABASE(), '')" : "''")}, NULL)";
 
     public override string CreateRecordsTable(TableName table) =>
         $"CREATE TABLE IF NOT EXISTS {table} (record_key varchar(200) NOT NULL PRIMARY KEY, " +
@@ -67,6 +86,7 @@ internal sealed class MySqlDialect : Dialect
         1044 or 1045 or 1698 => SqlFailure.LoginFailed,
         1142 or 1143 => SqlFailure.PermissionDenied,
         1036 or 1290 or 1792 or 1836 => SqlFailure.ReadOnly,
+        1305 => SqlFailure.TransactionEnded,
         1205 => SqlFailure.Locked,
         _ => SqlFailure.Other,
     };

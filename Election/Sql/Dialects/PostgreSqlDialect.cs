@@ -6,11 +6,28 @@ namespace AspireElection.Stores.Sql;
 /// <summary>PostgreSQL.</summary>
 internal sealed class PostgreSqlDialect : Dialect
 {
+    /// <summary>A server that commits asynchronously would lose acknowledged writes in a crash.</summary>
+    private const string CommitDurably =
+        " RETURNING CASE WHEN current_setting('synchronous_commit') = 'off' " +
+        "THEN set_config('synchronous_commit', 'local', true) END";
+
     public override SqlDialect Kind => SqlDialect.PostgreSql;
 
     public override string SelectTime => "SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint";
 
+    /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
+    public override string CheckTransaction => "SAVEPOINT election_fence";
+
     protected override string ConnectionType => "NpgsqlConnection";
+
+    public override string DescribeSession(TableName table) => table.Schema is not null
+        ? "SELECT current_database()::text"
+        : "SELECT coalesce(current_database() || '.' || coalesce((SELECT nspname FROM pg_class c JOIN pg_namespace n " +
+            $"ON n.oid = c.relnamespace WHERE c.oid = to_regclass('{table}')), current_schema()), '')";
+
+    public override string InsertRecord(TableName table) => base.InsertRecord(table) + CommitDurably;
+
+    public override string UpdateRecord(TableName table) => base.UpdateRecord(table) + CommitDurably;
 
     public override string CreateRecordsTable(TableName table) =>
         CreateTable(table, "records", "record_key text PRIMARY KEY, version text NOT NULL, content text NOT NULL");
@@ -35,6 +52,7 @@ internal sealed class PostgreSqlDialect : Dialect
         "28000" or "28P01" => SqlFailure.LoginFailed,
         "42501" => SqlFailure.PermissionDenied,
         "25006" => SqlFailure.ReadOnly,
+        "25P01" or "25P02" => SqlFailure.TransactionEnded,
         "55P03" => SqlFailure.Locked,
         _ => SqlFailure.Other,
     };

@@ -15,4 +15,7 @@ internal enum SqlFailure
 
     /// <summary>Another connection holds a lock that the statement needs.</summary>
     Locked,
+
+    /// <summary>The server has rolled back, aborted or committed the transaction.</summary>
+    TransactionEnded,
 }

@@ -7,22 +7,21 @@ internal sealed class SqlServerDialect : Dialect
 {
     private const string Binary = "COLLATE Latin1_General_100_BIN2 NOT NULL";
 
-    /// <summary>
-    /// A server can be configured to hide row counts. In a parameterized command, this lasts only for that command.
-    /// </summary>
-    private const string CountRows = "SET NOCOUNT OFF; ";
+    /// <summary>The driver's count includes the rows that triggers change, and <c>NOCOUNT</c> hides it.</summary>
+    private const string SelectCount = "; SELECT @@ROWCOUNT";
 
     /// <summary>A pooled connection keeps the isolation level of its last transaction.</summary>
     private const string ReadCommitted = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ";
+
+    /// <summary>The value 2 in <c>@@OPTIONS</c> is <c>IMPLICIT_TRANSACTIONS</c>.</summary>
+    private const string HasAutocommit = "@@OPTIONS & 2 = 0";
 
     private const string DefaultSchema = "dbo";
     private const int MaxShortString = 4000;
 
     public override SqlDialect Kind => SqlDialect.SqlServer;
 
-    /// <summary>The value 2 in <c>@@OPTIONS</c> is <c>IMPLICIT_TRANSACTIONS</c>.</summary>
-    public override string SelectTime =>
-        "SELECT CASE WHEN @@OPTIONS & 2 = 0 THEN DATEDIFF_BIG(millisecond, '19700101', SYSUTCDATETIME()) END";
+    public override string SelectTime => "SELECT DATEDIFF_BIG(millisecond, '19700101', SYSUTCDATETIME())";
 
     protected override string ConnectionType => "SqlConnection";
 
@@ -31,6 +30,15 @@ internal sealed class SqlServerDialect : Dialect
     /// </summary>
     public override TableName Name(string? schema, string table) =>
         base.Name(string.IsNullOrEmpty(schema) ? DefaultSchema : schema, table);
+
+    /// <summary>Later statements then begin another transaction, which is never committed.</summary>
+    public override string GuardSession(bool reportsErrors) =>
+        $"SELECT IIF({HasAutocommit}, 1, 0); SET IMPLICIT_TRANSACTIONS ON";
+
+    public override string ReleaseSession(bool autocommit) =>
+        $"IF @@TRANCOUNT > 0 ROLLBACK; SET IMPLICIT_TRANSACTIONS {(autocommit ? "OFF" : "ON")}";
+
+    public override string DescribeSession(TableName table) => $"SELECT CASE WHEN {HasAutocommit} THEN DB_NAME() END";
 
     public override string SelectRecords(TableName table, int keys) => ReadCommitted + base.SelectRecords(table, keys);
 
@@ -41,10 +49,10 @@ internal sealed class SqlServerDialect : Dialect
 
     /// <summary>The range lock makes a concurrent insert wait, instead of failing with a duplicate key.</summary>
     public override string InsertRecord(TableName table) =>
-        $"{ReadCommitted}{CountRows}INSERT INTO {table} (record_key, version, content) SELECT @p0, @p1, @p2 " +
-        $"WHERE NOT EXISTS (SELECT 1 FROM {table} WITH (UPDLOCK, HOLDLOCK) WHERE record_key = @p0)";
+        $"{ReadCommitted}INSERT INTO {table} (record_key, version, content) SELECT @p0, @p1, @p2 " +
+        $"WHERE NOT EXISTS (SELECT 1 FROM {table} WITH (UPDLOCK, HOLDLOCK) WHERE record_key = @p0){SelectCount}";
 
-    public override string UpdateRecord(TableName table) => ReadCommitted + CountRows + base.UpdateRecord(table);
+    public override string UpdateRecord(TableName table) => ReadCommitted + base.UpdateRecord(table) + SelectCount;
 
     public override string CountTables(TableName table) =>
         $"SELECT CASE WHEN OBJECT_ID(N'{table}', N'U') IS NULL THEN 0 ELSE 1 END";
@@ -58,7 +66,20 @@ internal sealed class SqlServerDialect : Dialect
         $"INSERT INTO {table} (election, token, node_id, incarnation) SELECT @p0, 0, N'', N'' " +
         $"WHERE NOT EXISTS (SELECT 1 FROM {table} WITH (UPDLOCK, HOLDLOCK) WHERE election = @p0)";
 
-    public override string AdvanceFence(TableName table) => CountRows + base.AdvanceFence(table);
+    public override string AdvanceFence(TableName table) => base.AdvanceFence(table) + SelectCount;
+
+    /// <summary>The count is the last result, because a trigger can return results too.</summary>
+    public override async Task<bool> TryWriteAsync(DbCommand write, CancellationToken cancellationToken)
+    {
+        await using var results = await write.ExecuteReaderAsync(cancellationToken);
+        object? last;
+        do
+        {
+            last = await results.ReadAsync(cancellationToken) ? results.GetValue(0) : null;
+        }
+        while (await results.NextResultAsync(cancellationToken));
+        return last is int and > 0;
+    }
 
     /// <summary>
     /// The driver would retry errors such as a missing database after 10 s, so only a timeout would ever be reported.

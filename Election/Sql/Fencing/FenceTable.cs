@@ -62,6 +62,8 @@ internal sealed class FenceTable
         }
     }
 
+    public TransactionGuard CreateGuard(DbTransaction transaction) => new(_connection, transaction, _dialect);
+
     /// <summary>Creates the table before a transaction begins.</summary>
     public async Task EnsureCreatedAsync(CancellationToken cancellationToken)
     {
@@ -95,7 +97,9 @@ internal sealed class FenceTable
     {
         await ExecuteAsync(transaction, _dialect.InsertFence(_table), [term.Election], cancellationToken);
         object[] values = [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation];
-        if (await ExecuteAsync(transaction, _dialect.AdvanceFence(_table), values, cancellationToken) > 0)
+        await using var advance = _dialect.CreateCommand(_connection, _dialect.AdvanceFence(_table), values);
+        advance.Transaction = transaction;
+        if (await _dialect.TryWriteAsync(advance, cancellationToken))
             return;
         ElectionTelemetry.StaleWriteRefused(term, SqlStore.Kind);
         throw new StaleTermException(term);
@@ -143,11 +147,11 @@ internal sealed class FenceTable
         _dialect.CreateFenceTable(_table),
         cause);
 
-    private async Task<int> ExecuteAsync(
+    private async Task ExecuteAsync(
         DbTransaction? transaction, string sql, object[] values, CancellationToken cancellationToken)
     {
         await using var command = _dialect.CreateCommand(_connection, sql, values);
         command.Transaction = transaction;
-        return await command.ExecuteNonQueryAsync(cancellationToken);
+        await command.ExecuteNonQueryAsync(cancellationToken);
     }
 }

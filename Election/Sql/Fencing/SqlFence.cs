@@ -4,6 +4,10 @@ using AspireElection.Timing;
 namespace AspireElection.Fencing;
 
 /// <summary>Fences a transaction that the application manages, whichever store the election uses.</summary>
+/// <remarks>
+/// Roll the transaction back after any database error. The error may have ended it and its fence, and MySQL and SQL
+/// Server would commit the later statements. <see cref="SqlFencedTransaction"/> prevents that.
+/// </remarks>
 public static class SqlFence
 {
     /// <summary>

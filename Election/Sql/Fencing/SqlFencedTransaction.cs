@@ -11,12 +11,15 @@ namespace AspireElection.Fencing;
 /// <remarks>
 /// Works on SQL Server, MySQL, MariaDB, SQLite and PostgreSQL, whichever store the election uses. The election's row in
 /// the fence table stays locked until the transaction ends, so the transactions of one election run one at a time.
+/// If the server ends the transaction, as after a deadlock, later statements have no effect and the commit throws.
+/// For that, autocommit is off until then, so on MySQL do not attach the transaction to an EF Core context.
 /// </remarks>
 public sealed class SqlFencedTransaction : IAsyncDisposable
 {
     private readonly FenceTable _fence;
     private readonly bool _closesConnection;
     private DbTransaction? _transaction;
+    private TransactionGuard? _guard;
     private bool _disposesConnection;
     private bool _hasEnded;
 
@@ -115,8 +118,12 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
 
     /// <summary>Creates a command that runs inside the transaction.</summary>
     /// <param name="commandText">The SQL text.</param>
+    /// <exception cref="InvalidOperationException">The transaction has ended.</exception>
     public DbCommand CreateCommand(string commandText)
     {
+        // SqlClient would run the command without a transaction.
+        if (_hasEnded || Transaction.Connection is null)
+            throw TransactionGuard.CreateEndedException();
         var command = Connection.CreateCommand();
         (command.Transaction, command.CommandText) = (Transaction, commandText);
         return command;
@@ -125,9 +132,15 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
     /// <summary>Commits the transaction. Its changes are not visible to other connections until then.</summary>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="DbException">The commit failed, or the server has ended the idle transaction.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The server has ended the transaction, for example after a deadlock.
+    /// </exception>
     public async Task CommitAsync(CancellationToken cancellationToken = default)
     {
         using var detached = CallerContext.Leave();
+        if (_hasEnded)
+            throw TransactionGuard.CreateEndedException();
+        await _guard!.ThrowIfEndedAsync(cancellationToken);
         await Transaction.CommitAsync(cancellationToken);
         await EndAsync();
     }
@@ -157,6 +170,8 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
         _transaction = await Connection.BeginTransactionAsync(cancellationToken);
         await _fence.LimitIdleTimeAsync(_transaction, cancellationToken);
         await _fence.AdvanceAsync(_transaction, term, cancellationToken);
+        _guard = _fence.CreateGuard(_transaction);
+        await _guard.GuardSessionAsync(reportsErrors: false, cancellationToken);
     }
 
     private async Task EndAsync()
@@ -173,6 +188,7 @@ public sealed class SqlFencedTransaction : IAsyncDisposable
             // The rollback failed because the server has closed the connection, which rolls back too.
         }
 
+        await (_guard?.ReleaseAsync() ?? Task.CompletedTask);
         await _fence.ResetIdleTimeAsync();
     }
 }

@@ -17,13 +17,71 @@ public abstract class ContextFenceTests : IAsyncLifetime
 
     private DbContextOptions Options => CreateOptions(retries: true);
 
-    public async ValueTask InitializeAsync()
+    public virtual async ValueTask InitializeAsync()
     {
         await using var db = CreateContext();
         await db.Database.EnsureCreatedAsync();
     }
 
     public abstract ValueTask DisposeAsync();
+
+    /// <summary>Makes the server end or abort the context's transaction, as a deadlock does.</summary>
+    private protected abstract Task EndTransactionAsync(DbContext db);
+
+    [Theory]
+    [InlineData("execute")]
+    [InlineData("begin")]
+    [InlineData("begin and commit through the context")]
+    [InlineData("fence")]
+    public async Task A_transaction_that_the_server_has_ended_stores_nothing_and_cannot_commit(string call)
+    {
+        await SaveAsync(Old, 1);
+        await using var db = CreateContext();
+        await db.Database.OpenConnectionAsync();
+
+        await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+        {
+            if (call == "execute")
+            {
+                await db.Database.ExecuteFencedAsync(Old, _ => IgnoreErrorsAsync());
+                return;
+            }
+
+            await using var transaction = call == "fence"
+                ? await db.Database.BeginTransactionAsync()
+                : await db.Database.BeginFencedTransactionAsync(Old);
+            await db.Database.FenceAsync(Old);
+            await IgnoreErrorsAsync();
+            await (call == "begin" ? transaction.CommitAsync() : db.Database.CommitTransactionAsync());
+        });
+
+        Assert.Equal("1", await ReadAsync());
+        // The session is usable again.
+        Assert.Equal(1, await db.Orders.ExecuteDeleteAsync());
+        Assert.Equal(string.Empty, await ReadAsync());
+
+        async Task IgnoreErrorsAsync()
+        {
+            await db.Orders.ExecuteUpdateAsync(set => set.SetProperty(o => o.Quantity, 2));
+            await EndTransactionAsync(db);
+            // Later statements are blocked only in a transaction that the library has begun.
+            if (call != "fence")
+                await Task.WhenAny(db.Orders.ExecuteUpdateAsync(set => set.SetProperty(o => o.Quantity, 3)));
+        }
+    }
+
+    [Fact]
+    public async Task The_context_can_write_as_soon_as_it_has_committed_a_fenced_transaction()
+    {
+        await SaveAsync(Old, 1);
+        await using var db = CreateContext();
+        await db.Database.OpenConnectionAsync();
+        await using var transaction = await db.Database.BeginFencedTransactionAsync(Old);
+
+        await db.Database.CommitTransactionAsync();
+
+        Assert.Equal(1, await db.Orders.ExecuteDeleteAsync());
+    }
 
     [Theory]
     [InlineData("save")]

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Transactions;
 using AspireElection.Fencing;
 using AspireElection.Workers;
@@ -24,6 +25,9 @@ public sealed class SqliteContextFenceTests : ContextFenceTests
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => db.SaveChangesFencedAsync(Old));
         Assert.Contains("SQLite ignores a TransactionScope", error.Message, StringComparison.Ordinal);
     }
+
+    private protected override Task EndTransactionAsync(DbContext db) => Assert.ThrowsAnyAsync<DbException>(
+        () => db.Database.ExecuteSqlRawAsync("INSERT OR ROLLBACK INTO Orders SELECT * FROM Orders"));
 
     private protected override void Configure(
         DbContextOptionsBuilder options, Func<ExecutionStrategyDependencies, IExecutionStrategy> strategy) =>

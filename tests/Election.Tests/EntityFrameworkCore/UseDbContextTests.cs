@@ -51,6 +51,19 @@ public sealed class UseDbContextTests : IDisposable
         Assert.Equal(0L, await QueryAsync("SELECT count(*) FROM Orders"));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("Data Source=:memory:")]
+    public async Task The_election_is_next_to_the_file_that_an_interceptor_chooses(string? placeholder)
+    {
+        await using var host = new ShopHost(database: options =>
+            options.UseSqlite(placeholder).AddInterceptors(new ChoosingInterceptor(ConnectionString)));
+
+        await host.LeadAsync();
+
+        Assert.True(File.Exists(DatabaseFile + "-election"));
+    }
+
     [Fact]
     public async Task A_context_that_configures_itself_elects()
     {

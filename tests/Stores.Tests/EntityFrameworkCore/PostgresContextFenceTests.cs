@@ -83,6 +83,9 @@ public sealed class PostgresContextFenceTests(PostgresServer postgres)
         Assert.Equal((2, "2"), (attempts, await ReadAsync()));
     }
 
+    private protected override Task EndTransactionAsync(DbContext db) =>
+        Assert.ThrowsAsync<Npgsql.PostgresException>(() => db.Database.ExecuteSqlRawAsync("SELECT 1 / 0"));
+
     private protected override void Configure(
         DbContextOptionsBuilder options, Func<ExecutionStrategyDependencies, IExecutionStrategy> strategy) =>
         options.UseNpgsql(postgres.ConnectionString, npgsql => npgsql.ExecutionStrategy(strategy));

@@ -168,6 +168,54 @@ public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixtur
         Assert.False(host.Node.IsLeader);
     }
 
+    [Theory]
+    [InlineData("database", true)]
+    [InlineData("database", false)]
+    [InlineData("server", true)]
+    [InlineData("schema", true)]
+    public async Task An_election_starts_where_an_interceptor_chooses_and_does_not_follow_it(
+        string change, bool hasPlaceholder)
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await postgres.QueryAsync("CREATE SCHEMA tenant", _database);
+        // A small pool makes the store open a connection for each statement.
+        var tenant = new ChoosingInterceptor($"{ConnectionString};Maximum Pool Size=5");
+        await using var host = new ShopHost(election => election.Services.AddDbContextPool<ShopContext>(options =>
+            options.UseNpgsql(hasPlaceholder ? "Host=127.0.0.1;Database=none;Maximum Pool Size=5" : null)
+                .AddInterceptors(tenant)));
+        var term = await host.LeadAsync();
+
+        tenant.Statement = change == "schema" ? "SET search_path = tenant" : null;
+        tenant.ConnectionString += change switch
+        {
+            "database" => ";Database=postgres",
+            "server" => ";Host=127.0.0.1,127.0.0.1",
+            _ => null,
+        };
+        Exception? error = null;
+        await Wait.UntilAsync(
+            async () =>
+            {
+                await postgres.QueryAsync(
+                    $"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{_database}'");
+                // The first attempts fail on the pool's terminated connections.
+                for (var attempt = 0; attempt < 10 && !IsRefusal(error); attempt++)
+                {
+                    error = await Record.ExceptionAsync(
+                        () => host.Node.Store.WriteAsync(term, "key", "value", default).AsTask());
+                }
+
+                return IsRefusal(error);
+            },
+            "the store refuses the connection");
+
+        Assert.IsType<DBNull>(
+            await postgres.QueryAsync("SELECT to_regclass('tenant.election_records')::text", _database));
+
+        static bool IsRefusal(Exception? error) =>
+            error?.Message.Contains("an election needs one database", StringComparison.Ordinal) == true;
+    }
+
     private sealed class PasswordInterceptor(string connectionString) : DbConnectionInterceptor
     {
         private int _undisposed;

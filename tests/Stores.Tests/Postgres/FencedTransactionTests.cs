@@ -36,6 +36,16 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact]
+    public async Task The_commit_throws_if_a_failed_statement_has_aborted_the_transaction()
+    {
+        await using var fenced = await BeginAsync(TermOf("node-1", 5));
+        await using var command = new NpgsqlCommand("SELECT 1 / 0", fenced.Connection);
+        await Assert.ThrowsAsync<PostgresException>(() => command.ExecuteScalarAsync());
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => fenced.CommitAsync());
+    }
+
+    [Fact]
     public async Task Concurrent_first_transactions_create_the_fence_table_without_conflict()
     {
         await QueryScalarAsync<object>("DROP TABLE IF EXISTS election_fence; SELECT 1");

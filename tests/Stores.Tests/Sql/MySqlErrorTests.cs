@@ -1,3 +1,4 @@
+using System.Data.Common;
 using AspireElection.Fencing;
 
 namespace AspireElection.Stores.Tests.Sql;
@@ -66,6 +67,54 @@ public abstract class MySqlFamilyErrorTests(ServerDatabase database) : SqlTestBa
         }
 
         ValueTask Release(Grant grant) => Open().ReleaseAsync(grant.Term, default);
+    }
+
+    [Theory]
+    [InlineData("SET autocommit = 0", "turn autocommit on")]
+    [InlineData("USE information_schema", "leads to information_schema instead of election")]
+    public async Task Each_new_session_is_checked_before_it_writes(string initialization, string problem)
+    {
+        await Acquire(Open(), CreateCandidacy("node-0", election: "other"));
+        await CreateUserAsync();
+        // A small pool makes the store open a connection for each statement.
+        var store = Open($"{Login};Pooling=false;Maximum Pool Size=1");
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
+        await Database.QueryAsync($"SET GLOBAL init_connect = '{initialization}'");
+        try
+        {
+            var error = await Assert.ThrowsAsync<StoreUnavailableException>(
+                () => store.RenewAsync(term, LongLease, default).AsTask());
+            Assert.Contains(problem, error.Message, StringComparison.Ordinal);
+        }
+        finally
+        {
+            await Database.QueryAsync("SET GLOBAL init_connect = ''");
+        }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_schema_change_ends_a_fenced_transaction_and_the_session_is_restored(int autocommit)
+    {
+        var connection = DisposeAfterTest(Database.CreateConnection());
+        await connection.OpenAsync();
+        await using var session = connection.CreateCommand();
+        session.CommandText = $"CREATE TABLE {Table} (n int); SET autocommit = {autocommit}";
+        await session.ExecuteNonQueryAsync();
+
+        await using (var fenced = await SqlFencedTransaction.BeginAsync(connection, new(Election, new("n", "i"), 1)))
+        {
+            await Task.WhenAny(fenced.CreateCommand($"CREATE TABLE {Table}_2 (n int)").ExecuteNonQueryAsync());
+            foreach (var later in (string[])[$"INSERT INTO {Table} VALUES (1)", $"DROP TABLE {Table}"])
+                await Assert.ThrowsAnyAsync<DbException>(() => fenced.CreateCommand(later).ExecuteNonQueryAsync());
+            await Assert.ThrowsAsync<InvalidOperationException>(() => fenced.CommitAsync());
+        }
+
+        Assert.Equal(0, await Database.CountAsync(Table));
+        session.CommandText = $"INSERT INTO {Table} VALUES (1)";
+        await session.ExecuteNonQueryAsync();
+        Assert.Equal(autocommit, await Database.CountAsync(Table));
     }
 
     [Fact]

@@ -103,6 +103,29 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         Assert.Equal(2, await Database.CountAsync(Table));
     }
 
+    [Fact]
+    public async Task A_transaction_that_the_server_has_ended_stores_nothing_and_cannot_commit()
+    {
+        var connection = DisposeAfterTest(Database.CreateConnection());
+        await connection.OpenAsync();
+        await using (var fenced = await SqlFencedTransaction.BeginAsync(connection, TermOf(5), Options))
+        {
+            await using var insert = fenced.CreateCommand($"INSERT INTO {Table} VALUES (1)");
+            await insert.ExecuteNonQueryAsync();
+            await EndOnTheServerAsync(fenced.Transaction);
+
+            await Task.WhenAny(insert.ExecuteNonQueryAsync());
+
+            await Assert.ThrowsAsync<InvalidOperationException>(() => fenced.CommitAsync());
+        }
+
+        Assert.Equal(0, await Database.CountAsync(Table));
+        await using var unfenced = connection.CreateCommand();
+        unfenced.CommandText = $"INSERT INTO {Table} VALUES (1)";
+        await unfenced.ExecuteNonQueryAsync();
+        Assert.Equal(1, await Database.CountAsync(Table));
+    }
+
     protected Task InsertAsync(DbTransaction transaction) =>
         ExecuteAsync(transaction, $"INSERT INTO {Table} VALUES (1)");
 
@@ -119,6 +142,15 @@ public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database
         await command.ExecuteNonQueryAsync();
         await fenced.CommitAsync();
     }
+
+    private Task EndOnTheServerAsync(DbTransaction transaction) => Database.Kind == SqlDialect.MySql
+        ? MySqlDeadlock.LoseAsync(Database.CreateConnection(), sql => ExecuteAsync(transaction, sql))
+        : Assert.ThrowsAnyAsync<DbException>(() => ExecuteAsync(transaction, Database.Kind switch
+        {
+            SqlDialect.Sqlite => $"INSERT OR ROLLBACK INTO {Options.Table} SELECT * FROM {Options.Table}",
+            SqlDialect.SqlServer => "SELECT CAST('text' AS int)",
+            _ => "SELECT 1 / 0",
+        }));
 
     private static async Task ExecuteAsync(DbTransaction transaction, string sql)
     {

@@ -22,11 +22,23 @@ public sealed class SqlServerSyntaxTests
             .OfType<string>()
             .ToList();
 
-        Assert.Equal(9, statements.Count);
+        Assert.Equal(12, statements.Count);
         Assert.All(statements, statement => Assert.Empty(FindErrors(statement)));
 
         object CreateArgument(ParameterInfo p) =>
-            p.ParameterType == typeof(TableName) ? name : p.ParameterType == typeof(int) ? 200 : TimeSpan.Zero;
+            p.ParameterType == typeof(TableName) ? name
+            : p.ParameterType == typeof(int) ? 200
+            : Activator.CreateInstance(p.ParameterType)!;
+    }
+
+    /// <summary>The driver's count would include the rows that a trigger changes.</summary>
+    [Fact]
+    public void Every_conditional_write_reports_its_own_row_count()
+    {
+        var table = SqlServer.Name(null, "records");
+        Assert.All(
+            [SqlServer.InsertRecord(table), SqlServer.UpdateRecord(table), SqlServer.AdvanceFence(table)],
+            statement => Assert.EndsWith("; SELECT @@ROWCOUNT", statement, StringComparison.Ordinal));
     }
 
     [Fact]

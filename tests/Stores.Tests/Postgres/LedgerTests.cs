@@ -1,0 +1,86 @@
+using AspireElection.Conformance;
+using AspireElection.Faults.Harness;
+using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Sql;
+using AspireElection.Stores.Tests.Servers;
+using Npgsql;
+
+namespace AspireElection.Stores.Tests.Postgres;
+
+/// <summary>The ledger's contract with asynchronous commits, and with writes that are held up.</summary>
+public sealed class LedgerTests(PostgresServer server) : StoreTestBase, IClassFixture<PostgresServer>
+{
+    [Theory]
+    [InlineData("postgres")]
+    [InlineData("sql")]
+    public async Task Acknowledged_writes_survive_a_crash_although_sessions_commit_asynchronously(string kind)
+    {
+        await server.QueryAsync("ALTER SYSTEM SET wal_writer_delay = '10s'");
+        await server.RestartAsync(keepData: true);
+        var store = Open("Options=-c synchronous_commit=off", kind);
+        var term = new Term(Election, new("node-1", "1"), 1);
+        await store.WriteAsync(term, "key", "first", default);
+        await server.QueryAsync("CHECKPOINT");
+
+        await store.WriteAsync(term, "key", "second", default);
+        await server.CrashAsync();
+        store = Open("Options=-c synchronous_commit=off", kind);
+        Assert.Equal("second", (await store.ReadAsync(Election, "key", default))["key"]);
+
+        await store.AppendAsync(term, "log", "entry", 9, default);
+        await server.CrashAsync();
+        Assert.Equal(["entry"], await Open(kind: kind).ReadLogAsync(Election, "log", default));
+    }
+
+    [Fact]
+    public async Task A_write_that_the_network_delays_does_not_overwrite_a_later_one()
+    {
+        var proxy = DisposeAfterTest(new TcpProxy(server.Port));
+        var (delayed, direct) = (Open($"Port={proxy.Port}"), Open());
+        var term = new Term(Election, new("node-1", "1"), 1);
+        await delayed.WriteAsync(term, "key", "first", default);
+
+        proxy.BlackHole();
+        var second = delayed.WriteAsync(term, "key", "second", default).AsTask();
+        await direct.WriteAsync(term, "key", "third", default);
+        proxy.Heal();
+        await second.WaitAsync(WaitTimeout);
+
+        Assert.Equal("third", (await direct.ReadAsync(Election, "key", default))["key"]);
+    }
+
+    [Fact]
+    public async Task The_first_read_of_a_term_waits_for_a_write_that_began_before_the_grant()
+    {
+        var (one, two) = (Open(), Open());
+        var former = (await Acquire(one, CreateCandidacy("node-1"))).Term;
+        await one.WriteAsync(former, "key", "100", default);
+        var blocker = DisposeAfterTest(new NpgsqlConnection(server.ConnectionString + ";Pooling=false"));
+        await blocker.OpenAsync();
+        await using (var block = new NpgsqlCommand("BEGIN; SELECT FROM election_ledger FOR UPDATE", blocker))
+            await block.ExecuteNonQueryAsync();
+        await one.ReleaseAsync(former, default);
+        var late = one.WriteAsync(former, "key", "200", default).AsTask();
+        await Until(async () => await CountBlockedAsync() == 1, "the write is blocked");
+        await Acquire(two, CreateCandidacy("node-2"));
+
+        var first = two.ReadAsync(Election, "key", default).AsTask();
+        await Until(async () => first.IsCompleted || await CountBlockedAsync() == 2, "the read has reached the server");
+        await blocker.CloseAsync();
+        await late.WaitAsync(WaitTimeout);
+
+        Assert.Equal("200", (await first.WaitAsync(WaitTimeout))["key"]);
+    }
+
+    private async Task<long> CountBlockedAsync() => (long)(await server.QueryAsync(
+        "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'WITH fence%'"))!;
+
+    private IElectionStore Open(string settings = "", string kind = "postgres")
+    {
+        var source = NpgsqlDataSource.Create($"{server.ConnectionString};{settings}");
+        IElectionStore store = kind == "sql" ? SqlStore.Create(source) : new PostgresStore(source);
+        DisposeAfterTest(store);
+        DisposeAfterTest(source);
+        return store;
+    }
+}
