@@ -1,8 +1,8 @@
 namespace AspireElection;
 
 /// <summary>
-/// The exception that is thrown when a fenced write is refused because a newer term has already written. The writer is
-/// no longer the leader and must stop.
+/// The exception that is thrown when a fenced write is refused because a newer term has fenced it off. The writer is no
+/// longer the leader and must stop.
 /// </summary>
 public sealed class StaleTermException : InvalidOperationException
 {

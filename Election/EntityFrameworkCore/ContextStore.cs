@@ -3,11 +3,9 @@ using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
-using AspireElection.Timing;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
@@ -55,24 +53,6 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
         return () => (DbConnection)template.Clone();
     }
 
-    /// <summary>Lets the interceptors choose the SQLite file, which need not exist yet.</summary>
-    private static DbConnection OpenOnce(ContextScope scope)
-    {
-        using var detached = CallerContext.Leave();
-        var connection = scope.Context.GetService<IRelationalConnection>();
-        try
-        {
-            if (connection.OpenAsync(CancellationToken.None, errorsExpected: true).GetAwaiter().GetResult())
-                connection.CloseAsync().GetAwaiter().GetResult();
-        }
-        catch (Exception)
-        {
-            // The application gets the same error when it uses the context. The election needs only the file's name.
-        }
-
-        return connection.DbConnection;
-    }
-
     private IElectionStore Create(ContextScope scope)
     {
         var connection = GetConnection(scope);
@@ -81,7 +61,7 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
         var hasInterceptors =
             scope.Context.GetService<IInterceptors>().Aggregate<IDbConnectionInterceptor>() is not null;
         if (hasInterceptors && dialect.Kind == SqlDialect.Sqlite)
-            connection = OpenOnce(scope);
+            connection = SqliteSibling.ApplyInterceptors(scope.Context, dialect);
         // A missing setting must not look like an in-memory database, in which every replica would lead.
         if (string.IsNullOrWhiteSpace(connection.ConnectionString) &&
             (!hasInterceptors || dialect.Kind == SqlDialect.Sqlite))

@@ -10,6 +10,12 @@ internal sealed record LedgerText(int Version, long Token, CandidateId Holder, L
     public const int CurrentVersion = 1;
 
     /// <summary>
+    /// Makes every write a change. Otherwise the API server would keep the resource version, and an earlier write that
+    /// has timed out could still be applied. Earlier releases omit it.
+    /// </summary>
+    public long Writes { get; init; }
+
+    /// <summary>
     /// Whether a term is stale: the ledger was written with a higher fencing token, or with the same token by a
     /// different holder.
     /// </summary>
@@ -55,11 +61,11 @@ internal sealed class LedgerLease(LeaseApi api, string election)
                     throw new StaleTermException(term);
                 var document = previous?.Document ?? new LedgerDocument([], []);
                 change(document);
-                if (await ReplaceAsync(
-                    lease,
-                    new LedgerText(LedgerText.CurrentVersion, term.Token, term.Candidate, document),
-                    isIdempotent,
-                    cancellationToken) is { } written)
+                var next = new LedgerText(LedgerText.CurrentVersion, term.Token, term.Candidate, document)
+                {
+                    Writes = (previous?.Writes ?? 0) + 1,
+                };
+                if (await ReplaceAsync(lease, next, isIdempotent, cancellationToken) is { } written)
                 {
                     _latest = written;
                     return;

@@ -1,5 +1,9 @@
 using System.Data.Common;
 using AspireElection.Stores.Sql;
+using AspireElection.Timing;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
 
@@ -35,6 +39,39 @@ internal static class SqliteSibling
             connection.ConnectionString = connectionString;
             return connection;
         };
+    }
+
+    /// <summary>Opens the context's connection once, so that its interceptors choose the file.</summary>
+    public static DbConnection ApplyInterceptors(DbContext context, Dialect dialect)
+    {
+        using var detached = CallerContext.Leave();
+        var connection = context.GetService<IRelationalConnection>();
+        try
+        {
+            OpenOnceAsync(context, connection).GetAwaiter().GetResult();
+        }
+        catch (DbException missing) when (dialect.Classify(missing) == SqlFailure.MissingDatabase)
+        {
+            // The application may create the file later, and the election needs only its name.
+        }
+
+        return connection.DbConnection;
+    }
+
+    private static async Task OpenOnceAsync(DbContext context, IRelationalConnection connection)
+    {
+        await connection.OpenAsync(CancellationToken.None, errorsExpected: true);
+        try
+        {
+            // Opening creates an empty file, after which EF Core would skip its own setup, such as write-ahead logging.
+            if (connection.DbConnection.DataSource is { Length: > 0 } path &&
+                new FileInfo(path) is { Exists: true, Length: 0 })
+                await context.GetService<IRelationalDatabaseCreator>().CreateAsync();
+        }
+        finally
+        {
+            await connection.CloseAsync();
+        }
     }
 
     private static string Read(DbConnectionStringBuilder settings, string key) =>

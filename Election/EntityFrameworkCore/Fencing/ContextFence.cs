@@ -39,13 +39,10 @@ internal static class ContextFence
             try
             {
                 await table.FenceAsync(transaction.GetDbTransaction(), term, cancellationToken);
-                if (GuardedTransactions.TryAdd(database, table, watchesEnd: true) is { } guard)
-                {
-                    await (endsThroughContext
-                        ? guard.GuardSessionAsync(reportsErrors: true, cancellationToken)
-                        : guard.MarkAsync(cancellationToken));
-                }
-
+                if (endsThroughContext)
+                    await GuardedTransactions.GuardAsync(database, table, checksCommit: true, cancellationToken);
+                else
+                    GuardedTransactions.CheckBeforeCommit(database, table);
                 return;
             }
             catch

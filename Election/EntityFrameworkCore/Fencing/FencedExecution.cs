@@ -35,14 +35,12 @@ internal sealed class FencedExecution<TResult>(
     {
         var connection = context.Database.GetDbConnection();
         var fence = new FenceTable(connection, options);
-        TransactionGuard? guard = null;
         await context.Database.OpenConnectionAsync(cancellationToken);
         try
         {
             await fence.EnsureCreatedAsync(cancellationToken);
             await using var transaction = await context.Database.BeginTransactionAsync(cancellationToken);
-            guard = GuardedTransactions.TryAdd(context.Database, fence, watchesEnd: false)!;
-            return await AttemptAsync(fence, guard, transaction, cancellationToken);
+            return await AttemptAsync(fence, transaction, cancellationToken);
         }
         catch (Exception final) when (final is StaleTermException || _isOutcomeUnknown)
         {
@@ -51,17 +49,13 @@ internal sealed class FencedExecution<TResult>(
         }
         finally
         {
-            await (guard?.ReleaseAsync() ?? Task.CompletedTask);
             await fence.ResetIdleTimeAsync();
             await context.Database.CloseConnectionAsync();
         }
     }
 
     private async Task<bool> AttemptAsync(
-        FenceTable fence,
-        TransactionGuard guard,
-        IDbContextTransaction transaction,
-        CancellationToken cancellationToken)
+        FenceTable fence, IDbContextTransaction transaction, CancellationToken cancellationToken)
     {
         var inner = transaction.GetDbTransaction();
         await fence.LimitIdleTimeAsync(inner, cancellationToken);
@@ -85,7 +79,8 @@ internal sealed class FencedExecution<TResult>(
             return false;
         if (log is not null)
             await log.AppendAsync(_id, cancellationToken);
-        await guard.GuardSessionAsync(reportsErrors: true, cancellationToken);
+        var guard =
+            await GuardedTransactions.GuardAsync(context.Database, fence, checksCommit: false, cancellationToken);
         try
         {
             _result = await work.RunAsync(cancellationToken);

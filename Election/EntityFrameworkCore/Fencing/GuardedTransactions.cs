@@ -25,40 +25,48 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
     ];
 
     private static readonly ConditionalWeakTable<DiagnosticListener, IDisposable> Subscriptions = [];
-    private static readonly ConditionalWeakTable<DbTransaction, Entry> Entries = [];
+
+    /// <summary>
+    /// A guard that changes the session belongs to the driver's transaction, which several contexts can share. Any
+    /// other belongs to the context's, because Npgsql reuses its transaction objects.
+    /// </summary>
+    private static readonly ConditionalWeakTable<object, Entry> Entries = [];
+
     private static readonly Lock Gate = new();
 
-    /// <summary>Creates the guard of the context's current transaction. Returns null if it already has one.</summary>
-    /// <param name="database">The context's database.</param>
-    /// <param name="fence">The fence table.</param>
-    /// <param name="watchesEnd">
-    /// False if the caller ends the transaction, and can therefore check and release the guard asynchronously.
-    /// </param>
-    public static TransactionGuard? TryAdd(DatabaseFacade database, FenceTable fence, bool watchesEnd)
+    /// <summary>Makes the commit of a transaction that the application has begun throw if it has ended.</summary>
+    public static void CheckBeforeCommit(DatabaseFacade database, FenceTable fence)
     {
         var transaction = database.CurrentTransaction!;
-        var inner = transaction.GetDbTransaction();
-        if (Find(inner, transaction.TransactionId) is not null)
-            return null;
-        if (database.GetService<DiagnosticSource>() is DiagnosticListener listener)
-        {
-            lock (Gate)
-                Subscriptions.GetValue(listener, static l => l.Subscribe(new GuardedTransactions(), Events.Contains));
-        }
+        if (Find(transaction) is null)
+            Add(database, transaction, new(fence.CreateGuard(transaction.GetDbTransaction()), ChecksCommit: true));
+    }
 
-        var guard = fence.CreateGuard(inner);
-        Entries.AddOrUpdate(inner, new(transaction.TransactionId, guard, watchesEnd));
+    /// <summary>Guards a transaction that this library has begun, including its session.</summary>
+    /// <param name="database">The context's database.</param>
+    /// <param name="fence">The fence table.</param>
+    /// <param name="checksCommit">False if the caller commits, and can therefore check asynchronously.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    public static async Task<TransactionGuard> GuardAsync(
+        DatabaseFacade database, FenceTable fence, bool checksCommit, CancellationToken cancellationToken)
+    {
+        var transaction = database.CurrentTransaction!;
+        var guard = fence.CreateGuard(transaction.GetDbTransaction());
+        Add(database, guard.ChangesSession ? transaction.GetDbTransaction() : transaction, new(guard, checksCommit));
+        await guard.GuardSessionAsync(reportsErrors: true, cancellationToken);
         return guard;
     }
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
-        if (!Events.Contains(value.Key))
+        if (!Events.Contains(value.Key) || value.Value is not DbContextEventData data)
             return;
-        if (value.Value is TransactionEventData ending)
-            OnEnding(ending);
-        else if ((value.Value as DbContextEventData)?.Context?.Database.CurrentTransaction is { } failed)
-            Find(failed.GetDbTransaction(), failed.TransactionId)?.Guard.OnError();
+        if (data is not TransactionEventData ending)
+            Find(data.Context?.Database.CurrentTransaction)?.Guard.OnError();
+        else if (data.EventId != RelationalEventId.TransactionCommitting)
+            Find(ending.Transaction)?.Guard.Release();
+        else if (Find(data.Context?.Database.CurrentTransaction) is { ChecksCommit: true } entry)
+            entry.Guard.ThrowIfEnded();
     }
 
     public void OnCompleted()
@@ -69,19 +77,22 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
     {
     }
 
-    private static void OnEnding(TransactionEventData data)
+    private static void Add(DatabaseFacade database, object transaction, Entry entry)
     {
-        if (Find(data.Transaction, data.TransactionId) is not { WatchesEnd: true, Guard: var guard })
+        Entries.AddOrUpdate(transaction, entry);
+        if (database.GetService<DiagnosticSource>() is not DiagnosticListener listener)
             return;
-        if (data.EventId == RelationalEventId.TransactionCommitting)
-            guard.ThrowIfEnded();
-        else
-            guard.Release();
+        lock (Gate)
+            Subscriptions.GetValue(listener, static l => l.Subscribe(new GuardedTransactions(), Events.Contains));
     }
 
-    /// <summary>The ID is compared, because Npgsql reuses its transaction objects.</summary>
-    private static Entry? Find(DbTransaction transaction, Guid id) =>
-        Entries.TryGetValue(transaction, out var entry) && entry.Id == id ? entry : null;
+    private static Entry? Find(IDbContextTransaction? transaction) =>
+        transaction is not IInfrastructure<DbTransaction> relational ? null
+        : Entries.TryGetValue(transaction, out var entry) ? entry
+        : Find(relational.Instance);
 
-    private sealed record Entry(Guid Id, TransactionGuard Guard, bool WatchesEnd);
+    private static Entry? Find(DbTransaction transaction) =>
+        Entries.TryGetValue(transaction, out var entry) ? entry : null;
+
+    private sealed record Entry(TransactionGuard Guard, bool ChecksCommit);
 }

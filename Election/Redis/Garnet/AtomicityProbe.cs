@@ -39,9 +39,11 @@ internal static class AtomicityProbe
             await using var writer = await ConnectionMultiplexer.ConnectAsync(options);
             await using var reader = await ConnectionMultiplexer.ConnectAsync(options);
             var (writes, turn) = (writer.GetDatabase(), key.Append("turn"));
-            await WaitForTurnAsync(writes, turn, clock);
+            var hasTurn = await WaitForTurnAsync(writes, turn, clock);
             var outcome = await RunUntilConclusiveAsync(writes, reader.GetDatabase(), key, clock);
-            await writes.KeyDeleteAsync(turn);
+            // KeyDeleteAsync would send UNLINK, which the documented permissions lack.
+            if (hasTurn)
+                await writes.ExecuteAsync("DEL", turn);
             if (outcome != Outcome.Inconclusive)
                 return outcome == Outcome.Isolated;
         }
@@ -57,12 +59,17 @@ internal static class AtomicityProbe
     /// The script occupies a server thread, so nodes that probe concurrently can leave none for each other's reads. The
     /// result does not depend on the turn, and a node that does not get one probes regardless.
     /// </summary>
-    private static async Task WaitForTurnAsync(IDatabase database, RedisKey turn, TimeProvider clock)
+    private static async Task<bool> WaitForTurnAsync(IDatabase database, RedisKey turn, TimeProvider clock)
     {
         var deadline = clock.After(RequestTimeout.Max);
-        while (!await database.StringSetAsync(turn, 1, RequestTimeout.Max, When.NotExists) &&
-            clock.GetTimestamp() < deadline)
+        while (!await database.StringSetAsync(turn, 1, RequestTimeout.Max, When.NotExists))
+        {
+            if (clock.GetTimestamp() >= deadline)
+                return false;
             await Task.Delay(MinHold, clock);
+        }
+
+        return true;
     }
 
     private static async Task<Outcome> RunUntilConclusiveAsync(

@@ -98,14 +98,21 @@ internal abstract class Dialect
     /// Keeps the statements after the end of the current transaction from being committed, and returns 1 if autocommit
     /// was on. The statement is null if the server or its driver refuses them anyway.
     /// </summary>
+    /// <param name="connection">The session's connection.</param>
     /// <param name="reportsErrors">Whether the caller runs <see cref="RenewGuard"/> after each error.</param>
-    public virtual string? GuardSession(bool reportsErrors) => null;
+    public virtual string? GuardSession(DbConnection connection, bool reportsErrors) => null;
 
     /// <summary>Makes <see cref="GuardSession"/> take effect if an error has just ended the transaction.</summary>
     public virtual string? RenewGuard => null;
 
     /// <summary>Rolls those statements back, and undoes <see cref="GuardSession"/>.</summary>
     public virtual string? ReleaseSession(bool autocommit) => null;
+
+    /// <summary>
+    /// Fails with <see cref="SqlFailure.TransactionEnded"/> if the session has no transaction, and changes nothing.
+    /// Null if the server or the driver does not let a transaction end unnoticed.
+    /// </summary>
+    public virtual string? ProbeTransaction => null;
 
     /// <summary>Prepares the current transaction for <see cref="CheckTransaction"/>, or null.</summary>
     public virtual string? MarkTransaction => null;

@@ -15,6 +15,8 @@ internal sealed class MySqlDialect : Dialect
     /// <summary>Applies to later transactions only, or immediately if there is none.</summary>
     public override string RenewGuard => "SET SESSION TRANSACTION READ ONLY";
 
+    public override string ProbeTransaction => "SAVEPOINT election_probe; RELEASE SAVEPOINT election_probe";
+
     public override string MarkTransaction => "SAVEPOINT election_fence";
 
     public override string CheckTransaction => "RELEASE SAVEPOINT election_fence";
@@ -33,10 +35,13 @@ internal sealed class MySqlDialect : Dialect
 
     /// <summary>
     /// The first statement after a deadlock can still write, unless the guard is renewed. Turning autocommit off covers
-    /// it too, but EF Core's providers turn it on again in each save, which would commit the transaction.
+    /// it too, but not if Pomelo's EF Core provider can use the connection: a save turns autocommit on again, which
+    /// would commit the transaction. That provider refuses a connection without user variables.
     /// </summary>
-    public override string GuardSession(bool reportsErrors) =>
-        $"SELECT @@autocommit; {RenewGuard}{(reportsErrors ? string.Empty : "; SET autocommit = 0")}";
+    public override string GuardSession(DbConnection connection, bool reportsErrors) =>
+        reportsErrors || AllowsUserVariables(connection)
+            ? $"SELECT @@autocommit; {RenewGuard}"
+            : $"SELECT @@autocommit; {RenewGuard}; SET autocommit = 0";
 
     public override string ReleaseSession(bool autocommit) =>
         $"ROLLBACK; SET SESSION TRANSACTION READ WRITE; SET autocommit = {(autocommit ? "1" : "0")}";
@@ -92,4 +97,8 @@ internal sealed class MySqlDialect : Dialect
     };
 
     protected override string Quote(string name) => $"`{name}`";
+
+    private static bool AllowsUserVariables(DbConnection connection) =>
+        SqlTarget.Find(new() { ConnectionString = connection.ConnectionString }, "AllowUserVariables")
+            ?.ToUpperInvariant() is "TRUE" or "YES";
 }

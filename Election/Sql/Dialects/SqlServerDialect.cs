@@ -32,7 +32,7 @@ internal sealed class SqlServerDialect : Dialect
         base.Name(string.IsNullOrEmpty(schema) ? DefaultSchema : schema, table);
 
     /// <summary>Later statements then begin another transaction, which is never committed.</summary>
-    public override string GuardSession(bool reportsErrors) =>
+    public override string GuardSession(DbConnection connection, bool reportsErrors) =>
         $"SELECT IIF({HasAutocommit}, 1, 0); SET IMPLICIT_TRANSACTIONS ON";
 
     public override string ReleaseSession(bool autocommit) =>

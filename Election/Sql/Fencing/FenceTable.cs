@@ -40,6 +40,8 @@ internal sealed class FenceTable
     /// <param name="cancellationToken">Cancels the operation.</param>
     public async Task FenceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
+        if (transaction is not null)
+            await CreateGuard(transaction).ProbeAsync(cancellationToken);
         if (!_dialect.CommitsOnCreate && !await ExistsAsync(transaction, cancellationToken))
             await CreateAsync(_connection, transaction, cancellationToken);
         // A limit that outlasts the transaction is not set, because nothing would reset it.

@@ -12,7 +12,6 @@ namespace AspireElection.Fencing;
 /// Works on SQL Server, MySQL, MariaDB, SQLite and PostgreSQL, whichever store the election uses. The election's row in
 /// the fence table stays locked until the transaction ends, so the transactions of one election run one at a time.
 /// If the server ends the transaction, as after a deadlock, later statements have no effect and the commit throws.
-/// For that, autocommit is off until then, so on MySQL do not attach the transaction to an EF Core context.
 /// </remarks>
 public sealed class SqlFencedTransaction : IAsyncDisposable
 {

@@ -68,6 +68,19 @@ public sealed partial class AuthorizationTests
         }
     }
 
+    [Fact]
+    public async Task A_policy_without_schemes_applies_to_the_user_that_the_reading_policy_has_authenticated()
+    {
+        await using var app = await StartAsync(
+            "Production", web => web.MapElectionDashboard("/election", "default admins").RequireAuthorization("staff"));
+
+        foreach (var user in s_users)
+        {
+            using var http = CreateClient(app, user);
+            Assert.Equal((user, user == "Staff=admin"), (user, await IsAdmittedAsync(http.GetAsync("drills"))));
+        }
+    }
+
     [Theory]
     [InlineData("Production", "none", 1)]
     [InlineData("Production", "policy for commands", 1)]

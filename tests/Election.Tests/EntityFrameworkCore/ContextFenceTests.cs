@@ -71,6 +71,62 @@ public abstract class ContextFenceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_fenced_save_throws_in_a_transaction_of_the_application_that_the_server_has_ended()
+    {
+        await SaveAsync(Old, 1);
+        await using var db = CreateContext();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        await EndTransactionAsync(db);
+
+        db.Add(new Order { Quantity = 2 });
+        await Assert.ThrowsAnyAsync<Exception>(() => db.SaveChangesFencedAsync(Old));
+
+        Assert.Equal("1", await ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_fenced_save_can_be_repeated_after_a_rollback_to_a_savepoint_of_the_application()
+    {
+        await SaveAsync(Old, 1);
+        await using var db = CreateContext();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        await transaction.CreateSavepointAsync("attempt");
+        db.Add(new Order { Quantity = 2 });
+        await db.SaveChangesFencedAsync(Old);
+        await transaction.RollbackToSavepointAsync("attempt");
+        db.ChangeTracker.Clear();
+
+        db.Add(new Order { Quantity = 3 });
+        await db.SaveChangesFencedAsync(Old);
+        await transaction.CommitAsync();
+
+        Assert.Equal("1 3", await ReadAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_second_context_can_share_a_fenced_transaction(bool isBegunWithoutEFCore)
+    {
+        await SaveAsync(Old, 1);
+        await using ShopContext first = CreateContext(), second = CreateContext();
+        await first.Database.OpenConnectionAsync();
+        var connection = first.Database.GetDbConnection();
+        await using var plain = isBegunWithoutEFCore ? await SqlFencedTransaction.BeginAsync(connection, Old) : null;
+        await using var own = isBegunWithoutEFCore ? null : await first.Database.BeginFencedTransactionAsync(Old);
+        second.Database.SetDbConnection(connection);
+        await second.Database.UseTransactionAsync(plain?.Transaction ?? own!.GetDbTransaction());
+
+        second.Add(new Order { Quantity = 2 });
+        await second.SaveChangesFencedAsync(Old);
+        await (plain?.CommitAsync() ?? own!.CommitAsync());
+
+        Assert.Equal("1 2", await ReadAsync());
+        Assert.Equal(2, await first.Orders.ExecuteDeleteAsync());
+        Assert.Equal(string.Empty, await ReadAsync());
+    }
+
+    [Fact]
     public async Task The_context_can_write_as_soon_as_it_has_committed_a_fenced_transaction()
     {
         await SaveAsync(Old, 1);

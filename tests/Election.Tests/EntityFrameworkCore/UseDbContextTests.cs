@@ -62,6 +62,16 @@ public sealed class UseDbContextTests : IDisposable
         await host.LeadAsync();
 
         Assert.True(File.Exists(DatabaseFile + "-election"));
+        Assert.Equal("wal", await QueryAsync("PRAGMA journal_mode"));
+    }
+
+    [Fact]
+    public async Task An_interceptor_that_fails_at_startup_does_not_leave_the_election_on_its_placeholder()
+    {
+        await using var host = new ShopHost(database: options =>
+            options.UseSqlite("Data Source=:memory:").AddInterceptors(new ChoosingInterceptor("Unknown=keyword")));
+
+        await Assert.ThrowsAsync<ArgumentException>(host.StartAsync);
     }
 
     [Fact]

@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using AspireElection.Hosting;
 using AspireElection.Testing;
 using AspireElection.Tests.Simulation;
+using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -13,12 +15,12 @@ public sealed class ServiceTokenTests : SimulatedHostTests
 
     private readonly Journal _journal = new();
 
-    /// <summary>With a blocked thread pool, nothing gets as far as calling <c>StopAsync</c>.</summary>
     [Fact]
-    public void A_lost_lease_cancels_the_stopping_token_without_a_call_to_StopAsync() => Run(async () =>
+    public void A_lost_lease_cancels_the_stopping_token_without_the_thread_pool() => Run(async () =>
     {
         await using var replica = new Replica("one", Store, election => election.AddHostedService(_ => Create(0)));
         var services = replica.Host.Services.GetRequiredKeyedService<HostedServices>(Replica.Election);
+        services = services with { Runtime = services.Runtime with { Threads = new DedicatedThreadsOnly() } };
         var test = new TestLeadership();
         using var service = Create(0);
         using var run = new ServiceRun(service, services, services.OrderOf(test.Leadership), 0, test.Leadership);
@@ -29,8 +31,9 @@ public sealed class ServiceTokenTests : SimulatedHostTests
         await World.DelayAsync(TimeSpan.FromSeconds(1));
         Assert.Equal(["executing"], _journal.Lines);
 
+        // Nothing is awaited, so no queued work can run.
         test.Lose();
-        await _journal.UntilAsync("canceled");
+        Assert.True(service.StoppingToken.IsCancellationRequested);
     });
 
     [Theory]
@@ -81,6 +84,8 @@ public sealed class ServiceTokenTests : SimulatedHostTests
 
     private sealed class Consumer(Journal journal, TimeProvider clock, TimeSpan cleanup) : BackgroundService
     {
+        public CancellationToken StoppingToken { get; private set; }
+
         public override async Task StopAsync(CancellationToken cancellationToken)
         {
             journal.Write("stopping");
@@ -91,9 +96,24 @@ public sealed class ServiceTokenTests : SimulatedHostTests
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
+            StoppingToken = stoppingToken;
             journal.Write("executing");
             await SimulatedWorld.CancelledAsync(stoppingToken);
-            journal.Write("canceled");
         }
+    }
+
+    /// <summary>Runs the work of dedicated threads inline. The thread pool is blocked and runs nothing.</summary>
+    private sealed class DedicatedThreadsOnly : ElectionThreads
+    {
+        public override void Cancel(CancellationTokenSource source) => source.Cancel();
+
+        public override Task StartLongRunning(Func<Task> work) => work();
+
+        public override Task Start(Func<Task> work) => new TaskCompletionSource().Task;
+
+        public override ConfiguredTaskAwaitable YieldAsync() => new TaskCompletionSource().Task.ConfigureAwait(true);
+
+        public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>
+            throw new NotSupportedException();
     }
 }

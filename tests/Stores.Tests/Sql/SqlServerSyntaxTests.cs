@@ -25,10 +25,11 @@ public sealed class SqlServerSyntaxTests
         Assert.Equal(12, statements.Count);
         Assert.All(statements, statement => Assert.Empty(FindErrors(statement)));
 
-        object CreateArgument(ParameterInfo p) =>
+        object? CreateArgument(ParameterInfo p) =>
             p.ParameterType == typeof(TableName) ? name
             : p.ParameterType == typeof(int) ? 200
-            : Activator.CreateInstance(p.ParameterType)!;
+            : p.ParameterType.IsValueType ? Activator.CreateInstance(p.ParameterType)
+            : null;
     }
 
     /// <summary>The driver's count would include the rows that a trigger changes.</summary>
