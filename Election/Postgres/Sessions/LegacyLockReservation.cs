@@ -40,6 +40,8 @@ internal sealed class LegacyLockReservation(NpgsqlConnection connection)
     public async Task<bool> WaitAsync(long legacyKey, Candidacy candidacy, CancellationToken cancellationToken)
     {
         var reservationTimeout = Sql.Milliseconds(AcquireWindow.GetReservation(candidacy.LeaseDuration));
+        // The session may have been opened for another election, or before the candidate's priority changed.
+        await connection.RunAsync([SessionSettings.CreateName(candidacy)], cancellationToken);
         await using var batch = connection.Batch(
         [
             Sql.Command(

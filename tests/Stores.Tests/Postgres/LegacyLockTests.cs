@@ -72,6 +72,23 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
     }
 
     [Fact]
+    public async Task Old_version_nodes_see_the_priority_of_a_waiter_whose_store_served_another_election_first()
+    {
+        await StartOldLeaderAsync();
+        var store = CreateStore();
+        await Acquire(store, CreateCandidacy("new", election: $"{Election}.migrations"));
+
+        _ = Campaign(store, CreateCandidacy("new", priority: 7));
+
+        await Until(async () => await QueryScalarAsync<long>(CountQueuedSql) == 1, "the candidate waits");
+        Assert.Equal(
+            "AspireElection 7 new",
+            await QueryScalarAsync<string>(
+                "SELECT application_name FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE NOT granted AND " +
+                $"(classid::bigint << 32 | objid::bigint) = {Key}"));
+    }
+
+    [Fact]
     public async Task A_wait_for_the_legacy_lock_that_times_out_is_restarted_in_the_same_session()
     {
         const string WaitStartSql =
