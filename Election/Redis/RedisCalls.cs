@@ -30,6 +30,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     private bool? _isCluster;
 
+    public bool UsesSentinel => _sentinel is not null;
+
     public TimeProvider Clock => clock;
 
     public ServerClock ServerClock { get; } = new(clock);

@@ -23,6 +23,7 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
     private readonly LeaseStateCache _cache = new(calls.Clock);
     private bool _isSubscribed;
     private volatile bool _hasUpdate;
+    private volatile bool _mustRead;
     private volatile bool _isDisconnected;
 
     public override Sighting? Newest =>
@@ -48,7 +49,7 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
             await RunInterruptibleAsync(interruption =>
                 calls.SubscribeAsync(StateChannel, OnStateMessage, RequestTimeout.Max, interruption));
         _isSubscribed = true;
-        if (!woken)
+        if (Interlocked.Exchange(ref _mustRead, false) || !woken)
             await RunInterruptibleAsync(ReadStateAsync);
         if (Interlocked.Exchange(ref _hasUpdate, false))
             Observed.Publish();
@@ -101,10 +102,20 @@ internal sealed class RedisLeaseWatch(RedisCalls calls, ObservedLease observed)
 
     private void OnStateMessage(RedisChannel channel, RedisValue message)
     {
-        if (LeaseState.FromMessage(message, _cache.Latest.State) is not { } state ||
-            !_cache.TryUpdate(state, long.MinValue))
+        var last = _cache.Latest.State;
+        if (LeaseState.FromMessage(message, last) is not { } state)
             return;
-        _hasUpdate = true;
-        Interrupt();
+        // After a Sentinel failover, messages still come from the old primary, which may grant a term in which no node
+        // leads. Only responses are checked against the Sentinels.
+        if (calls.UsesSentinel && state.Token != last?.Token)
+        {
+            _mustRead = true;
+            Signal.Set();
+        }
+        else if (_cache.TryUpdate(state, long.MinValue))
+        {
+            _hasUpdate = true;
+            Interrupt();
+        }
     }
 }

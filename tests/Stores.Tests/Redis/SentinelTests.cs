@@ -46,6 +46,25 @@ public sealed class SentinelTests : RespServerTests
     }
 
     [Fact]
+    public async Task An_observer_ignores_a_term_that_only_the_old_primary_has_granted()
+    {
+        var redis = await DeployAsync();
+        var (store, oldPrimary) =
+            (await StoreAsync(redis.ConnectionString), await StoreAsync($"127.0.0.1:{redis.Primary.Port}"));
+        await redis.FailOverAsync();
+        await AcquireWhenAvailable(store, () => CreateCandidacy("current", election: "another"));
+        await using var watching = store.ObserveAsync(Election, TestCancellation).GetAsyncEnumerator();
+        Assert.True(await watching.MoveNextAsync());
+
+        await Acquire(oldPrimary, CreateCandidacy("stale"));
+        await AcquireWhenAvailable(store, () => CreateCandidacy("current"));
+
+        while (watching.Current.Leader is null)
+            Assert.True(await watching.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
+        Assert.Equal("current", watching.Current.Leader.NodeId);
+    }
+
+    [Fact]
     public async Task No_lease_is_acquired_or_renewed_while_any_Sentinel_promotes_a_replica()
     {
         var redis = await DeployAsync(sentinels: 2);

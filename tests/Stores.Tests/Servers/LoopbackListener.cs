@@ -65,7 +65,7 @@ public sealed class LoopbackListener : IAsyncDisposable
                 var client = await _listener.AcceptTcpClientAsync();
                 _served[ServeAsync(client)] = client;
             }
-            catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+            catch (Exception exception) when (exception is SocketException or InvalidOperationException)
             {
                 return; // The test has finished.
             }
