@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using AspireElection.AspNetCore.Admin;
+using AspireElection.Dashboard;
+using Microsoft.AspNetCore.Authorization;
 
 namespace AspireElection.Hosting;
 
@@ -33,7 +35,15 @@ public static class ElectionAdminExtensions
 
         // A script that follows a redirect to the sign-in page would mistake that page's 200 for success.
         var group = app.MapGroup(pattern).RequireAuthorization(policy).DisableCookieRedirect();
-        group.MapGroup("/{name}").AddEndpointFilter(RejectCrossOriginAsync).MapOperatorCommands();
+        // The middleware merges the policy's schemes with those of an enclosing group, so it is also evaluated alone.
+        group.MapGroup("/{name}")
+            .AddEndpointFilter(async (context, next) =>
+                context.HttpContext.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is not null ||
+                await PageAuthorization.SatisfiesAsync(context.HttpContext, policy)
+                    ? await next(context)
+                    : AdminCommands.Respond(StatusCodes.Status403Forbidden, "the user does not satisfy the policy"))
+            .AddEndpointFilter(RejectCrossOriginAsync)
+            .MapOperatorCommands();
         return group;
     }
 

@@ -150,7 +150,7 @@ internal static partial class ElectionLog
 
     [LoggerMessage(52, LogLevel.Warning,
         "The election page at {Path} requires no authorization, and shows node addresses, job errors and partition "
-        + "keys. Add .RequireAuthorization(…) to MapElectionDashboard")]
+        + "keys. Add .RequireAuthorization(…) to MapElectionDashboard, with a policy that admits only operators")]
     public static partial void PageIsOpen(ILogger logger, string? path);
 
     [LoggerMessage(80, LogLevel.Information,

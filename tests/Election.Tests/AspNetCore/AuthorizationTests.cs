@@ -37,9 +37,14 @@ public sealed partial class AuthorizationTests
         await using var app = await StartAsync("Production", web =>
         {
             var page = web.MapElectionDashboard("/election", policy);
+            var api = web.MapGroup("/");
             if (isClosed)
+            {
                 page.RequireAuthorization("viewers");
-            web.MapElectionAdmin("/election", policy);
+                api.RequireAuthorization("viewers");
+            }
+
+            api.MapElectionAdmin("/election", policy);
         });
         using var insider = CreateClient(app, admitted[0]);
         Dictionary<string, string> form = [];
