@@ -96,7 +96,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         set
         {
             Loop.SetStandby(value);
-            JobClient.Partitions?.Refresh();
+            JobClient.Workload.Partitions?.Refresh();
         }
     }
 

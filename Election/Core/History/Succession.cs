@@ -13,6 +13,9 @@ internal sealed record Succession
     /// <summary>Whether the store reported that the previous lease was released.</summary>
     public bool Released { get; init; }
 
+    /// <summary>Whether the previous term is known to have been released, even if this node never saw it.</summary>
+    public bool WasReleased { get; init; }
+
     /// <summary>Whether the store reported that the previous lease ended without being released.</summary>
     public bool CutOff { get; init; }
 

@@ -1,11 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
-using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
 
@@ -159,12 +157,23 @@ public sealed class ElectionBuilder
     /// </typeparam>
     public ElectionBuilder AddHostedService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
         string? name = null)
-        where TService : class, IHostedService
-    {
-        var registration =
-            new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), null, RestartsAfterReturn: false);
-        return Registered<ServiceRegistration>().Contains(registration) ? this : AddService(registration);
-    }
+        where TService : class, IHostedService =>
+        AddOnce(Describe<TService>(name));
+
+    /// <summary>Adds a hosted service that runs only on the leader, and is restarted by the given policy.</summary>
+    /// <remarks>See <see cref="AddHostedService{TService}(string)"/> for the service's lifecycle.</remarks>
+    /// <param name="retry">
+    /// The delays before a service that has thrown is restarted, and how often that happens. A
+    /// <see cref="JobRetry.TimeLimit"/> fails host startup.
+    /// </param>
+    /// <param name="name">The name of the service. The default is the class name.</param>
+    /// <typeparam name="TService">The type of the service.</typeparam>
+    /// <exception cref="ArgumentNullException"><paramref name="retry"/> is null.</exception>
+    [OverloadResolutionPriority(-1)]
+    public ElectionBuilder AddHostedService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
+        JobRetry retry, string? name = null)
+        where TService : class, IHostedService =>
+        AddOnce(Describe<TService>(name) with { Retry = retry ?? throw new ArgumentNullException(nameof(retry)) });
 
     /// <summary>
     /// Adds a hosted service that is created by a factory and runs only on the leader, with the same lifecycle calls,
@@ -189,8 +198,28 @@ public sealed class ElectionBuilder
         where TService : class, IHostedService
     {
         ArgumentNullException.ThrowIfNull(factory);
-        return AddService(
-            new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), factory, RestartsAfterReturn: false));
+        return AddService(Describe<TService>(name) with { Factory = factory });
+    }
+
+    /// <summary>
+    /// Adds a hosted service that is created by a factory, runs only on the leader and is restarted by a policy.
+    /// </summary>
+    /// <param name="factory">Creates the service for each start, from a separate scope.</param>
+    /// <param name="retry">
+    /// The delays before a service that has thrown is restarted, and how often that happens. A
+    /// <see cref="JobRetry.TimeLimit"/> fails host startup.
+    /// </param>
+    /// <param name="name">The name of the service. The default is the name of <typeparamref name="TService"/>.</param>
+    /// <typeparam name="TService">The type of the service.</typeparam>
+    /// <exception cref="ArgumentNullException">An argument other than <paramref name="name"/> is null.</exception>
+    [OverloadResolutionPriority(-1)]
+    public ElectionBuilder AddHostedService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
+        Func<IServiceProvider, TService> factory, JobRetry retry, string? name = null)
+        where TService : class, IHostedService
+    {
+        ArgumentNullException.ThrowIfNull(factory);
+        ArgumentNullException.ThrowIfNull(retry);
+        return AddService(Describe<TService>(name) with { Factory = factory, Retry = retry });
     }
 
     /// <summary>
@@ -205,8 +234,7 @@ public sealed class ElectionBuilder
     public ElectionBuilder AddLeaderService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
         string? name = null)
         where TService : class, IHostedService =>
-        AddService(
-            new ServiceRegistration(name ?? NameOf<TService>(), typeof(TService), null, RestartsAfterReturn: true));
+        AddService(Describe<TService>(name) with { RestartsAfterReturn = true });
 
     /// <summary>
     /// Adds a step to the <c>migrations</c> job, for example <c>AddMigrations&lt;ShopContext&gt;((db, stop) =>
@@ -247,10 +275,9 @@ public sealed class ElectionBuilder
         return this;
     }
 
-    /// <summary>
-    /// Returns the class name, replacing the backtick of a generic class, which is invalid in a job name.
-    /// </summary>
-    internal static string NameOf<TService>() => typeof(TService).Name.Replace('`', '-');
+    /// <summary>The default name replaces the backtick of a generic class, which is invalid in a job name.</summary>
+    internal ServiceRegistration Describe<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
+        string? name) => new(name ?? typeof(TService).Name.Replace('`', '-'), typeof(TService), Services);
 
     internal static ScopedJob<TJob> CreateScopedJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
         IServiceProvider services)
@@ -259,29 +286,17 @@ public sealed class ElectionBuilder
         static scope => ActivatorUtilities.CreateInstance<TJob>(scope),
         isSingleton: static _ => false);
 
-    internal HostedServices CreateHostedServices(
-        IServiceProvider services, IReadOnlyList<ServiceRegistration> registrations) => new(
-        registrations,
-        new ServiceGraph(Services, services),
-        services.GetRequiredService<IServiceScopeFactory>(),
-        services.GetRequiredService<IOptions<HostOptions>>().Value,
-        CandidateFactory.GetOptions(services, Election).DrainLimit,
-        ElectionRuntime.Of(services),
-        CandidateFactory.CreateLogger(services));
-
-    private ElectionBuilder AddService(ServiceRegistration registration)
+    internal ElectionBuilder AddService(ServiceRegistration registration)
     {
-        var position = Registered<ServiceRegistration>().Count();
         Services.AddKeyedSingleton(Election, registration);
-        Services.TryAddKeyedSingleton(
-            Election, (services, _) => CreateHostedServices(services, [.. Registered<ServiceRegistration>()]));
-        Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) =>
-            new ServiceJob(services.GetRequiredKeyedService<HostedServices>(Election), position));
         return this;
     }
 
+    internal IEnumerable<T> Registered<T>() => Registrations<T>().Select(r => (T)r.KeyedImplementationInstance!);
+
+    private ElectionBuilder AddOnce(ServiceRegistration registration) =>
+        Registered<ServiceRegistration>().Contains(registration) ? this : AddService(registration);
+
     private IEnumerable<ServiceDescriptor> Registrations<T>() =>
         Services.Where(r => r.ServiceType == typeof(T) && Equals(r.ServiceKey, Election));
-
-    private IEnumerable<T> Registered<T>() => Registrations<T>().Select(r => (T)r.KeyedImplementationInstance!);
 }

@@ -107,7 +107,7 @@ public static class ElectionHostExtensions
     {
         // Configuration is bound first, so that code has the last word even if it was registered earlier.
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<ElectionOptions>>(static provider =>
-            new OptionsConfiguration(provider.GetService<IConfiguration>())));
+            new OptionsConfiguration(provider.GetService<IConfiguration>(), ElectionName.AllOf(provider))));
         services.TryAddEnumerable(
             ServiceDescriptor.Singleton<IValidateOptions<ElectionOptions>, ElectionOptionsValidator>());
         services.TryAddSingleton<Elections>();

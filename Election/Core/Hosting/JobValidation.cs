@@ -7,32 +7,35 @@ namespace AspireElection.Hosting;
 /// </summary>
 internal static class JobValidation
 {
+    private const string Function = "a function";
+
     /// <exception cref="InvalidOperationException">
     /// A job or service is invalid. The message names every problem.
     /// </exception>
-    public static void ThrowIfInvalid(string election, IReadOnlyList<ILeaderJob> jobs)
+    public static void ThrowIfInvalid(
+        string election,
+        IReadOnlyList<ILeaderJob> jobs,
+        IReadOnlyList<ServiceRegistration> hosted,
+        IServiceProvider services)
     {
+        List<(string Name, string Class)> all =
+            [.. jobs.Select(job => (job.Name, ClassOf(job))), .. hosted.Select(s => (s.Name, s.Type.Name))];
         // Job state is stored by name, so a second job with the same name would inherit the success of the first.
-        var problems = jobs.Where(job => !ElectionOptionsValidator.IsName(job.Name))
-            .Select(job =>
-                $"{(job is DelegateJob ? "a job's name" : $"{ClassOf(job)}.{nameof(job.Name)}")} is '{job.Name}'; " +
+        var problems = all.Where(work => !ElectionOptionsValidator.IsName(work.Name))
+            .Select(work =>
+                $"{(work.Class == Function ? "a job's name" : $"{work.Class}.Name")} is '{work.Name}'; " +
                 $"allowed: {ElectionOptionsValidator.NameRule}")
-            .Concat(jobs.GroupBy(job => job.Name, StringComparer.Ordinal).Where(same => same.Count() > 1)
-                .Select(same =>
-                    $"'{same.Key}' is the name of {string.Join(" and ", same.Select(ClassOf))}; " +
-                    "job names must be unique"))
-            .Concat(
-                jobs.Select(job => job is ServiceJob service ? service.Validate() : ValidateSchedule(job))
-                    .OfType<string>())
+            .Concat(all.GroupBy(work => work.Name, work => work.Class).Where(same => same.Count() > 1)
+                .Select(same => $"'{same.Key}' is the name of {string.Join(" and ", same)}; job names must be unique"))
+            .Concat(jobs.Select(ValidateSchedule).Concat(hosted.Select(s => s.Validate(services))).OfType<string>())
             .ToList();
         if (problems.Count > 0)
             throw new InvalidOperationException($"Jobs of election '{election}': {string.Join("; ", problems)}");
     }
 
-    /// <summary>Returns the name of the application's job or service class, even if the library wraps it.</summary>
+    /// <summary>Returns the name of the application's class, even if the library wraps it.</summary>
     private static string ClassOf(ILeaderJob job) =>
-        job is ServiceJob service ? service.Registration.Type.Name
-        : job is DelegateJob ? "a function"
+        job is DelegateJob ? Function
         : job is IReloadableJob ? job.GetType().GenericTypeArguments[0].Name
         : job.GetType().Name;
 

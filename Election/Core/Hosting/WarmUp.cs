@@ -81,8 +81,10 @@ internal sealed class WarmUp(ElectionRuntime runtime) : IDisposable
             Name, store, options, DiscardingLogger.Instance, runtime with { Random = new Random(TermCount) },
             CandidatePurpose.WarmUp);
         var job = new Job(template.LeaseDuration);
+        WorkDefinition[] work = [new JobDefinition(job, Name, clock, DiscardingLogger.Instance)];
         // The semaphore is not disposed, because a handover note may still be in flight.
-        LeaderWork.AddTo(candidate, [job], options, new SemaphoreSlim(1), clock);
+        WorkloadFactory.AddLeaderWork(
+            candidate, WorkContext.Create(candidate, work, clock), work, null, options, new SemaphoreSlim(1));
         while (CompletedTerms < TermCount)
         {
             await candidate.UntilLeadingAsync(stopping).WaitAsync(StepTimeout, clock, stopping);

@@ -1,6 +1,5 @@
 using AspireElection.Hosting;
 using AspireElection.Migrations;
-using AspireElection.Partitions;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -12,54 +11,36 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
 {
-    private JobAdmission? _admission;
+    private Lazy<Workload>? _workload;
     private JobOperator? _operator;
-
-    /// <summary>
-    /// Creates the host's jobs when they are first needed. They cannot be created with the candidate, because they may
-    /// depend on it.
-    /// </summary>
-    public Lazy<bool>? Preparation { get; set; }
 
     public JobOperator Operator =>
         LazyInitializer.EnsureInitialized(ref _operator, () => new JobOperator(candidate.Context, this));
 
-    /// <summary>The election's leader jobs, or null if it has none.</summary>
-    public LeaderJobs? Jobs { get; set; }
-
-    /// <summary>The election's partitioned services and jobs, or null if it has none.</summary>
-    public PartitionClient? Partitions { get; set; }
-
-    /// <summary>The leader jobs and the partitioned work that the <c>Jobs</c> section configures.</summary>
-    public IReadOnlyList<JobRun> Configurable =>
-        [.. Jobs?.All ?? [], .. Partitions?.Definitions.Select(definition => definition.Job) ?? []];
-
-    /// <summary>Runs the election's migrations. Null if there are none to run.</summary>
-    public Migrator? Migrator { get; set; }
+    /// <summary>The candidate's work. It is empty until <see cref="Prepare"/> has been called.</summary>
+    public Workload Workload => _workload is { IsValueCreated: true } ? _workload.Value : Workload.None;
 
     /// <summary>Tracks the host's startup. Null if the candidate does not belong to a host.</summary>
-    public HostStartup? Startup { get; set; }
+    public HostStartup? Startup { get; private set; }
 
-    /// <summary>The jobs of this build, including the migrations.</summary>
-    public IReadOnlyList<JobRun> All
-    {
-        get
-        {
-            Prepare();
-            return Migrator is { } migrator ? [migrator.Job, .. Jobs?.All ?? []] : Jobs?.All ?? [];
-        }
-    }
+    private Migrator? Migrator => Workload.Migrator;
 
-    /// <inheritdoc cref="ICandidateWorkload.Prepare"/>
-    public void Prepare() => _ = Preparation?.Value;
+    private JobAdmission? Admission => Workload.Context?.Admission;
 
-    public JobRun? Find(string job) => All.FirstOrDefault(run => run.Name == job);
+    /// <summary>
+    /// Sets the function that creates the workload when it is first needed. It cannot be created with the candidate,
+    /// because the application's jobs may depend on the candidate.
+    /// </summary>
+    public void Attach(Func<Workload> create, HostStartup? startup = null) =>
+        (_workload, Startup) = (new(create), startup);
+
+    public Workload Prepare() => _workload?.Value ?? Workload.None;
 
     /// <inheritdoc cref="Candidate.TryRunJob"/>
     public bool TryRun(string job)
     {
         if (Migrator is not { } migrator || job != MigrationJob.JobName)
-            return candidate.IsLeader && Jobs?.TryRun(job) == true;
+            return Workload.Leader?.TryRun(job) == true;
         if (candidate.Leadership is not { StopReason: null })
             return false;
         migrator.RunAgain();
@@ -72,7 +53,7 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
         using var detached = CallerContext.Leave();
         if (BuildTool.IsRunning)
             return;
-        var run = Find(job) ??
+        var run = Prepare().Find(job) ??
             throw new ArgumentException(
                 $"Election '{candidate.Election}' has no job '{job}' on this node", nameof(job));
         if (Startup is { } startup)
@@ -103,13 +84,15 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
         return candidate.Lifetime.YieldLeadershipAsync(duration, cancellationToken);
     }
 
+    void ICandidateWorkload.Prepare() => Prepare();
+
     Func<Leadership, Task> ICandidateWorkload.Gate(Func<Leadership, Task> work)
     {
-        if (Migrator is null && _admission is null)
+        if (Migrator is null && Admission is not { AllAdmitted.IsCompleted: false })
             return work;
         return async held =>
         {
-            await Task.WhenAll(Migrator?.Recorded ?? Task.CompletedTask, _admission?.AllAdmitted ?? Task.CompletedTask)
+            await Task.WhenAll(Migrator?.Recorded ?? Task.CompletedTask, Admission?.AllAdmitted ?? Task.CompletedTask)
                 .WaitAsync(held.Resigning);
             if (held.IsTrusted)
                 await work(held);
@@ -118,35 +101,33 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
 
     void ICandidateWorkload.AdmitAll()
     {
-        _admission?.AdmitAll();
-        Partitions?.Start();
+        Admission?.AdmitAll();
+        Workload.Partitions?.Start(Migrator);
     }
 
     void ICandidateWorkload.OnStarted() => Migrator?.Prepare();
 
     Task ICandidateWorkload.StopAsync() =>
-        Task.WhenAll(Partitions?.StopAsync() ?? Task.CompletedTask, Migrator?.StopAsync() ?? Task.CompletedTask);
+        Task.WhenAll(
+            Workload.Partitions?.StopAsync() ?? Task.CompletedTask, Migrator?.StopAsync() ?? Task.CompletedTask);
 
     string ICandidateWorkload.DescribeRunningWork() =>
         candidate.Context.Node.Purpose == CandidatePurpose.Partition ? "the work of this partition"
-        : Jobs?.All.Where(job => job.IsRunning).Select(job => $"'{job.Name}'").ToList() is { Count: > 0 } running
-            ? string.Join(", ", running)
+        : Workload.Leader?.Workers.Where(worker => worker.IsBusy).ToList() is { Count: > 0 } running
+            ? string.Join(", ", running.Select(worker => $"'{worker.Definition.Name}'"))
             : $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
 
-    private async Task WaitAsync(JobRun run, CancellationToken cancellationToken)
+    private async Task WaitAsync(WorkDefinition run, CancellationToken cancellationToken)
     {
         // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
         // node never appears to campaign.
-        var migrated = Migrator?.WaitAsync(mustCheckDatabase: run == Migrator.Job, cancellationToken);
-        candidate.Lifetime.TryStart(prepare: () =>
-        {
-            _admission = new JobAdmission();
-            Jobs?.Admission = _admission;
-        });
+        var isMigration = run == Migrator?.Worker.Definition;
+        var migrated = Migrator?.WaitAsync(mustCheckDatabase: isMigration, cancellationToken);
+        candidate.Lifetime.TryStart(prepare: Admission!.Restrict);
         await (migrated ?? Task.CompletedTask);
-        if (run == Migrator?.Job)
+        if (isMigration)
             return;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, candidate.Lifetime.Stopping);
-        await new JobWait(candidate, candidate.Context, Jobs!, run).RunAsync(end.Token);
+        await new JobWait(candidate, Workload.Context!, Workload.Leader!, run).RunAsync(end.Token);
     }
 }

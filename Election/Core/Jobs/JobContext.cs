@@ -47,9 +47,6 @@ public sealed class JobContext
     /// <summary>Gets the partition that this run is for, or null if the job is not partitioned.</summary>
     public PartitionContext? Partition { get; init; }
 
-    /// <summary>Called when a hosted service has completed its start.</summary>
-    internal Action? OnServiceStarted { get; init; }
-
     /// <summary>
     /// Reports the job's progress for display. Progress is written to the store at most once per second.
     /// </summary>

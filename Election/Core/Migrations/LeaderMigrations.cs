@@ -67,20 +67,12 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     /// </summary>
     private Task MirrorAsync(Leadership leadership, MigrationRecord record)
     {
-        if (record.Main.State is { State: "done" } mirrored && mirrored.DoneVersion == migrator.Version)
+        if (record.Main.State is { Status: LeaderJobStatus.Done } mirrored && mirrored.DoneVersion == migrator.Version)
             return Task.CompletedTask;
-        var state = record.Job.State
-            ?? new JobState { Job = MigrationJob.JobName, Schedule = migrator.Job.Settings.Schedule.ToString() };
-        var writer = new JobStateWriter(
-            MigrationJob.JobName, leadership, Context.Store, Context.Clock, Context.Times.RetryPeriod, Context.Logger);
-        return writer.TryWriteAsync(
-            state with
-            {
-                State = "done",
-                DoneVersion = migrator.Version,
-                LastError = null,
-                Progress = null,
-                Interrupted = 0,
-            });
+        var work = migrator.Worker.Definition;
+        var state = (record.Job.State ?? new JobState { Job = work.Name, Schedule = work.ScheduleText })
+            .AsDone(migrator.Version);
+        return new RecordWriter(work.Name, new(migrator.Work, leadership), null, new(), () => [("", state.ToJson())])
+            .TryWriteAsync();
     }
 }

@@ -69,7 +69,7 @@ internal sealed class MigrationAttempt(
             }
 
             var end = await migrator.RunJobAsync(leadership, record, repeatsAll);
-            _result.SetResult(end.Outcome == JobRun.Done ? null : end.Text ?? Interrupted);
+            _result.SetResult(end?.Outcome == RunOutcome.Done ? null : end?.Text ?? Interrupted);
         }
         finally
         {

@@ -30,8 +30,8 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
 
     /// <summary>Whether a migration to the given version that began after the given term has succeeded.</summary>
     public bool HasSucceededSince(long term, string version) => Own.Runs.Any(run =>
-        run.Term > term && run.Outcome == JobRun.Done && run.Version == version &&
-        (LastTerm != run.Term || Own.State?.State != "running"));
+        run.Term > term && run.HasSucceeded && run.Version == version &&
+        (LastTerm != run.Term || Own.State?.Status != LeaderJobStatus.Running));
 
     /// <summary>
     /// False if the migration election's ledger could not be read, so that <see cref="Own"/> is empty.
@@ -86,7 +86,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
     private static MigrationRecord From(
         IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string>? own) => new(
         JobRecord.From(main, MigrationJob.JobName),
-        own is null ? new JobRecord(null, [], []) : JobRecord.From(own, MigrationJob.JobName),
+        own is null ? JobRecord.None : JobRecord.From(own, MigrationJob.JobName),
         JobRecord.ParseVersions(own?.GetValueOrDefault(StepsKey)))
         {
             IsComplete = own is not null,

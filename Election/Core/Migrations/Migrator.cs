@@ -27,18 +27,22 @@ internal sealed class Migrator
     private volatile bool _hasFailed;
 
     /// <param name="node">The candidate in the main election.</param>
-    /// <param name="job">The job that runs the migration steps.</param>
+    /// <param name="work">What all work of the node shares.</param>
+    /// <param name="job">The definition of the <see cref="MigrationJob"/>.</param>
     /// <param name="election">Provides the migration lease.</param>
     /// <param name="database">The store, if its database may be missing on a first start.</param>
-    public Migrator(Candidate node, MigrationJob job, MigrationElection election, IDatabaseStore? database)
+    public Migrator(
+        Candidate node, WorkContext work, JobDefinition job, MigrationElection election, IDatabaseStore? database)
     {
-        (_node, _context, _job, _election) = (node, node.Context, job, election);
-        Job = new JobRun(job, _context.Store, _context.Telemetry, _context.Clock, _context.Threads, _context.Logger);
-        Reader = new MigrationReader(_context, election.Name, job.Version, database);
+        (_node, _context, _job, _election) = (node, node.Context, (MigrationJob)job.Job, election);
+        (Work, Worker) = (work with { Clock = _context.Clock }, new Worker(job));
+        Reader = new MigrationReader(_context, election.Name, _job.Version, database);
         Recorded.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
     }
 
-    public JobRun Job { get; }
+    public WorkContext Work { get; }
+
+    public Worker Worker { get; }
 
     public MigrationReader Reader { get; }
 
@@ -126,12 +130,13 @@ internal sealed class Migrator
         new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
 
     /// <summary>Runs the migration steps and records the run, under the migration lease.</summary>
-    public Task<JobResult> RunJobAsync(Leadership leadership, MigrationRecord record, bool repeatsAll)
+    /// <returns>Null if the lease was lost before the run started.</returns>
+    public Task<JobResult?> RunJobAsync(Leadership leadership, MigrationRecord record, bool repeatsAll)
     {
         _job.NextRun = (record, repeatsAll);
-        var writer = new JobStateWriter(
-            Job.Name, leadership, _context.Store, _context.Clock, _context.Times.RetryPeriod, _context.Logger);
-        return new JobPlan(Job, writer, leadership, record.Job, _context.Clock).RunAsync(leadership.Resigning);
+        var term = new WorkTerm(Work, leadership);
+        var journal = new JobJournal(Worker.Definition, term, record.Job);
+        return new ScheduledJob(Worker, term, journal, position: 0, existed: null).RunAsync(RunReason.Schedule);
     }
 
     private void CountWaiters(int change)
@@ -192,7 +197,7 @@ internal sealed class Migrator
             if (error == MigrationAttempt.Withdrawn)
                 break;
             _hasFailed = true;
-            var retryAt = _context.Clock.After(Retry.GetDelay(failures)!.Value);
+            var retryAt = _context.Clock.After(Retry.GetDelay(failures));
             while (MayMigrate && _context.Clock.GetTimestamp() < retryAt &&
                 !await _runAgain.Task.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
             {
@@ -215,7 +220,7 @@ internal sealed class Migrator
     /// </summary>
     private async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
     {
-        if (!Recorded.IsCompleted || record.Job.State?.State is not ("done" or "running"))
+        if (!Recorded.IsCompleted || record.Job.State?.Status is not (LeaderJobStatus.Done or LeaderJobStatus.Running))
             return false;
         var check = _job.IsUpToDateAsync(record, stopping);
         while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping) &&
@@ -252,5 +257,5 @@ internal sealed class Migrator
         return true;
     }
 
-    private WaitLog CreateLog() => new(Job.Name, _context.Election, _context.Clock, _context.Logger);
+    private WaitLog CreateLog() => new(_job.Name, _context.Election, _context.Clock, _context.Logger);
 }

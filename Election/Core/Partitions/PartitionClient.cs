@@ -5,7 +5,8 @@ using AspireElection.Timing;
 namespace AspireElection.Partitions;
 
 /// <summary>Starts, stops and queries the partitioned services of one candidate.</summary>
-internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<PartitionDefinition> definitions)
+internal sealed class PartitionClient(
+    Candidate candidate, WorkContext work, IReadOnlyList<PartitionDefinition> definitions)
 {
     private static readonly TimeSpan MigrationPollPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxWaitForLeader = TimeSpan.FromSeconds(4);
@@ -19,19 +20,18 @@ internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<Partiti
     /// <summary>This node's part in each service. Empty on an observer.</summary>
     public IReadOnlyList<PartitionNode> Nodes { get; } = candidate.Context.Node.IsObserver
         ? []
-        : [.. definitions.Select(definition => new PartitionNode(candidate, definition))];
+        : [.. definitions.Select(definition => new PartitionNode(new(candidate, work, definition)))];
 
     public PartitionNode? Find(string service) => Nodes.FirstOrDefault(node => node.Service.Name == service);
 
     /// <summary>Idempotent, and has no effect after <see cref="StopAsync"/>.</summary>
-    public void Start()
+    public void Start(Migrator? migrator)
     {
         lock (_gate)
         {
             if (_isStarted || _isStopped || Nodes.Count == 0)
                 return;
             _isStarted = true;
-            var migrator = candidate.JobClient.Migrator;
             if (migrator is not null)
                 _ = DetachedTask.Start(() => EnsureMigratedAsync(migrator, candidate.Lifetime.Stopping));
             foreach (var node in Nodes)
@@ -59,8 +59,7 @@ internal sealed class PartitionClient(Candidate candidate, IReadOnlyList<Partiti
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(service);
-        candidate.JobClient.Prepare();
-        var (client, context) = (candidate.JobClient.Partitions, candidate.Context);
+        var (client, context) = (candidate.JobClient.Prepare().Partitions, candidate.Context);
         if (client?.Find(service) is { IsCurrent: true } node)
             return node.Map;
         var commands = await JobCommands.TryReadAsync(context.Store, context.Election, cancellationToken);

@@ -4,17 +4,17 @@ using AspireElection.Stores;
 namespace AspireElection.Partitions;
 
 /// <summary>A partitioned service or job of this build.</summary>
-/// <param name="Job">What each partition runs, with its current settings.</param>
+/// <param name="Work">What each partition runs, with its current settings.</param>
 /// <param name="Count">The fixed number of partitions, or 0 if <paramref name="ListKeys"/> decides.</param>
 /// <param name="ListKeys">The application's key source, or null.</param>
 /// <param name="Options">The application's options.</param>
 internal sealed record PartitionDefinition(
-    JobRun Job,
+    WorkDefinition Work,
     int Count,
     Func<CancellationToken, Task<IEnumerable<string>>>? ListKeys,
     PartitionOptions Options)
 {
-    public string Name => Job.Name;
+    public string Name => Work.Name;
 
     /// <summary>The most keys that the key source may list.</summary>
     public int MaxKeys { get; init; } = PartitionElections.MaxPartitions;
@@ -24,7 +24,4 @@ internal sealed record PartitionDefinition(
     /// go to different nodes.
     /// </summary>
     public int Rotation { get; init; }
-
-    /// <summary>The clock by which a job is due. Null is the election's clock.</summary>
-    public TimeProvider? JobClock { get; init; }
 }

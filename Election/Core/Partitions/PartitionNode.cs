@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AspireElection.Jobs;
 using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
@@ -12,7 +13,6 @@ internal sealed class PartitionNode
 {
     private readonly PlanLedger _ledger;
     private readonly Roster _roster;
-    private readonly PartitionCommands _commands;
     private readonly PlanningRole _planning;
     private readonly Departure _departure;
     private readonly NodeLog _log;
@@ -20,24 +20,24 @@ internal sealed class PartitionNode
     private readonly CancellationTokenSource _stopping = new();
     private Task _loop = Task.CompletedTask;
     private Task _schedulePoll = Task.CompletedTask;
+    private Task? _commandPoll;
     private volatile Lazy<PartitionMap> _map;
     private (PartitionPlan?, long, bool) _mappedFor;
     private string? _reported;
     private volatile bool _isLeaving;
     private volatile bool _mustReadPlan;
 
-    public PartitionNode(Candidate node, PartitionDefinition definition)
+    public PartitionNode(PartitionService service)
     {
-        Service = new PartitionService(node, definition);
+        Service = service;
         _wake = new WakeSignal(Clock, Context.Times.ClockCheckInterval);
         _ledger = new PlanLedger(Context.Store, Service.PlanElection, Clock);
         _roster = new Roster(Clock, Service.Self);
-        _commands = new PartitionCommands(Service, node.JobClient.Operator.Store, _stopping.Token);
         _planning = new PlanningRole(Service, _ledger, _roster, _wake.Set);
         _departure = new Departure(Service, _wake.Set);
         _log = new NodeLog(Service);
         _map = new(MapBuilder.Build(Service.Name, null, [], isPaused: false));
-        Local = new LocalPartitions(Service, _commands, _wake.Set);
+        Local = new LocalPartitions(Service, _wake.Set);
     }
 
     public PartitionService Service { get; }
@@ -66,6 +66,8 @@ internal sealed class PartitionNode
 
     private PartitionTimes Times => Service.Times;
 
+    private CommandFeed Commands => Service.Work.Commands;
+
     public string? Refusal =>
         _ledger.HasNewerFormat ? "a later release has written the plan in a new format. Update this node"
         : _ledger.Plan is { Count: var stored } && stored != Service.Definition.Count
@@ -73,7 +75,7 @@ internal sealed class PartitionNode
             : null;
 
     /// <summary>Whether this node accepts partitions.</summary>
-    private bool IsAvailable => !_isLeaving && _commands.AreKnown && Service.IsEnabled && Refusal is null;
+    private bool IsAvailable => !_isLeaving && Commands.HasRead && Service.IsEnabled && Refusal is null;
 
     /// <summary>The time of the last read that proved that no lost lease can still be trusted.</summary>
     private long IntactAt =>
@@ -85,11 +87,10 @@ internal sealed class PartitionNode
     /// <param name="ready">Completes when the application's code may run.</param>
     public void Start(Task ready) => _loop = DetachedTask.Start(() => RunAsync(ready));
 
-    /// <summary>Reads the plan and the commands without waiting for the next tick.</summary>
+    /// <summary>Reads the plan without waiting for the next tick.</summary>
     public void Refresh()
     {
         _mustReadPlan = true;
-        _commands.Invalidate();
         _wake.Set();
     }
 
@@ -174,10 +175,14 @@ internal sealed class PartitionNode
     /// <summary>This creates the application's job, which must not delay the reports if it blocks.</summary>
     private void PollSchedule()
     {
-        var job = Service.Definition.Job;
-        var clock = Service.Definition.JobClock ?? Clock;
-        if (!job.IsService && _schedulePoll.IsCompleted && clock.GetTimestamp() >= job.Settings.PollAt)
-            _schedulePoll = Context.Threads.Start(() => job.Settings.PollAsync(Context.Election).AsTask());
+        if (Service.Definition.Work is not JobDefinition job || !_schedulePoll.IsCompleted ||
+            Service.Work.Clock.GetTimestamp() < job.PollAt)
+            return;
+        _schedulePoll = Context.Threads.Start(async () =>
+        {
+            if (await job.PollAsync())
+                Commands.NotifyChanged();
+        });
     }
 
     /// <summary>After a failure, only the regular ticks call the store.</summary>
@@ -186,8 +191,10 @@ internal sealed class PartitionNode
     /// <summary>Reports to the store, and reads or writes whatever is due.</summary>
     private async Task ExchangeAsync(CancellationToken limit)
     {
-        if (await _commands.RefreshAsync(limit))
-            Local.OnCommandsChanged();
+        // Nothing may start until the commands are known, because it may be paused.
+        if (!Commands.HasRead)
+            await Commands.ReadAsync(limit);
+        _commandPoll ??= DetachedTask.Start(() => Commands.PollAsync(_stopping.Token));
         // A node must know the stored count before it offers to take partitions.
         if (_ledger.ReadAt == long.MinValue)
             await _ledger.ReadAsync(limit);
@@ -205,7 +212,7 @@ internal sealed class PartitionNode
         }
 
         if (IsPlanner)
-            _commands.Register();
+            Commands.Register(Service.Definition.Work, _stopping.Token);
         await _planning.RunOnceAsync(limit);
     }
 
@@ -230,7 +237,7 @@ internal sealed class PartitionNode
 
     private void Publish(Exception? error, bool isRegular)
     {
-        var (plan, members, isPaused) = (_ledger.Plan, _roster.Responsive, _commands.IsPaused);
+        var (plan, members, isPaused) = (_ledger.Plan, _roster.Responsive, Service.IsPaused);
         if ((plan, _roster.Revision, isPaused) != _mappedFor)
         {
             _mappedFor = (plan, _roster.Revision, isPaused);

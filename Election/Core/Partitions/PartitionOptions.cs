@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Jobs;
 
 namespace AspireElection.Partitions;
 
@@ -28,6 +29,12 @@ public sealed class PartitionOptions
     /// duration: 5 seconds.
     /// </summary>
     public TimeSpan? KeyRefreshPeriod { get; set; }
+
+    /// <summary>
+    /// Gets or sets the delays before a service's instance that has thrown is restarted, and how often that happens.
+    /// The default is null, which means <see cref="JobRetry.Default"/>. A job has its own policy, and must not set it.
+    /// </summary>
+    public JobRetry? Retry { get; set; }
 
     internal IEnumerable<string> Validate()
     {

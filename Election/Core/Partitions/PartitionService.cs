@@ -1,16 +1,21 @@
+using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 
 namespace AspireElection.Partitions;
 
 /// <summary>What all parts of one partitioned service on one node share.</summary>
-internal sealed class PartitionService(Candidate node, PartitionDefinition definition)
+internal sealed class PartitionService(Candidate node, WorkContext work, PartitionDefinition definition)
 {
     private readonly string _prefix = PartitionElections.PrefixOf(node.Election, definition.Name);
     private readonly ElectionOptions _options = SideCandidateOptions.Of(node);
 
     /// <summary>The context of the main election.</summary>
     public ElectionContext Context => node.Context;
+
+    public WorkContext Work => work;
+
+    public bool IsPaused => work.Commands.For(definition.Work).IsPaused;
 
     public PartitionDefinition Definition => definition;
 
@@ -21,7 +26,7 @@ internal sealed class PartitionService(Candidate node, PartitionDefinition defin
     public int MaxPerNode => definition.Options.MaxPerNode ?? PartitionElections.MaxPartitions;
 
     /// <summary>False while this node is on standby, or its configuration disables the service.</summary>
-    public bool IsEnabled => !Context.Node.IsPassive && !definition.Job.Settings.Override.IsDisabled;
+    public bool IsEnabled => !Context.Node.IsPassive && !definition.Work.Override.IsDisabled;
 
     public PartitionTimes Times { get; } = new(node.Context.Times, definition.Options);
 

@@ -32,8 +32,6 @@ internal sealed class PartitionTimes(ElectionDurations election, PartitionOption
     /// <summary>How often the plan is read although no node has reported a newer one.</summary>
     public TimeSpan PlanReadPeriod => Tick * 5;
 
-    public TimeSpan CommandReadPeriod => Tick * 1.5;
-
     public TimeSpan SettlingTime => options.SettlingTime ?? election.RetryPeriod * 2;
 
     /// <summary>The longest that a node in a crash loop can keep the others from being balanced.</summary>

@@ -95,14 +95,14 @@ internal static class ElectionGauges
         lock (Instances)
             leaders = [.. Instances.Where(t => t.Candidate.IsLeader)];
         return leaders
-            .SelectMany(t => (t.Candidate.JobClient.Jobs?.Controls ?? []).Select(c => (Leader: t, c.Job, c.Control)))
+            .SelectMany(t => (t.Candidate.JobClient.Workload.Leader?.Pauses ?? []).Select(job => (Leader: t, Job: job)))
             .GroupBy(j => (
                 j.Leader.TagsElectionName ? j.Leader.Candidate.Election : null,
                 j.Leader.Store,
                 j.Leader.Candidate.Id.NodeId,
                 j.Job.Name))
             .Select(same => new Measurement<long>(
-                same.Count(j => j.Control.Latest.IsPaused),
+                same.Count(j => j.Job.IsPaused),
                 same.First().Leader.CreateTags("election.job", same.Key.Name)));
     }
 }

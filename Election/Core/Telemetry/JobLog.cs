@@ -5,6 +5,8 @@ namespace AspireElection.Telemetry;
 /// <summary>Log messages about schedules, hosted services, waits and migrations.</summary>
 internal static partial class JobLog
 {
+    public const int HeldId = 53;
+
     [LoggerMessage(
         29,
         LogLevel.Error,
@@ -43,4 +45,19 @@ internal static partial class JobLog
         LogLevel.Warning,
         "Election '{Election}': no SQL migrations were found. Check that the build copies or embeds the .sql files")]
     public static partial void NoSqlFiles(ILogger logger, string election);
+
+    [LoggerMessage(HeldId, LogLevel.Warning,
+        "Election '{Election}': {Crashes} nodes in a row failed while running '{Job}', which may have caused that. " +
+        "It does not start for {Seconds:0.#} s")]
+    public static partial void Held(ILogger logger, string election, string job, int crashes, double seconds);
+
+    [LoggerMessage(54, LogLevel.Error,
+        "Election '{Election}': service '{Job}' has ended and can start only once per process, so the host stops " +
+        "with exit code 1")]
+    public static partial void ServiceSpent(ILogger logger, string election, string job);
+
+    [LoggerMessage(55, LogLevel.Warning,
+        "Election '{Election}': a function passed to AddHostedServices added no hosted service. If the service was " +
+        "already registered, it runs on every node: register it only in that function")]
+    public static partial void NoServicesAdded(ILogger logger, string election);
 }

@@ -161,9 +161,10 @@ public sealed class TestElection : StoreBehind
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
-        if (node.JobClient.Find(job) is not { } run)
+        var workload = node.JobClient.Prepare();
+        if (workload.Workers.FirstOrDefault(worker => worker.Definition.Name == job) is not { } run)
         {
-            throw new InvalidOperationException(node.JobClient.Partitions?.Find(job) is null
+            throw new InvalidOperationException(workload.Partitions?.Find(job) is null
                 ? $"Node {node.Id.NodeId} has no job '{job}'."
                 : $"The job '{job}' is partitioned. Assign its partitions, and call the node's {nameof(RunJobAsync)}.");
         }
@@ -180,7 +181,7 @@ public sealed class TestElection : StoreBehind
                 if (!node.IsLeader)
                     throw new InvalidOperationException(
                         $"Node {node.Id.NodeId} is not the leader. Call {nameof(LeadAsync)} first.");
-                if (node.JobClient.Jobs?.Controls.Any(c => c.Job == run && !c.Control.AcceptsRunRequests) == true)
+                if (workload.Leader?.AcceptsRequests(run) == false)
                     throw new InvalidOperationException($"The job '{job}' is disabled, or is a paused service.");
                 await Task.Delay(TimeSpan.FromMilliseconds(5), _leaseClock, cancellationToken);
             }
@@ -238,8 +239,7 @@ public sealed class TestElection : StoreBehind
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(key);
-        node.JobClient.Prepare();
-        var partitions = node.JobClient.Partitions?.Find(service) ?? throw new ArgumentException(
+        var partitions = node.JobClient.Prepare().Partitions?.Find(service) ?? throw new ArgumentException(
             $"Node {node.Id.NodeId} has no partitioned service or job '{service}'.", nameof(service));
         var count = partitions.Service.Definition.Count;
         return count == 0 || PartitionPlan.Unassigned(count).Keys.Contains(key)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AspireElection.Jobs;
 using AspireElection.Partitions;
 
 namespace AspireElection.Testing;
@@ -61,10 +62,10 @@ internal sealed class TestPlans(
                 : throw new InvalidOperationException($"The node has reached the maximum of '{node.Service.Name}'.");
         }
 
-        return lease.Worker is JobWorker job
-            ? lease.State.IsHeld() && job.Jobs.IsPlanned
+        return lease.Worker.Definition is JobDefinition
+            ? lease.State.IsHeld() && lease.Runner.IsPlanned
             : lease.State is SlotState.Running or SlotState.Failed ||
-                (lease.State.IsHeld() && node.Local.Commands.IsPaused);
+                (lease.State.IsHeld() && node.Service.IsPaused);
     }
 
     private async Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken)

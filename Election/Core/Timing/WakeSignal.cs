@@ -53,6 +53,10 @@ internal sealed class WakeSignal(TimeProvider clock, TimeSpan checkInterval, boo
         Complete(true);
     }
 
+    /// <summary>Sets the signal when the token is canceled, until the result is disposed.</summary>
+    public CancellationTokenRegistration SetOn(CancellationToken token) =>
+        token.UnsafeRegister(static signal => ((WakeSignal)signal!).Set(), this);
+
     /// <summary>Waits until the timestamp or until <see cref="Set"/> is called.</summary>
     /// <returns>True if the signal was set, and false if the timestamp was reached.</returns>
     public ValueTask<bool> WaitUntilAsync(long timestamp)

@@ -1,6 +1,5 @@
 using System.Globalization;
 using AspireElection.History;
-using AspireElection.Jobs;
 using AspireElection.Tests.Jobs;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
@@ -332,21 +331,7 @@ public sealed class TransitionTests
             log ?? NullLogger.Instance)
         { IsNotifiedOfJobs = true };
         candidate.AddWork(recorder.StartAsync);
-        var job = new JobRun(
-            JobNodes.Every("cache-warming", 1, () => { }),
-            interceptor,
-            candidate.Telemetry,
-            world.Clock,
-            world.Threads,
-            NullLogger.Instance);
-        candidate.AddWork(
-            new LeaderJobs(
-                [job],
-                interceptor,
-                world.Clock,
-                ShortWait,
-                NullLogger.Instance)
-            { OnJobsStarted = recorder.OnJobsStarted }.RunAsync);
+        JobNodes.AddJobs(candidate, [JobNodes.Every("cache-warming", 1, () => { })], onPlanned: recorder.OnJobsStarted);
         return (candidate, interceptor);
     }
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using AspireElection.Hosting;
+using AspireElection.Jobs;
 using AspireElection.Testing;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
@@ -18,13 +18,15 @@ public sealed class ServiceTokenTests : SimulatedHostTests
     [Fact]
     public void A_lost_lease_cancels_the_stopping_token_without_the_thread_pool() => Run(async () =>
     {
-        await using var replica = new Replica("one", Store, election => election.AddHostedService(_ => Create(0)));
-        var services = replica.Host.Services.GetRequiredKeyedService<HostedServices>(Replica.Election);
-        services = services with { Runtime = services.Runtime with { Threads = new DedicatedThreadsOnly() } };
+        var runtime = World.Runtime with { Threads = new DedicatedThreadsOnly() };
+        await using var node = new Candidate(Replica.Election, Store, new ElectionOptions(), null, runtime);
         var test = new TestLeadership();
         using var service = Create(0);
-        using var run = new ServiceRun(service, services, services.OrderOf(test.Leadership), 0, test.Leadership);
-        await run.StartAsync(test.Leadership.Resigning);
+        var instance = new ServiceInstance(
+            new ServiceDefinition("consumer", JobRetry.Default, _ => (service, true)),
+            new WorkTerm(WorkContext.Create(node, [], World.Clock), test.Leadership));
+        _ = instance.RunAsync(onStarted: () => { });
+        await instance.AdvanceAsync(ServicePhase.Started);
         await _journal.UntilAsync("executing");
 
         test.BeginResigning();

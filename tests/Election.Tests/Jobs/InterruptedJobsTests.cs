@@ -112,22 +112,11 @@ public sealed class InterruptedJobsTests
         }, Hour * 2);
 
     [Fact]
-    public void After_three_interrupted_runs_a_job_backs_off_as_if_it_had_failed() => SimulatedWorld.Run(async world =>
-    {
-        var nodes = new JobNodes(world);
-        var job = Every("job", 3600, nodes.RunFor(Hour));
-        var delaySeconds = new List<double>();
-        for (var i = 1; i <= 6; i++)
-        {
-            var node = nodes.Create($"node-{i}", job);
-            var leadingSince = (await node.UntilLeadingAsync()).Since;
-            await world.UntilAsync(() => nodes.StartTimes.Count == i, TimeSpan.FromMinutes(1), $"run {i}");
-            delaySeconds.Add(Math.Round((world.Clock.GetUtcNow() - leadingSince).TotalSeconds));
-            await node.StopAsync();
-        }
+    public void After_three_crashes_a_job_waits_longer_each_time() =>
+        AssertDelays(isKilled: true, [0, 0, 0, 1, 1, 4, 4, 16]);
 
-        Assert.Equal([0, 0, 0, 1, 2, 4], delaySeconds);
-    }, Hour);
+    [Fact]
+    public void Planned_handovers_never_delay_an_interrupted_job() => AssertDelays(isKilled: false, [0, 0, 0, 0, 0]);
 
     [Fact]
     public void A_job_result_is_written_when_the_store_becomes_available_again() => SimulatedWorld.Run(async world =>
@@ -164,4 +153,22 @@ public sealed class InterruptedJobsTests
             Assert.Equal(10, runs);
             Assert.Equal(10, (await nodes.StateAsync()).Runs);
         });
+
+    private static void AssertDelays(bool isKilled, double[] seconds) => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var job = Every("job", 1, nodes.RunFor(Hour));
+        var delays = new List<double>();
+        for (var i = 1; i <= seconds.Length; i++)
+        {
+            var (node, store) = nodes.CreateIntercepted($"node-{i}", world.Clock, job);
+            var leadingSince = (await node.UntilLeadingAsync()).Since;
+            await world.UntilAsync(() => nodes.StartTimes.Count == i, TimeSpan.FromMinutes(1), $"run {i}");
+            delays.Add(Math.Round((world.Clock.GetUtcNow() - leadingSince).TotalSeconds));
+            store.Failure = isKilled ? new StoreUnavailableException("killed") : null;
+            await node.StopAsync();
+        }
+
+        Assert.Equal(seconds, delays);
+    }, Hour);
 }

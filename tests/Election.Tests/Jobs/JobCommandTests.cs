@@ -179,18 +179,16 @@ public sealed class JobCommandTests
         });
 
     [Fact]
-    public void A_job_can_be_paused_and_resumed_after_the_store_has_lost_its_data() => Run(async (world, nodes) =>
+    public void A_pause_outlasts_a_loss_of_the_stores_data_and_can_then_be_ended() => Run(async (world, nodes) =>
     {
         var (leader, _) = await nodes.StartControlledAsync("a", Every("job", 10, nodes.RecordStart));
         await leader.PauseJobAsync("job");
         await world.DelayAsync(RetryPeriod);
         nodes.Nodes.Wipe();
-        await UntilSecondAsync(world, 60);
-        Assert.False((await nodes.StateAsync()).IsPaused);
-
-        await leader.PauseJobAsync("job");
         await UntilSecondAsync(world, 120);
-        Assert.InRange(nodes.StartTimes[^1], 1, 60);
+        Assert.True((await nodes.StateAsync()).IsPaused);
+        Assert.Single(nodes.StartTimes);
+
         await leader.ResumeJobAsync("job");
         await UntilSecondAsync(world, 131);
 
@@ -323,6 +321,65 @@ public sealed class JobCommandTests
 
             Assert.Single(nodes.StartTimes);
         });
+
+    [Fact]
+    public void A_served_request_is_not_repeated_by_another_node_after_the_jobs_records_were_deleted() =>
+        Run(async (world, nodes) =>
+        {
+            var job = Manual(nodes, TimeSpan.Zero);
+            var (leader, _) = await nodes.StartControlledAsync("a", job);
+            await leader.RunJobAsync("job");
+            await world.DelayAsync(RetryPeriod);
+            foreach (var key in (string[])["jobs/job", "jobs/job/control", "jobs/job/runs"])
+                await nodes.Nodes.Store.WriteAsync(leader.Leadership!.Term, key, "", default);
+
+            await leader.StopAsync();
+            await nodes.StartControlledAsync("b", job);
+            await UntilSecondAsync(world, 60);
+
+            Assert.Single(nodes.StartTimes);
+        });
+
+    [Fact]
+    public void Commands_of_an_earlier_release_are_ordered_with_later_ones() => Run(async (world, nodes) =>
+    {
+        var (leader, _) = await nodes.StartControlledAsync("a", Every("job", 3600, nodes.RecordStart));
+        await leader.PauseJobAsync("job");
+        await leader.RunJobAsync("job");
+        await UntilSecondAsync(world, 10);
+
+        await leader.JobClient.Operator.Store.WriteAsync(
+            (term, _) =>
+            [
+                ("run/job", $"{term.Token}"),
+                ("pause/job", $$"""{"isPaused":false,"at":"{{world.Clock.GetUtcNow():O}}"}"""),
+            ],
+            default);
+        await UntilSecondAsync(world, 60);
+
+        Assert.Equal((3, false), (nodes.StartTimes.Count, (await nodes.StateAsync()).IsPaused));
+    });
+
+    [Fact]
+    public void A_resume_from_a_node_whose_clock_is_behind_catches_up_nothing() => Run(async (world, nodes) =>
+    {
+        var job = Minutely(nodes, "cron");
+        var (leader, _) = await nodes.StartControlledAsync("a", job);
+        await leader.PauseJobAsync("job");
+        await UntilSecondAsync(world, 250);
+
+        await leader.JobClient.Operator.Store.WriteAsync(
+            (_, commands) =>
+            [
+                JobCommands.ToEntry(
+                    "job",
+                    new PauseCommand(false, world.Clock.GetUtcNow().AddHours(-1), commands.PauseOf("job")!.Order + 1)),
+            ],
+            default);
+        await UntilSecondAsync(world, 310);
+
+        Assert.Equal([300], StartsAfterZero(nodes));
+    });
 
     private static void Run(Func<SimulatedWorld, JobNodes, Task> test) =>
         SimulatedWorld.Run(world => test(world, new JobNodes(world)), TimeSpan.FromHours(1));

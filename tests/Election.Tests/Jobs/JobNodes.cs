@@ -31,29 +31,32 @@ internal sealed class JobNodes(SimulatedWorld world, ILogger? log = null)
         string nodeId, TimeProvider clock, params ILeaderJob[] jobs)
     {
         var (candidate, interceptor) = Nodes.New(nodeId);
-        var runs = jobs.Select(job =>
-            new JobRun(job, interceptor, candidate.Telemetry, clock, world.Threads, NullLogger.Instance))
-            .ToList();
-        candidate.JobClient.Jobs =
-            new LeaderJobs(runs, interceptor, clock, TimeSpan.FromSeconds(1), NullLogger.Instance);
-        candidate.AddWork(candidate.JobClient.Jobs.RunAsync);
+        AddJobs(candidate, jobs, clock);
         return (candidate, interceptor);
     }
 
-    /// <summary>Starts a candidate whose jobs obey stored commands, as those of a host do.</summary>
+    /// <summary>Gives a candidate jobs, as a host would.</summary>
+    public static void AddJobs(
+        Candidate candidate,
+        IEnumerable<ILeaderJob> jobs,
+        TimeProvider? clock = null,
+        Action<Leadership>? onPlanned = null,
+        ILedger? ledger = null)
+    {
+        clock ??= candidate.Context.Clock;
+        List<WorkDefinition> work =
+            [.. jobs.Select(job => new JobDefinition(job, candidate.Election, clock, NullLogger.Instance))];
+        var context = WorkContext.Create(candidate, work, clock) with { Ledger = ledger ?? candidate.Context.Store };
+        var runner = new WorkRunner(context, work) { OnPlanned = onPlanned };
+        candidate.JobClient.Attach(() => new Workload(context, Leader: runner));
+        candidate.AddWork(runner.RunAsync);
+    }
+
+    /// <summary>Starts a candidate, and returns it with the interceptor of its store calls.</summary>
     public async Task<(Candidate Candidate, InterceptedStore Interceptor)> StartControlledAsync(
         string nodeId, params ILeaderJob[] jobs)
     {
-        var (candidate, interceptor) = Nodes.New(nodeId);
-        var runs = jobs.Select(job =>
-            new JobRun(job, interceptor, candidate.Telemetry, world.Clock, world.Threads, NullLogger.Instance));
-        candidate.JobClient.Jobs =
-            new LeaderJobs([.. runs], interceptor, world.Clock, TimeSpan.FromSeconds(1), NullLogger.Instance)
-            {
-                CreatePoller = stopping =>
-                    new JobCommandPoller(candidate.Context, candidate.JobClient.Operator.Store, world.Clock, stopping),
-            };
-        candidate.AddWork(candidate.JobClient.Jobs.RunAsync);
+        var (candidate, interceptor) = CreateIntercepted(nodeId, world.Clock, jobs);
         await candidate.StartAsync();
         await world.DelayAsync(TimeSpan.FromMilliseconds(1));
         return (candidate, interceptor);

@@ -1,6 +1,5 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Simulation;
-using Microsoft.Extensions.Logging.Abstractions;
 using static AspireElection.Tests.Jobs.JobNodes;
 
 namespace AspireElection.Tests.Jobs;
@@ -197,15 +196,7 @@ public sealed class JobsTests
             var (candidate, interceptor) = nodes.Nodes.New("node-1");
             var ran = false;
             var ledger = new StuckLedger(interceptor, world);
-            var job = new JobRun(
-                Once("migrations", _ => ran = true),
-                ledger,
-                candidate.Telemetry,
-                world.Clock,
-                world.Threads,
-                NullLogger.Instance);
-            candidate.AddWork(
-                new LeaderJobs([job], ledger, world.Clock, TimeSpan.FromSeconds(1), NullLogger.Instance).RunAsync);
+            AddJobs(candidate, [Once("migrations", _ => ran = true)], ledger: ledger);
             await candidate.UntilLeadingAsync();
             interceptor.Failure = new StoreUnavailableException("unavailable");
             await world.DelayAsync(Nodes.LeaseDuration);

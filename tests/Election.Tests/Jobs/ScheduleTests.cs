@@ -80,6 +80,7 @@ public sealed class ScheduleTests
             .LeadAsync();
 
         period = 0;
+        await replica.UntilLoggedAsync("could not be read");
         await journal.UntilAsync("run", times: journal.Count("run") + 5);
 
         Assert.Single(

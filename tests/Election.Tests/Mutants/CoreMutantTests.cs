@@ -28,7 +28,7 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
                 .. CoreMutants.All, .. SharedSessionMutants.All, .. SimulatedStoreMutants.Redis,
                 .. SimulatedStoreMutants.Etcd, .. SimulatedStoreMutants.Files, .. RaftMutants.All,
                 .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
-                .. PartitionMutants.All.Select(m => m.Tested.Mutant),
+                .. PartitionMutants.All.Select(m => m.Tested.Mutant), .. WorkMutants.All.Select(m => m.Mutant),
             ]));
 
     [Fact]
@@ -55,11 +55,10 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
         AssertDetected(RecordMutants.Simulated, nameof(StoreKind.Records));
 
     [Fact]
-    public void Every_other_mutant_of_record_stores_fails_its_test() => MutantRunner.AssertAllDetected(
-        output,
-        [.. RecordMutants.Tested.Select(m => m.Mutant)],
-        (context, mutant) => RecordMutants.Tested.Where(m => mutant == Mutant.None || m.Mutant == mutant)
-            .Select(m => m.RunTest(context)).FirstOrDefault(failure => failure is not null));
+    public void Every_other_mutant_of_record_stores_fails_its_test() => AssertDetected(RecordMutants.Tested);
+
+    [Fact]
+    public void Every_mutant_of_jobs_and_services_fails_its_test() => AssertDetected(WorkMutants.All);
 
     [Fact]
     public void Every_mutant_of_partitions_is_detected_by_its_checker() => MutantRunner.AssertAllDetected(
@@ -72,6 +71,14 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
                 tested.RunTest(context) is { } found && found.Contains($"{checker}:", StringComparison.Ordinal)
                 ? $"{checker}|-|{found[..Math.Min(found.Length, 300)]}"
                 : null);
+
+    private void AssertDetected(IReadOnlyList<TestedMutant> mutants) => MutantRunner.AssertAllDetected(
+        output,
+        [.. mutants.Select(m => m.Mutant)],
+        (context, mutant) => mutants.Where(m => mutant == Mutant.None || m.Mutant == mutant)
+            .DistinctBy(m => m.Method)
+            .Select(m => m.RunTest(context))
+            .FirstOrDefault(failure => failure is not null));
 
     private void AssertDetected(IReadOnlyList<Mutant> mutants, string store) =>
         MutantRunner.AssertAllDetected(output, mutants, (context, mutant) =>

@@ -10,7 +10,8 @@ internal static class CoreMutants
     private const string YieldPolicy = "Core/Leading/YieldPolicy.cs";
     private const string Leadership = "Core/Leadership.cs";
     private const string LeaseObserver = "Core/Following/LeaseObserver.cs";
-    private const string JobPlan = "Core/Jobs/JobPlan.cs";
+    private const string JobRules = "Core/Jobs/Rules/JobRules.cs";
+    private const string JobJournal = "Core/Jobs/Records/JobJournal.cs";
 
     public static IReadOnlyList<Mutant> All { get; } =
     [
@@ -170,18 +171,12 @@ internal static class CoreMutants
 
         // Jobs.
         new("a run-once job is recorded as done before it runs", "the job is not retried after a crash",
-            new Edit(JobPlan, "Progress = null,", "Progress = null, DoneVersion = schedule.Version,")),
+            new Edit(JobJournal, "LastRun = now,", "LastRun = now, DoneVersion = _plan.Version,")),
         new("a run-once job never runs", "a migration that no node applied goes unnoticed",
-            new Edit(
-                JobPlan,
-                "_schedule.Version is { } version && _versions.Contains(version)",
-                "_schedule.Version is not null")),
+            new Edit(JobRules, "succeeded.Contains(version)", "version.Length > 0")),
         new("completed versions are ignored", "every new leader repeats the migration",
-            new Edit(
-                JobPlan,
-                "_schedule.Version is { } version && _versions.Contains(version)",
-                "_schedule.Version is { Length: 0 }")),
+            new Edit(JobRules, "succeeded.Contains(version)", "version.Length == 0")),
         new("a failed job counts as done", "a migration that threw an exception is never retried",
-            new Edit(JobPlan, "State = \"failed\",", "State = \"failed\", DoneVersion = schedule.Version,")),
+            new Edit(JobJournal, "State = \"failed\",", "State = \"failed\", DoneVersion = _plan.Version,")),
     ];
 }

@@ -5,6 +5,8 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>A mutant, and the synchronous test without parameters that must detect it.</summary>
 internal sealed record TestedMutant(Mutant Mutant, Type Class, string Method)
 {
+    private const int MaxMessageLength = 1000;
+
     /// <summary>Runs the test against the context's library. Returns <c>test|-|message</c> if it fails.</summary>
     public string? RunTest(MutantLoadContext context)
     {
@@ -16,7 +18,8 @@ internal sealed record TestedMutant(Mutant Mutant, Type Class, string Method)
         }
         catch (TargetInvocationException failure)
         {
-            return $"{Method}|-|{failure.InnerException!.Message.ReplaceLineEndings(" ")}";
+            var message = failure.InnerException!.Message.ReplaceLineEndings(" ");
+            return $"{Method}|-|{message[..Math.Min(message.Length, MaxMessageLength)]}";
         }
     }
 }

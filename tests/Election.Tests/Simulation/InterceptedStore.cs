@@ -18,6 +18,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     /// <summary>Called with the election's name before its ledger is read.</summary>
     public Action<string>? OnRead { get; set; }
 
+    /// <summary>Called with the election's name before each write to a ledger.</summary>
+    public Action<string>? OnWrite { get; set; }
+
     public Action? OnReadLog { get; set; }
 
     public Action? OnList { get; set; }
@@ -117,6 +120,7 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
 
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
+        OnWrite?.Invoke(term.Election);
         ThrowIfFailing();
         return store.WriteAsync(term, key, value, cancellationToken);
     }

@@ -27,6 +27,7 @@ internal sealed class ConfigurationWatcher : IDisposable
     private readonly List<WatchedElection> _elections = [];
     private HashSet<string> _unknownKeys = [];
     private bool _knowsAllJobs;
+    private string? _fileError;
 
     public ConfigurationWatcher(IServiceProvider services)
     {
@@ -63,6 +64,8 @@ internal sealed class ConfigurationWatcher : IDisposable
     {
         lock (_gate)
         {
+            var previous = _fileError;
+            _fileError = ConfigurationProviders.FindFileError(_configuration);
             foreach (var election in _elections)
             {
                 // An invalid job must not keep a node from entering standby, and the reverse.
@@ -70,9 +73,17 @@ internal sealed class ConfigurationWatcher : IDisposable
                 election.JobsError = Try(ReloadJobs, election, "job settings", election.JobsError);
             }
 
+            if (_fileError is { } error && error != previous)
+                _elections.ForEach(each => ControlLog.InvalidReload(_logger, each.Candidate.Election, "files", error));
             WarnAboutUnknownKeys();
         }
     }
+
+    /// <summary>
+    /// Returns whether the values that were just read may lack those of a file, so that only restrictive changes are
+    /// safe. Each file reloads on a separate thread, so the check before the values were read is not sufficient.
+    /// </summary>
+    private bool HasFileError() => (_fileError ??= ConfigurationProviders.FindFileError(_configuration)) is not null;
 
     /// <summary>
     /// Returns the error, which may come from the application's code that configures options. It is logged unless it
@@ -98,19 +109,28 @@ internal sealed class ConfigurationWatcher : IDisposable
         var standby = _services.GetRequiredService<IOptionsFactory<ElectionOptions>>()
             .Create(election.Candidate.Election).Standby;
         // An unchanged setting must not undo a value that was set at run time.
-        if (standby != election.ConfiguredStandby)
+        if (standby != election.ConfiguredStandby && (standby || !HasFileError()))
             election.Candidate.Standby = election.ConfiguredStandby = standby;
     }
 
     private void ReloadJobs(WatchedElection election)
     {
-        var jobs = election.Candidate.JobClient.Configurable;
-        var overrides = JobConfiguration.Read(
-            _configuration, election.Candidate.Election, jobs.Select(job => (job.Job, job.Settings.Schedule)));
-        foreach (var job in jobs.Where(job => job.Settings.Override != overrides[job.Name]))
+        var workload = election.Candidate.JobClient.Workload;
+        var jobs = workload.All.ToList();
+        var overrides =
+            JobConfiguration.Read(_configuration, election.Candidate.Election, jobs, ElectionName.AllOf(_services));
+        if (HasFileError())
         {
-            job.Settings.Override = overrides[job.Name];
+            overrides = jobs.ToDictionary(job => job.Name, job => overrides[job.Name].IsDisabled
+                ? job.Override with { IsDisabled = true }
+                : job.Override);
+        }
+
+        foreach (var job in jobs.Where(job => job.Override != overrides[job.Name]))
+        {
+            job.Override = overrides[job.Name];
             ControlLog.JobReloaded(_logger, election.Candidate.Election, job.Name);
+            workload.Context!.Commands.NotifyChanged();
         }
     }
 
@@ -120,8 +140,7 @@ internal sealed class ConfigurationWatcher : IDisposable
             return;
         var jobs = _elections.Select(election => election.Candidate).ToDictionary(
             candidate => candidate.Election,
-            IReadOnlyList<string> (candidate) =>
-                [.. candidate.JobClient.All.Union(candidate.JobClient.Configurable).Select(job => job.Name)]);
+            IReadOnlyList<string> (candidate) => [.. candidate.JobClient.Workload.All.Select(job => job.Name)]);
         var unknown = UnknownKeys.Find(_configuration, jobs).Take(MaxWarnings).ToList();
         // Values are never logged, because an unknown key may hold a secret.
         foreach (var (key, advice) in unknown.Where(entry => !_unknownKeys.Contains(entry.Key)))

@@ -17,20 +17,19 @@ internal static class JobConfiguration
     /// <summary>Returns the configuration of each job by name.</summary>
     /// <param name="configuration">The host's configuration.</param>
     /// <param name="election">The name of the election.</param>
-    /// <param name="jobs">Each job with a schedule of its kind: recurring, run-once or service.</param>
+    /// <param name="jobs">The jobs and services of the election.</param>
+    /// <param name="elections">The names of the host's elections.</param>
     /// <exception cref="OptionsValidationException">One or more values are invalid.</exception>
     public static Dictionary<string, JobOverride> Read(
-        IConfiguration? configuration, string election, IEnumerable<(ILeaderJob Job, JobSchedule Schedule)> jobs)
+        IConfiguration? configuration,
+        string election,
+        IReadOnlyList<WorkDefinition> jobs,
+        IEnumerable<string> elections)
     {
         List<ElectionOptionsProblem> problems = [];
-        var sections = ElectionSections.Of(configuration, election);
+        var sections = ElectionSections.Of(configuration, election, elections);
         var overrides = jobs.ToDictionary(
-            job => job.Job.Name,
-            job => Read(
-                [.. sections.Select(section => section.GetSection($"{ElectionSections.Jobs}:{job.Job.Name}"))],
-                job.Job,
-                job.Schedule,
-                problems));
+            job => job.Name, job => Read(sections.OfJob(job.Name, jobs.Select(other => other.Name)), job, problems));
         return problems.Count == 0
             ? overrides
             : throw new OptionsValidationException(
@@ -38,33 +37,33 @@ internal static class JobConfiguration
     }
 
     private static JobOverride Read(
-        IConfigurationSection[] sections, ILeaderJob job, JobSchedule own, List<ElectionOptionsProblem> problems)
+        ElectionSections sections, WorkDefinition job, List<ElectionOptionsProblem> problems)
     {
         var (enabled, schedule, zone) = (sections.Find(Enabled), sections.Find(Schedule), sections.Find(TimeZone));
         var isEnabled = true;
         if (enabled is not null && !bool.TryParse(enabled.Text, out isEnabled))
             problems.Add(enabled.Problem(ConfiguredValue.AllowedBooleans));
-        else if (!isEnabled && job is MigrationJob)
+        else if (!isEnabled && job is JobDefinition { Job: MigrationJob })
             problems.Add(
                 enabled!.Problem($"true. To keep a node from migrating, set {nameof(ElectionOptions.Standby)}"));
-        if ((schedule ?? zone) is { } timing && (own.IsWhileLeading || own.Version is not null))
+        if ((schedule ?? zone) is { } timing && job.Schedule is not { Version: null })
         {
             problems.Add(timing.Problem("no value, because a service or a run-once job has no schedule to change"));
             return JobOverride.None;
         }
 
-        if (schedule is not null && ErrorOf(new(false, schedule.Text, "UTC"), own) is { } invalid)
+        if (schedule is not null && ErrorOf(new(false, schedule.Text, "UTC")) is { } invalid)
             problems.Add(schedule.Problem($"{JobOverride.AllowedSchedules}. {invalid}"));
-        if (zone is not null && ErrorOf(new(false, "0 0 * * *", zone.Text), own) is { } unknown)
+        if (zone is not null && ErrorOf(new(false, "0 0 * * *", zone.Text)) is { } unknown)
             problems.Add(zone.Problem($"an IANA time zone ID such as Europe/Berlin. {unknown}"));
         return new JobOverride(!isEnabled, schedule?.Text, zone?.Text);
     }
 
-    private static string? ErrorOf(JobOverride candidate, JobSchedule own)
+    private static string? ErrorOf(JobOverride candidate)
     {
         try
         {
-            candidate.ApplyTo(own);
+            candidate.ApplyTo(JobSchedule.Manual);
             return null;
         }
         catch (ArgumentException invalid)

@@ -9,7 +9,8 @@ namespace AspireElection.Hosting;
 /// Binds <see cref="ElectionOptions"/> from configuration. The standard binder would reject <c>15s</c>, read <c>15</c>
 /// as days, and stop at the first invalid value.
 /// </summary>
-internal sealed class OptionsConfiguration(IConfiguration? configuration) : IConfigureNamedOptions<ElectionOptions>
+internal sealed class OptionsConfiguration(IConfiguration? configuration, IEnumerable<string> elections)
+    : IConfigureNamedOptions<ElectionOptions>
 {
     private static readonly Setting[] Settings =
     [
@@ -49,7 +50,7 @@ internal sealed class OptionsConfiguration(IConfiguration? configuration) : ICon
 
     public void Configure(string? name, ElectionOptions options)
     {
-        var sections = ElectionSections.Of(configuration, name ?? Options.DefaultName);
+        var sections = ElectionSections.Of(configuration, name ?? Options.DefaultName, elections);
         foreach (var setting in Settings)
         {
             if (sections.Find(setting.Key) is not { } value)

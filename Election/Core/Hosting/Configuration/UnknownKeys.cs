@@ -22,6 +22,9 @@ internal static class UnknownKeys
 
     private static StringComparer Comparer => StringComparer.OrdinalIgnoreCase;
 
+    private static IEnumerable<string> Matching(IConfigurationSection section, IEnumerable<string> names) =>
+        names.Where(name => ElectionSections.Matches(section.Key, name, names));
+
     /// <summary>Checks the root section, which also contains <paramref name="elections"/>, or an election's.</summary>
     private static IEnumerable<(string, string)> InElection(
         IConfigurationSection section, IReadOnlyList<string> jobs, ILookup<string, IReadOnlyList<string>>? elections)
@@ -29,14 +32,14 @@ internal static class UnknownKeys
         string[] known = [.. OptionsConfiguration.Keys, ElectionSections.Jobs, .. elections?.Select(e => e.Key) ?? []];
         return section.GetChildren().SelectMany(child =>
         {
-            var asElection = elections?.Contains(child.Key) == true
-                ? InElection(child, [.. elections[child.Key].SelectMany(names => names)], null)
+            var asElection = Matching(child, elections?.Select(e => e.Key) ?? []).ToList() is [_, ..] matches
+                ? InElection(child, [.. matches.SelectMany(name => elections![name]).SelectMany(names => names)], null)
                 : null;
             if (Comparer.Equals(child.Key, ElectionSections.Jobs))
             {
                 // If an election is named "jobs", this section has both its options and the settings of all jobs.
                 var asJobs = child.GetChildren()
-                    .Where(job => asElection is null || jobs.Contains(job.Key, Comparer))
+                    .Where(job => asElection is null || Matching(job, jobs).Any())
                     .ToList();
                 return asJobs.SelectMany(job => InJob(job, jobs))
                     .Concat(asElection?.ExceptBy(asJobs.Select(job => job.Path), unknown => unknown.Item1) ?? []);
@@ -49,7 +52,7 @@ internal static class UnknownKeys
     }
 
     private static IEnumerable<(string, string)> InJob(IConfigurationSection job, IReadOnlyList<string> jobs) =>
-        !jobs.Contains(job.Key, Comparer) ? [Unknown(job, jobs)]
+        !Matching(job, jobs).Any() ? [Unknown(job, jobs)]
         : !string.IsNullOrEmpty(job.Value)
             ? [(job.Path, $"Set '{job.Path}:{JobConfiguration.Schedule}' or '{job.Path}:{JobConfiguration.Enabled}'.")]
         : job.GetChildren()

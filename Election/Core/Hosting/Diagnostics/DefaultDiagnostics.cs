@@ -37,6 +37,8 @@ internal static class DefaultDiagnostics
         {
             // An outage affects all replicas, so an unhealthy result would take all of them out of the load balancer.
             Add(StoreCheck.NameOf(election), host => new StoreCheck(host.GetElection(election), HealthStatus.Degraded));
+            if (services.GetKeyedServices<ServiceRegistration>(election).Any())
+                Add(WorkCheck.NameOf(election), host => new WorkCheck(host.GetElection(election)));
             if (services.GetKeyedServices<PartitionRegistration>(election).Any())
                 Add(PartitionCheck.NameOf(election), host => new PartitionCheck(host.GetElection(election)));
         }

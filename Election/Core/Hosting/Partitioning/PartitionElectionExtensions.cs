@@ -24,7 +24,7 @@ public static class PartitionElectionExtensions
     /// </summary>
     /// <remarks>
     /// An instance is stopped within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next owner starts
-    /// one. An instance that throws is restarted after a delay that doubles from 1 second to 5 minutes.
+    /// one. An instance that throws is restarted as <see cref="PartitionOptions.Retry"/> specifies.
     /// </remarks>
     /// <typeparam name="TService">The service. It can take a <see cref="PartitionContext"/>.</typeparam>
     /// <param name="builder">The election.</param>
@@ -46,7 +46,7 @@ public static class PartitionElectionExtensions
     /// </summary>
     /// <remarks>
     /// An instance is stopped within <see cref="ElectionOptions.DrainLimit"/> and disposed before the next owner starts
-    /// one. An instance that throws is restarted after a delay that doubles from 1 second to 5 minutes.
+    /// one. An instance that throws is restarted as <see cref="PartitionOptions.Retry"/> specifies.
     /// </remarks>
     /// <typeparam name="TService">The service. It can take a <see cref="PartitionContext"/>.</typeparam>
     /// <param name="builder">The election.</param>
@@ -125,11 +125,7 @@ public static class PartitionElectionExtensions
         Func<JobContext, CancellationToken, Task> run,
         Action<PartitionOptions>? configure = null,
         JobRetry? retry = null) =>
-        Add(
-            builder,
-            CreateJob(name, schedule, run, retry),
-            count, null,
-            configure);
+        Add(builder, CreateJob(name, schedule, run, retry), count, null, configure);
 
     /// <summary>
     /// Adds a function that runs on a schedule once for each key that the application lists, on that
@@ -158,34 +154,27 @@ public static class PartitionElectionExtensions
         Add(
             builder,
             CreateJob(name, schedule, run, retry),
-            null, keys ?? throw new ArgumentNullException(nameof(keys)),
+            null,
+            keys ?? throw new ArgumentNullException(nameof(keys)),
             configure);
 
     private static ElectionBuilder AddService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
-        ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)
-    {
-        return Add(builder, Create, count, keys, configure);
-
-        ILeaderJob Create(IServiceProvider services, PartitionOptions options)
-        {
-            var name = options.Name ?? ElectionBuilder.NameOf<TService>();
-            var service = new ServiceRegistration(name, typeof(TService), null, RestartsAfterReturn: false);
-            return new ServiceJob(builder.CreateHostedServices(services, [service with { IsPartitioned = true }]), 0);
-        }
-    }
+        ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure) =>
+        Add(builder, null, count, keys, configure, options =>
+            builder.Describe<TService>(options.Name) with { IgnoresSingleton = true, Retry = options.Retry });
 
     private static ElectionBuilder AddJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
         ElectionBuilder builder, int? count, KeyFunction? keys, Action<PartitionOptions>? configure)
         where TJob : class, ILeaderJob =>
-        Add(builder, static (services, _) => ElectionBuilder.CreateScopedJob<TJob>(services), count, keys, configure);
+        Add(builder, ElectionBuilder.CreateScopedJob<TJob>, count, keys, configure);
 
-    private static Func<IServiceProvider, PartitionOptions, ILeaderJob> CreateJob(
+    private static Func<IServiceProvider, ILeaderJob> CreateJob(
         string name, JobSchedule schedule, Func<JobContext, CancellationToken, Task> run, JobRetry? retry)
     {
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(schedule);
         ArgumentNullException.ThrowIfNull(run);
-        return (_, _) => new DelegateJob(name, schedule, retry ?? JobRetry.Default, async (context, stopping) =>
+        return _ => new DelegateJob(name, schedule, retry ?? JobRetry.Default, async (context, stopping) =>
         {
             await run(context, stopping);
             return JobOutcome.Done;
@@ -194,10 +183,11 @@ public static class PartitionElectionExtensions
 
     private static ElectionBuilder Add(
         ElectionBuilder builder,
-        Func<IServiceProvider, PartitionOptions, ILeaderJob> createJob,
+        Func<IServiceProvider, ILeaderJob>? createJob,
         int? count,
         KeyFunction? keys,
-        Action<PartitionOptions>? configure)
+        Action<PartitionOptions>? configure,
+        Func<PartitionOptions, ServiceRegistration>? describeService = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var options = new PartitionOptions();
@@ -206,7 +196,7 @@ public static class PartitionElectionExtensions
         builder.Services.TryAddScoped(static scope => scope.GetRequiredService<PartitionScope>().Partition);
         builder.Services.AddKeyedSingleton(
             builder.Election,
-            new PartitionRegistration(services => createJob(services, options), count, keys, options));
+            new PartitionRegistration(count, keys, options, createJob, describeService?.Invoke(options)));
         return builder;
     }
 }

@@ -6,30 +6,31 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Hosting;
 
-/// <summary>Validates the partitioned services and jobs of a host's election, and adds them to its candidate.</summary>
+/// <summary>Validates and defines the partitioned services and jobs of a host's election.</summary>
 internal sealed class PartitionedWork(IServiceProvider services, Candidate candidate, IElectionStore store)
 {
-    private readonly List<(PartitionRegistration Registration, ILeaderJob Job)> _all =
+    private readonly List<(PartitionRegistration Registration, ILeaderJob? Job)> _all =
     [
         .. services.GetKeyedServices<PartitionRegistration>(candidate.Election)
-            .Select(registration => (registration, registration.CreateJob(services))),
+            .Select(registration => (registration, registration.CreateJob?.Invoke(services))),
     ];
 
     private readonly StoreCapabilities _capabilities = StoreCapabilities.Of(store);
 
-    public IEnumerable<ILeaderJob> Jobs => _all.Select(work => work.Job);
+    public IEnumerable<ILeaderJob> Jobs => _all.Select(work => work.Job).OfType<ILeaderJob>();
+
+    public IEnumerable<ServiceRegistration> Services =>
+        _all.Select(work => work.Registration.Service).OfType<ServiceRegistration>();
 
     private long FixedCount => _all.Sum(work => (long?)work.Registration.Count ?? 0);
 
     private int KeySources => _all.Count(work => work.Registration.Count is null);
 
-    /// <param name="overrides">The configuration of each job by name.</param>
+    /// <param name="clock">The clock by which jobs are due.</param>
     /// <exception cref="InvalidOperationException">An option is invalid, or the store cannot hold the work.</exception>
-    public void AddToCandidate(IReadOnlyDictionary<string, JobOverride> overrides)
+    public List<PartitionDefinition> Define(TimeProvider clock)
     {
-        if (_all.Count == 0)
-            return;
-        if (FindProblems().ToList() is { Count: > 0 } problems)
+        if (_all.Count > 0 && FindProblems().ToList() is { Count: > 0 } problems)
         {
             throw new InvalidOperationException(
                 $"Partitions of election '{candidate.Election}': {string.Join("; ", problems)}");
@@ -39,28 +40,32 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
         List<PartitionDefinition> definitions = [];
         foreach (var (registration, job) in _all)
         {
-            definitions.Add(Define(registration, job, overrides[job.Name]) with { Rotation = rotation });
+            definitions.Add(Define(registration, job, clock) with { Rotation = rotation });
             rotation += registration.Count ?? 1;
         }
 
-        candidate.JobClient.Partitions = new PartitionClient(candidate, definitions);
+        return definitions;
     }
+
+    private static string NameOf((PartitionRegistration Registration, ILeaderJob? Job) work) =>
+        work.Job?.Name ?? work.Registration.Service!.Name;
 
     private IEnumerable<string> FindProblems()
     {
-        foreach (var (registration, job) in _all)
+        foreach (var work in _all)
         {
-            if (registration.Count < 1)
-                yield return Format($"the count of '{job.Name}' is {registration.Count}; allowed: at least 1");
-            if (job is not ServiceJob && job.Schedule.IsWhileLeading)
-                yield return $"the job '{job.Name}' has the schedule WhileLeading; add it as a partitioned service";
-            if (registration.Options.Name is { } name && name != job.Name)
-                yield return $"the job '{job.Name}' has the option Name '{name}'; allowed: none, or the job's name";
-            foreach (var problem in registration.Options.Validate())
-                yield return $"'{job.Name}': {problem}";
+            var (name, options) = (NameOf(work), work.Registration.Options);
+            if (work.Registration.Count < 1)
+                yield return Format($"the count of '{name}' is {work.Registration.Count}; allowed: at least 1");
+            if (options.Name is { } other && other != name)
+                yield return $"the job '{name}' has the option Name '{other}'; allowed: none, or the job's name";
+            if (work.Job is not null && options.Retry is not null)
+                yield return $"the job '{name}' has the option Retry; allowed: none, because a job has its own policy";
+            foreach (var problem in options.Validate())
+                yield return $"'{name}': {problem}";
         }
 
-        var (limit, names) = (_capabilities.MaxPartitions, string.Join(", ", Jobs.Select(job => $"'{job.Name}'")));
+        var (limit, names) = (_capabilities.MaxPartitions, string.Join(", ", _all.Select(w => $"'{NameOf(w)}'")));
         if (limit == 0)
         {
             yield return $"the {store.Kind} store does not run partitioned services or jobs ({names}); " +
@@ -75,22 +80,20 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
         static string Format(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
     }
 
-    private PartitionDefinition Define(PartitionRegistration registration, ILeaderJob job, JobOverride configuration)
+    private PartitionDefinition Define(PartitionRegistration registration, ILeaderJob? job, TimeProvider clock)
     {
-        var (context, scopes) = (candidate.Context, services.GetRequiredService<IServiceScopeFactory>());
-        var clock = _capabilities.JobClock ?? context.Clock;
-        var run = new JobRun(
-            job, context.Store, context.Telemetry, clock, context.Threads, context.Logger, configuration)
-        {
-            // A service and a job class create their own scope.
-            Scopes = job is DelegateJob ? scopes : null,
-        };
-        run.Settings.LogWarnings(candidate.Election);
+        var scopes = services.GetRequiredService<IServiceScopeFactory>();
+        WorkDefinition work = job is null
+            ? registration.Service!.Define(services, candidate)
+            : new JobDefinition(job, candidate.Election, clock, candidate.Context.Logger)
+            {
+                // A job class creates its own scope.
+                Scopes = job is DelegateJob ? scopes : null,
+            };
         return new PartitionDefinition(
-            run, registration.Count ?? 0, registration.ListKeys is null ? null : ListAsync, registration.Options)
+            work, registration.Count ?? 0, registration.ListKeys is null ? null : ListAsync, registration.Options)
         {
             MaxKeys = (int)(_capabilities.MaxPartitions - FixedCount) / Math.Max(KeySources, 1),
-            JobClock = clock,
         };
 
         async Task<IEnumerable<string>> ListAsync(CancellationToken cancellationToken)

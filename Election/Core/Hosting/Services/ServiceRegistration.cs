@@ -1,41 +1,69 @@
 using System.Diagnostics.CodeAnalysis;
+using AspireElection.Jobs;
+using AspireElection.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
 
 /// <summary>A hosted service that was added to an election.</summary>
 /// <param name="Name">The job name of the service.</param>
 /// <param name="Type">The class of the service, or the type that the factory returns.</param>
-/// <param name="Factory">
-/// The factory, or null if the service is created by its constructor or is a registered singleton.
-/// </param>
-/// <param name="RestartsAfterReturn">True for <see cref="ElectionBuilder.AddLeaderService{TService}"/>.</param>
+/// <param name="Registrations">The host's service collection.</param>
 internal sealed record ServiceRegistration(
     string Name,
     [DynamicallyAccessedMembers(ServiceGraph.Constructors)]
     [property: DynamicallyAccessedMembers(ServiceGraph.Constructors)]
     Type Type,
-    Func<IServiceProvider, IHostedService>? Factory,
-    bool RestartsAfterReturn)
+    IServiceCollection Registrations)
 {
-    /// <summary>Whether each partition needs a separate instance, even if the class is also a singleton.</summary>
-    public bool IsPartitioned { get; init; }
+    /// <summary>Null if the service is created by its constructor, or is a registered singleton.</summary>
+    public Func<IServiceProvider, object>? Factory { get; init; }
 
-    /// <summary>Returns why the service cannot be created, or null if it can.</summary>
-    public string? Validate(ServiceGraph graph) =>
-        Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
+    public JobRetry? Retry { get; init; }
 
-    /// <summary>
-    /// Gets the instance for one start of the hosted service. A singleton outlives the term, and the host disposes it.
-    /// </summary>
-    public (IHostedService Service, bool IsSingleton) Resolve(ServiceGraph graph, IServiceProvider scope)
+    /// <summary>True for <see cref="ElectionBuilder.AddLeaderService{TService}"/>.</summary>
+    public bool RestartsAfterReturn { get; init; }
+
+    /// <summary>Whether each start needs a separate instance, even if the class is also a singleton.</summary>
+    public bool IgnoresSingleton { get; init; }
+
+    /// <summary>The registration that <c>AddHostedServices</c> has moved out of the host, or null.</summary>
+    public ServiceDescriptor? Origin { get; init; }
+
+    /// <inheritdoc cref="HostedServiceOptions.StartsOncePerProcess"/>
+    public bool StartsOncePerProcess { get; init; }
+
+    /// <summary>Returns why the service cannot run, or null if it can.</summary>
+    public string? Validate(IServiceProvider services)
+    {
+        if (Retry?.TimeLimit is not null)
+            return $"the service '{Name}' has a {nameof(JobRetry.TimeLimit)}; allowed: none, because it is not a job";
+        var graph = new ServiceGraph(Registrations, services);
+        return Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
+    }
+
+    public ServiceDefinition Define(IServiceProvider services, Candidate candidate)
+    {
+        var graph = new ServiceGraph(Registrations, services);
+        return new ServiceDefinition(Name, Retry ?? JobRetry.Default, context => Resolve(graph, context.Services))
+        {
+            Scopes = services.GetRequiredService<IServiceScopeFactory>(),
+            Host = services.GetRequiredService<IOptions<HostOptions>>().Value,
+            RestartsAfterReturn = RestartsAfterReturn,
+            OnSpent = StartsOncePerProcess ? () => StopHost(services, candidate) : null,
+        };
+    }
+
+    /// <summary>Gets the instance for one start. A singleton outlives the term, and the host disposes it.</summary>
+    private (IHostedService Service, bool IsShared) Resolve(ServiceGraph graph, IServiceProvider scope)
     {
         if (Factory is not null)
         {
             var created = Factory(scope)
                 ?? throw new InvalidOperationException($"The factory of the hosted service '{Name}' returned null.");
-            return (created, graph.IsSingleton(created));
+            return ((IHostedService)created, created == Origin?.ImplementationInstance || graph.IsSingleton(created));
         }
 
         return FindSingleton(graph) is { } registered
@@ -44,5 +72,23 @@ internal sealed record ServiceRegistration(
     }
 
     private IHostedService? FindSingleton(ServiceGraph graph) =>
-        IsPartitioned ? null : (IHostedService?)graph.SingletonsOf(Type, includeKeyed: false).FirstOrDefault();
+        IgnoresSingleton ? null : (IHostedService?)graph.SingletonsOf(Type, includeKeyed: false).FirstOrDefault();
+
+    private void StopHost(IServiceProvider services, Candidate candidate)
+    {
+        // A candidate that is stopping has no further term, and a regular shutdown must keep its exit code.
+        if (!candidate.Loop.IsContending)
+            return;
+        var lifetime = services.GetService<IHostApplicationLifetime>();
+        if (lifetime?.ApplicationStopping.IsCancellationRequested == true)
+            return;
+        JobLog.ServiceSpent(candidate.Context.Logger, candidate.Election, Name);
+        Environment.ExitCode = 1;
+        _ = candidate.StopAsync();
+        _ = candidate.Context.Threads.Start(() =>
+        {
+            lifetime?.StopApplication();
+            return Task.CompletedTask;
+        });
+    }
 }

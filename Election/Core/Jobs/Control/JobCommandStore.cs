@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using AspireElection.Timing;
 
@@ -11,11 +10,10 @@ namespace AspireElection.Jobs;
 /// <remarks>
 /// The lease is never renewed. If it expires first, the ledger refuses the write once a later holder has written.
 /// </remarks>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to free.")]
-internal sealed class JobCommandStore(ElectionContext context) : IJobCommandSource
+internal sealed class JobCommandStore(ElectionContext context)
 {
-    // A store treats a second campaign by the same candidate as a replacement of the first.
-    private readonly SemaphoreSlim _oneAtATime = new(1);
+    // A store treats a second campaign by the same candidate as a replacement of the first, so writers take turns.
+    private Task _lastTurn = Task.CompletedTask;
 
     public string Election { get; } = JobCommands.ElectionOf(context.Election);
 
@@ -26,29 +24,32 @@ internal sealed class JobCommandStore(ElectionContext context) : IJobCommandSour
         WithTimeoutAsync(
             // A read that needs a leader succeeds under the lease, and keeps succeeding after its release.
             async limit => await JobCommands.TryReadAsync(context.Store, context.Election, limit)
-                ?? await UnderLeaseAsync(static (_, _, _) => ValueTask.CompletedTask, limit),
+                ?? await UnderLeaseAsync(static (_, _) => [], limit),
             cancellationToken);
 
-    /// <summary>Calls a function that writes commands, with the term to write under and the current commands.</summary>
+    /// <summary>Writes, in order, the entries that a function derives from the term and the current commands.</summary>
     /// <exception cref="StoreUnavailableException">The outcome of the write is unknown.</exception>
     public Task WriteAsync(
-        Func<Term, JobCommands, CancellationToken, ValueTask> write, CancellationToken cancellationToken) =>
+        Func<Term, JobCommands, List<(string Key, string Value)>> write, CancellationToken cancellationToken) =>
         WithTimeoutAsync(limit => UnderLeaseAsync(write, limit), cancellationToken);
 
     /// <summary>Returns the commands as they were before the write.</summary>
     private async Task<JobCommands> UnderLeaseAsync(
-        Func<Term, JobCommands, CancellationToken, ValueTask> write, CancellationToken limit)
+        Func<Term, JobCommands, List<(string Key, string Value)>> write, CancellationToken limit)
     {
-        await _oneAtATime.WaitAsync(limit);
+        var turn = new TaskCompletionSource();
+        await Interlocked.Exchange(ref _lastTurn, turn.Task);
         try
         {
+            limit.ThrowIfCancellationRequested();
             while (true)
             {
                 var term = (await context.Store.AcquireAsync(CreateCandidacy(), limit)).Term;
                 try
                 {
                     var commands = new JobCommands(await context.Store.ReadAsync(Election, string.Empty, limit));
-                    await write(term, commands, limit);
+                    foreach (var (key, value) in write(term, commands))
+                        await context.Store.WriteAsync(term, key, value, limit);
                     return commands;
                 }
                 catch (StaleTermException)
@@ -65,7 +66,7 @@ internal sealed class JobCommandStore(ElectionContext context) : IJobCommandSour
         }
         finally
         {
-            _oneAtATime.Release();
+            turn.SetResult();
         }
     }
 

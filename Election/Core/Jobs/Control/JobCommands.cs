@@ -6,8 +6,8 @@ namespace AspireElection.Jobs;
 
 /// <summary>The latest commands for each job, as stored in the ledger of a side election.</summary>
 /// <remarks>
-/// Pauses and run requests have separate keys, so that no write depends on an earlier read. A run request is the
-/// fencing token under which it was written, and is therefore unique.
+/// A run request has two keys: <c>run/{job}</c> is its ID, which is all that earlier releases read and write, and
+/// <c>request/{job}</c> is the whole <see cref="RunRequest"/>.
 /// </remarks>
 internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
 {
@@ -39,33 +39,35 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
         }
     }
 
-    public static ValueTask WritePauseAsync(
-        ILedger ledger, Term term, string job, PauseCommand command, CancellationToken cancellationToken) =>
-        ledger.WriteAsync(
-            term,
-            PauseKey(job),
-            JsonSerializer.Serialize(command, JobControlJson.Default.PauseCommand),
-            cancellationToken);
+    public static (string Key, string Value) ToEntry(string job, PauseCommand command) =>
+        ($"pause/{job}", JsonSerializer.Serialize(command, JobControlJson.Default.PauseCommand));
 
-    public static ValueTask WriteRunRequestAsync(
-        ILedger ledger, Term term, string job, CancellationToken cancellationToken) =>
-        ledger.WriteAsync(term, RunKey(job), term.Token.ToString(CultureInfo.InvariantCulture), cancellationToken);
+    public static (string Key, string Value) ToEntry(string job, RunRequest request) =>
+        ($"request/{job}", JsonSerializer.Serialize(request, JobControlJson.Default.RunRequest));
+
+    public static (string Key, string Value) ToIdEntry(string job, RunRequest request) =>
+        ($"run/{job}", request.Id.ToString(CultureInfo.InvariantCulture));
+
+    public static (string Key, string Value) ToPartitionedEntry(string name, bool isService) =>
+        (PartitionedPrefix + name, isService ? ServiceKind : "job");
 
     /// <summary>Returns the last pause or resume command for a job, or null if there was none.</summary>
     public PauseCommand? PauseOf(string job) =>
-        entries.TryGetValue(PauseKey(job), out var json)
+        entries.TryGetValue($"pause/{job}", out var json)
             ? UntrustedJson.Parse(json, JobControlJson.Default.PauseCommand)
             : null;
 
-    /// <summary>Keeps a job's earlier pause or resume command if the store has lost it.</summary>
-    public JobCommands KeepingPauseOf(string job, JobCommands earlier) =>
-        PauseOf(job) is null && earlier.Entries.TryGetValue(PauseKey(job), out var json)
-            ? new(new Dictionary<string, string>(entries) { [PauseKey(job)] = json })
-            : this;
-
     /// <summary>Returns the last run request for a job, or null if there was none.</summary>
-    public long? RunRequestOf(string job) =>
-        long.TryParse(entries.GetValueOrDefault(RunKey(job)), CultureInfo.InvariantCulture, out var id) ? id : null;
+    public RunRequest? RunRequestOf(string job)
+    {
+        var request = entries.TryGetValue($"request/{job}", out var json)
+            ? UntrustedJson.Parse(json, JobControlJson.Default.RunRequest)
+            : null;
+        return long.TryParse(entries.GetValueOrDefault($"run/{job}"), CultureInfo.InvariantCulture, out var id) &&
+            !(request?.Id >= id)
+            ? new RunRequest(id, RunRequest.UnknownKeys)
+            : request;
+    }
 
     /// <summary>The partitioned services and jobs that any build has run, in ordinal order.</summary>
     public IEnumerable<string> Partitioned => entries.Keys
@@ -77,18 +79,4 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     /// <summary>Returns true for a partitioned service, false for a partitioned job, and otherwise null.</summary>
     public bool? IsPartitionedService(string name) =>
         entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
-
-    public static ValueTask WritePartitionedAsync(
-        ILedger ledger, Term term, string name, bool isService, CancellationToken cancellationToken) =>
-        ledger.WriteAsync(term, PartitionedPrefix + name, isService ? ServiceKind : "job", cancellationToken);
-
-    private IReadOnlyDictionary<string, string> Entries => entries;
-
-    private static string PauseKey(string job) => $"pause/{job}";
-
-    private static string RunKey(string job) => $"run/{job}";
 }
-
-/// <param name="IsPaused">True for a pause, false for a resume.</param>
-/// <param name="At">When the command was given, by the wall clock of the node that stored it.</param>
-internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At);

@@ -9,7 +9,11 @@ namespace AspireElection.Jobs;
 /// <param name="retryPeriod">The delay before a failed write of the job catalog is retried.</param>
 /// <param name="clock">The election's clock.</param>
 internal sealed class JobCatalogWriter(
-    IReadOnlyList<JobRun> jobs, ILedger ledger, SemaphoreSlim throttle, TimeSpan retryPeriod, TimeProvider clock)
+    IReadOnlyList<WorkDefinition> jobs,
+    ILedger ledger,
+    SemaphoreSlim throttle,
+    TimeSpan retryPeriod,
+    TimeProvider clock)
 {
     /// <summary>Delays writing the job catalog, so that the jobs of a new term start first.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
@@ -40,7 +44,7 @@ internal sealed class JobCatalogWriter(
                 (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, leadership.Resigning)).Count > 0)
             {
                 var catalog = new JobCatalog(
-                    leadership.Token, jobs.ToDictionary(job => job.Name, job => job.Settings.Schedule.Version));
+                    leadership.Token, jobs.ToDictionary(job => job.Name, job => job.Schedule?.Version));
                 await ledger.WriteAsync(leadership.Term, JobCatalog.Key, catalog.ToJson(), leadership.Resigning);
             }
 

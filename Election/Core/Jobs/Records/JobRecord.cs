@@ -18,7 +18,11 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// </summary>
     public const string VersionsSuffix = "/versions";
 
-    public bool IsSkipped => State?.State.StartsWith(JobRun.Skipped, StringComparison.Ordinal) == true;
+    public static JobRecord None { get; } = new(null, [], []);
+
+    public JobControlRecord Control { get; init; } = JobControlRecord.None;
+
+    public bool IsSkipped => State?.Status == LeaderJobStatus.Skipped;
 
     /// <param name="entries">The ledger's entries below <see cref="JobState.KeyPrefix"/>.</param>
     /// <param name="job">The job's name.</param>
@@ -32,11 +36,54 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         string?[] versions =
         [
             .. ParseVersions(entries.GetValueOrDefault(key + VersionsSuffix)),
-            .. runs.Where(run => run.Outcome == JobRun.Done).Select(run => run.Version),
+            .. runs.Where(run => run.HasSucceeded).Select(run => run.Version),
             state?.DoneVersion,
         ];
-        return new JobRecord(state, runs, Recent(versions.OfType<string>()));
+        return new JobRecord(state, runs, Recent(versions.OfType<string>()))
+        {
+            Control = JobControlRecord.From(entries, job),
+        };
     }
+
+    /// <summary>Closes a run that the previous term left open, and converts the record for the rules.</summary>
+    /// <param name="version">The version of a run-once job in this build, or null.</param>
+    public (JobRecord Record, JobHistory History) Recover(string? version)
+    {
+        if (State is not { } state)
+            return (this, new(new() { Control = Control }, null, false, false, Versions));
+        var record = this;
+        var hasCrashed = false;
+        if (IsSuccessHidden(state, version))
+        {
+            state = state.WithFinishedRun(TimeSpan.FromMilliseconds(Runs[^1].DurationMs ?? 0)) with
+            {
+                State = "waiting",
+                DoneVersion = Runs[^1].Version,
+                LastError = null,
+            };
+        }
+        else if (state.Status == LeaderJobStatus.Running)
+        {
+            hasCrashed = true;
+            if (state is { LastRun: { } started, LastNode: { } node })
+                record = WithRun(
+                    new() { Started = started, Node = node, Term = state.LastTerm, Outcome = PastRun.Interrupted });
+            state = state with { State = "waiting", Interrupted = state.Interrupted + 1 };
+        }
+
+        // A rollback returns to a version that has succeeded, whatever became of the later one.
+        if (version is not null && Versions.Contains(version))
+            state = state with { State = "done" };
+        return (
+            record with { State = state },
+            new(ToPlan(State), state.LastRun, hasCrashed, state.Interrupted > 0, Versions));
+    }
+
+    public JobRecord WithRun(PastRun run) => this with
+    {
+        Runs = [.. Runs.Append(run).TakeLast(PastRun.Kept)],
+        Versions = run is { HasSucceeded: true, Version: { } version } ? Recent([.. Versions, version]) : Versions,
+    };
 
     /// <summary>The newest <see cref="MaxVersions"/> distinct job versions, oldest first.</summary>
     public static IReadOnlyList<string> Recent(IEnumerable<string> versions) =>
@@ -47,6 +94,38 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
     public static string ToJson(IReadOnlyList<string> versions) =>
         JsonSerializer.Serialize(versions, VersionsJson.Default.IReadOnlyListString);
+
+    /// <summary>
+    /// Whether the runs show a success that the state lacks, because its write failed or, in an earlier release, was
+    /// overtaken by an abandoned one.
+    /// </summary>
+    private bool IsSuccessHidden(JobState state, string? version) =>
+        Runs is [.., { HasSucceeded: true } last] && last.Term == state.LastTerm &&
+        ((state.Status == LeaderJobStatus.Running && last.Started == state.LastRun) ||
+            (version is not null && last.Version == version && state.DoneVersion != version &&
+                last.Started >= state.LastRun));
+
+    private SavedPlan ToPlan(JobState state)
+    {
+        // Earlier releases store one time: that of the next run, whatever its reason.
+        var isManual = state.Schedule == JobSchedule.Manual.ToString();
+        var plan = state.Plan ?? new()
+        {
+            Scheduled = isManual ? null : state.NextRun,
+            RetryAt = isManual ? state.NextRun : null,
+            Failures = state.Status == LeaderJobStatus.Failed ? 1 : 0,
+            Crashes = state.Interrupted,
+        };
+        // A periodic job that another leader skipped may be able to run on this node.
+        var isSkipped = IsSkipped && state.Schedule.StartsWith(JobSchedule.PeriodPrefix, StringComparison.Ordinal);
+        return plan with
+        {
+            Scheduled = isSkipped ? null : plan.Scheduled,
+            Schedule = state.Schedule,
+            Control = Control,
+            StartedRequest = state.RunRequest,
+        };
+    }
 }
 
 [JsonSerializable(typeof(IReadOnlyList<string>))]

@@ -24,6 +24,8 @@ public sealed record JobState
 
     internal const string Removed = "removed: the leader's build does not have this job";
 
+    internal const string ServiceSchedule = "while leading";
+
     /// <summary>Gets the name of the job.</summary>
     public required string Job { get; init; }
 
@@ -119,13 +121,18 @@ public sealed record JobState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long RunRequest { get; init; }
 
+    /// <summary>Null if an earlier release wrote the state, and in states that the application receives.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SavedPlan? Plan { get; init; }
+
     /// <summary>Reads the states of all jobs of an election from the store, ordered by name.</summary>
     /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
     public static Task<IReadOnlyList<JobState>> ReadAllAsync(
         ILedger ledger, string election, CancellationToken cancellationToken) =>
         JobStateReader.ReadAllAsync(ledger, election, [], cancellationToken);
 
-    private static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) =>
+    internal static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) =>
         time is { Year: >= 2000 and < 2200 } ? time : null;
 
     /// <summary>
@@ -136,23 +143,12 @@ public sealed record JobState
         LastDurationMs = duration.TotalMilliseconds,
         DurationsMs = [.. DurationsMs.Append(Math.Round(duration.TotalMilliseconds, 3)).TakeLast(DurationsKept)],
         Runs = Runs + 1,
+        Interrupted = 0,
     };
 
-    /// <summary>
-    /// Whether an abandoned write arrived late and overwrote the success of a run-once job, which the run history still
-    /// shows.
-    /// </summary>
-    internal bool HidesSuccess(string version, IReadOnlyList<PastRun> runs) => DoneVersion != version
-        && runs is [.., { Outcome: JobRun.Done } last] && last.Version == version && last.Term == LastTerm
-        && last.Started >= LastRun;
-
-    /// <summary>
-    /// Whether this job state is a delayed write from the start of a run, which has overwritten the result of the same
-    /// run.
-    /// </summary>
-    internal bool HidesCompletion(IReadOnlyList<PastRun> runs) =>
-        State == "running" && runs is [.., { Outcome: JobRun.Done } last] && last.Term == LastTerm &&
-        last.Started == LastRun;
+    /// <summary>Returns the state of a run-once job whose version has succeeded.</summary>
+    internal JobState AsDone(string version) =>
+        this with { State = "done", DoneVersion = version, LastError = null, Progress = null, Interrupted = 0 };
 
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 

@@ -47,11 +47,13 @@ internal static class JobStateReader
     /// Takes the job's name from its ledger key, because the stored state could claim the name of another job.
     /// </summary>
     private static JobState? ForDisplay(string job, JobRecord record) =>
-        record.State is { } state ? state with { Job = UntrustedText.Line(job), LastRuns = record.Runs } : null;
+        record.State is { } state
+            ? state with { Job = UntrustedText.Line(job), LastRuns = record.Runs, Plan = null }
+            : null;
 
     private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
     {
-        var isPaused = commands.PauseOf(state.Job)?.IsPaused ?? applied.IsPaused;
+        var isPaused = PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job))?.IsPaused == true;
         if (!isPaused && !applied.IsDisabled)
             return state;
         return state with

@@ -24,6 +24,8 @@ public sealed record PastRun
     /// <summary>Appended to the ledger key of the job's state to form the key of its runs.</summary>
     internal const string KeySuffix = "/runs";
 
+    internal const string Interrupted = "interrupted";
+
     /// <summary>Gets the start time of the job's run, by the wall clock of its node.</summary>
     public required DateTimeOffset Started { get; init; }
 
@@ -52,6 +54,10 @@ public sealed record PastRun
     /// Gets the error message, truncated to <see cref="MaxErrorLength"/> characters, or null if the run did not fail.
     /// </summary>
     public string? Error { get; init; }
+
+    internal bool HasSucceeded => Outcome == "done";
+
+    internal bool HasFailed => Outcome == "failed";
 
     internal static string ToJson(IReadOnlyList<PastRun> runs) =>
         JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);

@@ -10,17 +10,17 @@ internal sealed record JobOverride(bool IsDisabled, string? Schedule, string? Ti
 {
     public const string AllowedSchedules = "a cron expression such as '0 2 * * *', an interval such as 15m, or manual";
 
-    private const string IntervalPrefix = "every ";
+    private const string IntervalPrefix = JobSchedule.PeriodPrefix;
 
     private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366);
 
     public static JobOverride None { get; } = new(false, null, null);
 
-    /// <summary>Returns the schedule that is in effect. Services and run-once jobs keep theirs.</summary>
+    /// <summary>Returns the schedule that is in effect. A run-once job keeps its own.</summary>
     /// <exception cref="ArgumentException">The configured schedule or time zone is invalid.</exception>
     public JobSchedule ApplyTo(JobSchedule schedule)
     {
-        if ((Schedule ?? TimeZone) is null || schedule.IsWhileLeading || schedule.Version is not null)
+        if ((Schedule ?? TimeZone) is null || schedule.Version is not null)
             return schedule;
         if (string.Equals(Schedule, JobSchedule.Manual.ToString(), StringComparison.OrdinalIgnoreCase))
             return JobSchedule.Manual;

@@ -3,8 +3,9 @@ using System.ComponentModel;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// The retry policy and time limit of a job. A failed run is retried after a delay that doubles with each failure, but
-/// never later than the job's next scheduled run.
+/// The retry policy of a job or hosted service, and the time limit of a job. A failed run is retried after a delay that
+/// doubles with each failure, but never later than a job's next scheduled run. The delay starts over after a run that
+/// lasted ten times as long as the last delay, or both a minute and ten times <see cref="InitialDelay"/>.
 /// </summary>
 public sealed record JobRetry
 {
@@ -20,8 +21,8 @@ public sealed record JobRetry
     public static JobRetry Never { get; } = new() { MaxRetries = 0 };
 
     /// <summary>
-    /// Gets the maximum number of retries before the job waits for its next scheduled run. The default is null, which
-    /// means no limit.
+    /// Gets the maximum number of retries before a job waits for its next scheduled run, or a service for the next term
+    /// or command. A service's count starts over with its delay. The default is null, which means no limit.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
     public int? MaxRetries
@@ -61,15 +62,11 @@ public sealed record JobRetry
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public TimeSpan? TimeLimit { get; init => field = value is { } limit ? EnsurePositive(limit) : null; }
 
-    /// <summary>
-    /// Returns the delay after the given number of consecutive failures, or null if the retries are exhausted.
-    /// </summary>
-    internal TimeSpan? GetDelay(int failures)
+    /// <summary>Returns the delay at a position in the doubling sequence, counted from 1.</summary>
+    internal TimeSpan GetDelay(int level)
     {
-        if (failures > MaxRetries)
-            return null;
         // Calculate with doubles, because repeated doubling would overflow a TimeSpan.
-        var seconds = InitialDelay.TotalSeconds * Math.Pow(2, failures - 1);
+        var seconds = InitialDelay.TotalSeconds * Math.Pow(2, level - 1);
         return seconds < MaxDelay.TotalSeconds ? TimeSpan.FromSeconds(seconds) : MaxDelay;
     }
 

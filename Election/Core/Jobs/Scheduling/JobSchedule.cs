@@ -6,6 +6,8 @@ namespace AspireElection.Jobs;
 /// <summary>Specifies when a job runs: once, at an interval, on a cron schedule or only on request.</summary>
 public sealed record JobSchedule
 {
+    internal const string PeriodPrefix = "every ";
+
     private readonly CronExpression? _cron;
 
     private JobSchedule(string? version, TimeSpan? period)
@@ -16,9 +18,6 @@ public sealed record JobSchedule
 
     private JobSchedule(string expression, CronExpression cron, TimeZoneInfo zone) =>
         (Expression, _cron, Zone) = (expression, cron, zone);
-
-    /// <summary>The schedule of a hosted service, which starts with each term and runs until the term ends.</summary>
-    internal static JobSchedule WhileLeading { get; } = new(null, null);
 
     /// <summary>
     /// Gets the schedule of a job that runs only when <see cref="ILeaderElection.RunJobAsync"/> requests it. A failed
@@ -113,27 +112,24 @@ public sealed record JobSchedule
     }
 
     /// <summary>
-    /// Returns <c>once</c>, an interval such as <c>every 10s</c>, the cron expression with its time zone,
-    /// <c>manual</c>, or <c>while leading</c> for a service.
+    /// Returns <c>once</c>, an interval such as <c>every 10s</c>, the cron expression with its time zone, or
+    /// <c>manual</c>.
     /// </summary>
     public override string ToString() => this switch
     {
         { Version: not null } => "once",
-        { Period: { } period } => string.Create(CultureInfo.InvariantCulture, $"every {period.TotalSeconds:0.###}s"),
+        { Period: { } period } =>
+            string.Create(CultureInfo.InvariantCulture, $"{PeriodPrefix}{period.TotalSeconds:0.###}s"),
         { Expression: { } expression } => $"{expression} {Zone!.Id}",
-        { IsManual: true } => "manual",
-        _ => "while leading",
+        _ => "manual",
     };
-
-    internal bool IsWhileLeading => this == WhileLeading;
 
     /// <summary>Returns the next cron occurrence after the given time, or null if there is none.</summary>
     internal DateTimeOffset? NextAfter(DateTimeOffset time) => _cron!.GetNextOccurrence(time, Zone!);
 
-    /// <summary>Moves a planned run past those that were due before a time. Null if no later run is due.</summary>
+    /// <summary>Moves a missed run past those that were due before a time. Null if no later run is due.</summary>
     internal DateTimeOffset? FirstRunFrom(DateTimeOffset planned, DateTimeOffset time) =>
-        planned >= time ? planned
-        : Expression is not null ? NextAfter(time)
+        Expression is not null ? NextAfter(time)
         : Period is { } period ? time + period - TimeSpan.FromTicks((time - planned).Ticks % period.Ticks)
         : null;
 }

@@ -5,35 +5,29 @@ namespace AspireElection.Jobs;
 /// <summary>
 /// Controls which work may run on a candidate that <see cref="Candidate.WaitForJobAsync"/> started before its host.
 /// </summary>
-internal sealed class JobAdmission
+internal sealed class JobAdmission(CommandFeed commands)
 {
-    private readonly TaskCompletionSource _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource? _all;
     private ImmutableHashSet<string> _jobs = [];
 
-    private event Action? Changed;
-
     /// <summary>Completes when all leader work is allowed to run.</summary>
-    public Task AllAdmitted => _all.Task;
+    public Task AllAdmitted => _all?.Task ?? Task.CompletedTask;
 
-    public bool AdmitsAll => _all.Task.IsCompleted;
+    /// <summary>Whether a job is admitted now. Later admissions do not change the function's results.</summary>
+    public Func<string, bool> Current => AllAdmitted.IsCompleted ? static _ => true : Volatile.Read(ref _jobs).Contains;
 
-    public bool Admits(string job) => AdmitsAll || Volatile.Read(ref _jobs).Contains(job);
+    /// <summary>Admits no work. Called before the candidate starts.</summary>
+    public void Restrict() => _all = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public void Admit(IReadOnlyList<string> jobs)
     {
-        ImmutableInterlocked.Update(ref _jobs, admitted => admitted.Union(jobs));
-        Changed?.Invoke();
+        if (ImmutableInterlocked.Update(ref _jobs, admitted => admitted.Union(jobs)) && !AllAdmitted.IsCompleted)
+            commands.NotifyChanged();
     }
 
     public void AdmitAll()
     {
-        if (_all.TrySetResult())
-            Changed?.Invoke();
-    }
-
-    public IDisposable OnChange(Action listener)
-    {
-        Changed += listener;
-        return new Undo(() => Changed -= listener);
+        if (_all?.TrySetResult() == true)
+            commands.NotifyChanged();
     }
 }

@@ -7,7 +7,7 @@ namespace AspireElection.Jobs;
 /// Waits for a job that runs on the leader. If the leader's build does not have the job, this node requests a handover
 /// to run it, and yields leadership again if the run fails.
 /// </summary>
-internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJobs jobs, JobRun job)
+internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runner, WorkDefinition job)
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -16,12 +16,15 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     /// </summary>
     private static readonly TimeSpan CatalogTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly WaitLog _log = new(job.Name, context.Election, context.Clock, context.Logger);
+    private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
 
     // Earlier run-once jobs run before the awaited job, so their failure also blocks it.
     private readonly string[] _required =
     [
-        .. jobs.All.TakeWhile(j => j != job).Where(j => j.Settings.Schedule.Version is not null).Select(j => j.Name),
+        .. runner.Workers.Select(worker => worker.Definition)
+            .TakeWhile(other => other != job)
+            .Where(other => other.Schedule?.Version is not null)
+            .Select(other => other.Name),
         job.Name,
     ];
     private IDisposable? _handoverRequest;
@@ -30,28 +33,30 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     private int _failedHandovers;
     private long _nextRequestAt = long.MinValue;
 
-    private JobSchedule Schedule => job.Settings.Schedule;
+    private JobSchedule Schedule => job.Schedule ?? JobSchedule.Manual;
+
+    private ElectionContext Context => node.Context;
 
     private string? SkipAdvice =>
-        job.Job is MigrationJob
+        job is JobDefinition { Job: MigrationJob }
             ? ". SQL migrations need an NpgsqlDataSource among the host's services, " +
               "or an election that uses UsePostgres(name)."
             : null;
 
-    private TimeProvider Clock => context.Clock;
+    private TimeProvider Clock => Context.Clock;
 
     /// <summary>The maximum time that a leader needs to learn of a handover request from the heartbeats.</summary>
-    private TimeSpan HandoverTime => context.Times.LeaseDuration * 3;
+    private TimeSpan HandoverTime => Context.Times.LeaseDuration * 3;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        jobs.Admission?.Admit(_required);
+        work.Admission.Admit(_required);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
             while (!await HasSucceededAsync(ended.Token))
                 await Task.Delay(
-                    context.Times.RetryPeriod < MaxPollInterval ? context.Times.RetryPeriod : MaxPollInterval,
+                    Context.Times.RetryPeriod < MaxPollInterval ? Context.Times.RetryPeriod : MaxPollInterval,
                     Clock,
                     cancellationToken);
         }
@@ -67,7 +72,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         IReadOnlyDictionary<string, string> entries;
         try
         {
-            entries = await context.Store.ReadAsync(context.Election, JobState.KeyPrefix, cancellationToken);
+            entries = await Context.Store.ReadAsync(Context.Election, JobState.KeyPrefix, cancellationToken);
         }
         catch (StoreUnavailableException unavailable)
         {
@@ -80,12 +85,12 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
             return true;
         if (record.IsSkipped)
             throw new InvalidOperationException(
-                $"The job '{job.Name}' of election '{context.Election}' was {record.State!.State}{SkipAdvice}");
-        if (Schedule.Version is null && record.Runs is [.., { Outcome: JobRun.Done }])
+                $"The job '{job.Name}' of election '{Context.Election}' was {record.State!.State}{SkipAdvice}");
+        if (Schedule.Version is null && record.Runs is [.., { HasSucceeded: true }])
             return true;
-        if (job.Settings.Override.IsDisabled)
+        if (job.Override.IsDisabled)
             throw new InvalidOperationException(
-                $"The job '{job.Name}' of election '{context.Election}' is disabled by configuration, " +
+                $"The job '{job.Name}' of election '{Context.Election}' is disabled by configuration, " +
                 "so the wait for it would never end.");
         if (await IsPausedAsync(entries, cancellationToken))
         {
@@ -95,8 +100,8 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
         }
 
         _log.Report(
-            context.Node.IsPassive
-                ? $"this node is {(context.Node.IsObserver ? "an observer" : "on standby")}, " +
+            Context.Node.IsPassive
+                ? $"this node is {(Context.Node.IsObserver ? "an observer" : "on standby")}, " +
                   $"so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
             : node.Leadership is { } leadership ? ActAsLeader(leadership, entries, record, cancellationToken)
             : ActAsFollower(entries, record));
@@ -107,7 +112,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     private async Task<bool> IsPausedAsync(
         IReadOnlyDictionary<string, string> entries, CancellationToken cancellationToken) =>
         JobControlRecord.From(entries, job.Name).IsPaused &&
-        (await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken)).PauseOf(job.Name)
+        (await JobCommands.ReadOrNoneAsync(Context.Store, Context.Election, cancellationToken)).PauseOf(job.Name)
             is not { IsPaused: false };
 
     /// <summary>
@@ -124,14 +129,14 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
             _required,
             name =>
                 JobRecord.From(entries, name).Runs.Any(run =>
-                    run.Term == leadership.Token && run.Outcome == JobRun.Failed));
-        var blocksOtherWork = _handoverRequest is not null || jobs.Admission is { AdmitsAll: false };
+                    run.Term == leadership.Token && run.HasFailed));
+        var blocksOtherWork = _handoverRequest is not null || !work.Admission.AllAdmitted.IsCompleted;
         if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted &&
             node.Loop.HasOtherCandidate)
         {
             WithdrawRequest();
             var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }
-                .GetDelay(++_failedHandovers)!.Value;
+                .GetDelay(++_failedHandovers);
             _nextRequestAt = Clock.After(backoff);
             _yielding = node.JobClient.YieldLeadershipAsync(
                 failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed",
@@ -173,7 +178,7 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
             _leader = (leader.Term, Clock.GetTimestamp());
         if (JobCatalog.From(entries) is { } catalog && catalog.Term == leader.Term)
             return catalog.Contains(job.Name, Schedule.Version);
-        if (record.State?.State == "running" && record.State.LastTerm == leader.Term)
+        if (record.State?.Status == LeaderJobStatus.Running && record.State.LastTerm == leader.Term)
             return true;
         return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout
             ? null
@@ -184,13 +189,13 @@ internal sealed class JobWait(Candidate node, ElectionContext context, LeaderJob
     /// Whether the awaited job's next run is so far away that leading until then would needlessly block the work of
     /// other builds.
     /// </summary>
-    private bool IsDueMuchLater(JobRecord record) => NextRun(record) - jobs.Clock.GetUtcNow() > HandoverTime;
+    private bool IsDueMuchLater(JobRecord record) => NextRun(record) - work.Clock.GetUtcNow() > HandoverTime;
 
     private DateTimeOffset? NextRun(JobRecord record) =>
-        Schedule.Version is not null || record.State?.State == "running" ? null
+        Schedule.Version is not null || record.State?.Status == LeaderJobStatus.Running ? null
         : record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString() ? planned
         : Schedule.Expression is null ? null
-        : Schedule.NextAfter(jobs.Clock.GetUtcNow());
+        : Schedule.NextAfter(work.Clock.GetUtcNow());
 
     private string Describe(JobRecord record) =>
         IsDueMuchLater(record)

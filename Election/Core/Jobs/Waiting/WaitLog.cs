@@ -32,8 +32,8 @@ internal sealed class WaitLog(string job, string election, TimeProvider clock, I
     /// <summary>Describes a job that another node runs.</summary>
     public static string StatusOf(JobState? state) => state switch
     {
-        { State: "running" } => $"it is running on {state.LastNode}",
-        { State: "failed" } => $"it failed on {state.LastNode}: {state.LastError}",
+        { Status: LeaderJobStatus.Running } => $"it is running on {state.LastNode}",
+        { Status: LeaderJobStatus.Failed } => $"it failed on {state.LastNode}: {state.LastError}",
         _ => "it has not succeeded yet",
     };
 }

@@ -26,7 +26,8 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
         Func<TState, Exception?, string> formatter)
     {
         // The other errors without an exception are those of the store, which affect all partitions alike.
-        var isSpecific = eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId ||
+        var isSpecific =
+            eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId ||
             (logLevel >= LogLevel.Error && exception is not null);
         if (!isSpecific)
             return;

@@ -7,9 +7,8 @@ namespace AspireElection.Partitions;
 /// lease merely because the plan names another owner: the plan may not know yet that this node has inherited it.
 /// </summary>
 /// <param name="service">The partitioned service.</param>
-/// <param name="commands">The operator's commands.</param>
 /// <param name="onChanged">Called from any thread when the state of a partition has changed.</param>
-internal sealed class LocalPartitions(PartitionService service, PartitionCommands commands, Action onChanged)
+internal sealed class LocalPartitions(PartitionService service, Action onChanged)
 {
     private const int MinWaveSize = 16;
     private const int MaxWaves = 24;
@@ -23,12 +22,9 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     private readonly Lock _gate = new();
     private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
     private volatile KeyIndex _index = new([], []);
-    private KeyIndex? _firstIndex;
     private int _admitted;
     private int _lost;
     private volatile bool _isStopped;
-
-    public PartitionCommands Commands => commands;
 
     public Action OnChanged => onChanged;
 
@@ -41,8 +37,6 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     /// ticks on a busy node.
     /// </summary>
     private int WaveSize => Math.Max(MinWaveSize, (OwnedCount + MaxWaves - 1) / MaxWaves);
-
-    public bool WasAddedLater(string key) => _firstIndex?.Positions.ContainsKey(key) == false;
 
     public PartitionLease? Find(string key)
     {
@@ -74,15 +68,6 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
         }
     }
 
-    public void OnCommandsChanged()
-    {
-        lock (_gate)
-        {
-            foreach (var lease in _leases.Values)
-                lease.Worker.OnCommandsChanged();
-        }
-    }
-
     /// <summary>Opens, closes and hands over leases as the plan and the other nodes' reports require.</summary>
     /// <param name="plan">The latest plan.</param>
     /// <param name="roster">The other nodes, or null if their reports could not be read.</param>
@@ -97,8 +82,6 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
                 return false;
             if (!ReferenceEquals(plan.Keys, _index.Keys))
                 _index = KeyIndex.Of(plan);
-            if (_firstIndex is not { Positions.Count: > 0 })
-                _firstIndex = _index;
             var hasRoom = Volatile.Read(ref _admitted) < service.MaxPerNode;
             var (needsRead, handovers) = (false, _leases.Values.Count(lease => lease.IsHandingOver));
             foreach (var lease in _leases.Values)
@@ -208,7 +191,7 @@ internal sealed class LocalPartitions(PartitionService service, PartitionCommand
     /// <summary>With any other node in the queue, the partition could go there and would have to move again.</summary>
     private bool IsReadyToMove(PartitionLease lease, PartitionPlan plan, Roster? roster)
     {
-        if (!lease.IsHeld || !lease.Worker.CanMove || !_index.Positions.TryGetValue(lease.Key, out var position) ||
+        if (!lease.IsHeld || !lease.CanMove || !_index.Positions.TryGetValue(lease.Key, out var position) ||
             plan.Assignments[position.Slot] is not { IsMoving: true } planned || planned.Owner != service.Self ||
             roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
             return false;

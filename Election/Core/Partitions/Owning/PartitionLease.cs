@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -24,9 +25,8 @@ internal sealed class PartitionLease
     {
         (_service, _local, Key) = (service, local, key);
         Candidate = service.CreateCandidate(key);
-        Worker = service.Definition.Job.IsService
-            ? new ServiceWorker(service, Candidate.Context, local.Commands, local.OnChanged)
-            : new JobWorker(service, Candidate.Context, local.Commands, local.WasAddedLater(key));
+        var context = service.Work with { Election = Candidate.Context, Ledger = Candidate.Context.Store };
+        Runner = new WorkRunner(context, [service.Definition.Work]) { OnServiceChanged = local.OnChanged };
         Candidate.Context.OnLeaseChanged = local.OnChanged;
         Candidate.Context.OnCampaignEnded = error => _error = error;
         Candidate.AddWork(RunTermAsync);
@@ -38,7 +38,17 @@ internal sealed class PartitionLease
 
     public Candidate Candidate { get; }
 
-    public PartitionWorker Worker { get; }
+    public WorkRunner Runner { get; }
+
+    public Worker Worker => Runner.Workers[0];
+
+    /// <summary>
+    /// Whether the work may be interrupted merely to even out the counts. A run without retries would not be repeated,
+    /// and the next owner of a released lease does not count the crashes of a service.
+    /// </summary>
+    public bool CanMove => Worker.Definition is ServiceDefinition
+        ? Runner.IsPlanned && !Worker.IsSuspect
+        : !Worker.IsBusy || Worker.Definition.Retry.MaxRetries != 0;
 
     /// <summary>Completes when the lease is released and the queue is left. Null until it is closed.</summary>
     public Task? Closing { get; private set; }
@@ -61,10 +71,16 @@ internal sealed class PartitionLease
         : null;
 
     public SlotState State =>
-        Candidate.Leadership is { } held ? (held == _admitted ? Worker.State : SlotState.Waiting)
+        Candidate.Leadership is { } held ? (held == _admitted ? WorkState : SlotState.Waiting)
         : Error is not null ? SlotState.Blocked
         : _suspension is not null || Closing is { IsCompleted: true } ? SlotState.None
         : SlotState.Waiting;
+
+    private SlotState WorkState =>
+        !Runner.IsPlanned && !Worker.IsBusy ? SlotState.Owned
+        : (Worker.Definition is ServiceDefinition ? Worker.HasStarted : Worker.IsBusy) ? SlotState.Running
+        : Worker.Error is not null ? SlotState.Failed
+        : SlotState.Owned;
 
     /// <summary>Whether the work of a term that has ended is still running.</summary>
     private bool IsOverrunning => Worker.IsBusy && _admitted?.IsTrusted == false;
@@ -143,7 +159,7 @@ internal sealed class PartitionLease
             _local.OnChanged();
             var (context, key) = (_service.Context, UntrustedText.Line(Key));
             PartitionLog.Acquired(context.Logger, context.Election, _service.Name, key, leadership.Token);
-            await Worker.RunAsync(partition);
+            await Runner.RunAsync(partition);
         }
         finally
         {

@@ -36,27 +36,50 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
 
     private ElectionContext Context => service.Context;
 
+    /// <summary>Calls the key source once. The time limit applies even if it ignores its cancellation token.</summary>
+    /// <param name="definition">Work that has a key source.</param>
+    /// <param name="context">The context of the main election.</param>
+    /// <param name="onCalled">Receives the call, which may outlast this method.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public static async Task<HashSet<string>> ListAsync(
+        PartitionDefinition definition,
+        ElectionContext context,
+        Action<Task>? onCalled,
+        CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(TimeLimit, context.Clock);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        var token = limit.Token;
+        HashSet<string>? keys = null;
+        var call = context.Threads.StartLongRunning(async () =>
+            keys = Validate(await definition.ListKeys!(token), definition.MaxKeys));
+        onCalled?.Invoke(call);
+        try
+        {
+            await new ValueTask(context.Threads.Track(call))
+                .WithTimeout(Timeout.InfiniteTimeSpan, context.Clock, token);
+            return keys!;
+        }
+        catch (Exception exception) when (timeout.IsCancellationRequested)
+        {
+            throw new TimeoutException("it did not return within 30 s", exception);
+        }
+    }
+
     public async Task RunAsync(CancellationToken stopping)
     {
         while (!stopping.IsCancellationRequested)
         {
-            using var timeout = new CancellationTokenSource(TimeLimit, Context.Clock);
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
-            var token = limit.Token;
-            HashSet<string>? keys = null;
-            var call = Context.Threads.StartLongRunning(async () =>
-                keys = Validate(await service.Definition.ListKeys!(token)));
+            var call = Task.CompletedTask;
             try
             {
-                await new ValueTask(Context.Threads.Track(call))
-                    .WithTimeout(Timeout.InfiniteTimeSpan, Context.Clock, token);
+                var keys = await ListAsync(service.Definition, Context, started => call = started, stopping);
                 Volatile.Write(ref _succeededAt, Context.Clock.GetTimestamp());
                 Publish(new KeyList(keys, null), null);
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)
             {
-                var error = timeout.IsCancellationRequested ? "it did not return within 30 s" : exception.Message;
-                Publish(new KeyList(null, UntrustedText.Line(error)), exception);
+                Publish(new KeyList(null, UntrustedText.Line(exception.Message)), exception);
             }
             catch (Exception)
             {
@@ -81,9 +104,8 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     }
 
     /// <summary>Stops at the first key past a limit, so that an endless sequence is refused too.</summary>
-    private HashSet<string> Validate(IEnumerable<string?>? listed)
+    private static HashSet<string> Validate(IEnumerable<string?>? listed, int max)
     {
-        var max = service.Definition.MaxKeys;
         var (keys, totalLength, count) = (new HashSet<string>(StringComparer.Ordinal), 0, 0);
         foreach (var key in listed ?? throw Refuse($"it returned null instead of a list"))
         {

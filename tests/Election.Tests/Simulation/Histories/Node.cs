@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Stores.InProcess;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Simulation.Histories;
@@ -201,11 +202,17 @@ internal sealed class Node
         Work = new LeaderWork(_history, this, _plan, random);
         options.WhileLeading.Add(Work.WriteAsync);
         var candidate = new Candidate(Election, store, options, null, new(host.Clock, host.Threads, random));
-        var jobs = Work.Jobs()
-            .Select(job => new JobRun(job, store, candidate.Telemetry, host.Clock, host.Threads, NullLogger.Instance))
-            .ToList();
-        candidate.AddWork(
-            new LeaderJobs(jobs, store, host.Clock, _plan.LeaseDuration / 5, NullLogger.Instance).RunAsync);
+        List<WorkDefinition> jobs =
+            [.. Work.Jobs().Select(job => new JobDefinition(job, Election, host.Clock, NullLogger.Instance))];
+        // The checkers know only the planned elections, so the commands come from an empty store. The partition
+        // histories cover commands.
+        var commands = new JobCommandStore(
+            new Candidate(Election, new InProcessStore(host.Clock), options, null, candidate.Context.Runtime with
+            {
+                Random = new Random(0),
+            }).Context);
+        var feed = new CommandFeed(candidate.Context, commands, jobs, host.Clock);
+        candidate.AddWork(new WorkRunner(new(candidate.Context, candidate.Context, host.Clock, feed), jobs).RunAsync);
         _candidates.Add(candidate);
         Candidate = candidate;
         _ = candidate.StartAsync();

@@ -10,6 +10,12 @@ internal static class Checkers
     public const string CountsAreEven = nameof(CountsAreEven);
     public const string NothingMovesAtRest = nameof(NothingMovesAtRest);
     public const string FewestMoves = nameof(FewestMoves);
+    public const string NoRunWithoutRequest = nameof(NoRunWithoutRequest);
+    public const string EveryRequestIsServed = nameof(EveryRequestIsServed);
+    public const string PausedWorkDoesNotStart = nameof(PausedWorkDoesNotStart);
+    public const string TokensNeedNoPool = nameof(TokensNeedNoPool);
+    public const string CrashLoopsSlowDown = nameof(CrashLoopsSlowDown);
+    public const string CheckpointsKeepTheirOrder = nameof(CheckpointsKeepTheirOrder);
 
     /// <summary>An expectation of one scenario.</summary>
     public const string Scenario = nameof(Scenario);

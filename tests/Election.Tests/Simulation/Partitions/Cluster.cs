@@ -1,6 +1,7 @@
 using System.Globalization;
 using AspireElection.Partitions;
 using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Simulation.Work;
 
 namespace AspireElection.Tests.Simulation.Partitions;
 
@@ -19,6 +20,7 @@ internal sealed class Cluster : IDisposable
         Keys = [.. Enumerable.Range(0, setup.Partitions).Select(KeyOf)];
         History = new Histories.History(setup.CreatePlan() with { CreateCandidate = CreateCandidate });
         Ownership = new Ownership(this);
+        Work = setup.JobRetry is { } retry ? new Application(this, retry) : null;
     }
 
     public ClusterSetup Setup { get; }
@@ -32,6 +34,13 @@ internal sealed class Cluster : IDisposable
 
     /// <summary>The keys of each service, which the key source lists.</summary>
     public List<string> Keys { get; }
+
+    public Application? Work { get; }
+
+    /// <summary>The key of a partition whose service ends its process shortly after it has started.</summary>
+    public string? FatalKey { get; set; }
+
+    public int Crashes { get; set; }
 
     public bool KeySourceFails { get; set; }
 
@@ -86,6 +95,14 @@ internal sealed class Cluster : IDisposable
     {
         History.RunUntil(Now + Ticks(leases));
         ThrowIfFailed();
+    }
+
+    /// <summary>Runs until the condition holds, which must happen within ten lease durations.</summary>
+    public void RunUntil(Func<bool> condition, string checker, string message)
+    {
+        for (var end = Now + Ticks(10); !condition() && Now < end;)
+            Run(0.02);
+        Require(condition(), checker, message);
     }
 
     /// <summary>

@@ -2,7 +2,6 @@ using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Tests.Simulation.Histories;
 using AspireElection.Timing;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Simulation.Partitions;
 
@@ -12,30 +11,36 @@ internal sealed class ClusterProcess
     private readonly Cluster _cluster;
     private readonly Node _node;
     private bool _isStandby;
+    private int _commands;
 
     public ClusterProcess(
         Cluster cluster, Node node, IElectionStore store, ElectionOptions options, SeededRandom random)
     {
-        (_cluster, _node, Host) = (cluster, node, node.Host!);
+        (_cluster, _node, Host, StartedAt) = (cluster, node, node.Host!, cluster.Now);
         Store = new RecordingStore(cluster, Host, store);
         Candidate =
             new Candidate(Histories.History.Election, Store, options, null, new(Host.Clock, Host.Threads, random));
         var setup = cluster.Setup;
-        var definitions = Enumerable.Range(0, setup.Services).Select(index => new PartitionDefinition(
-            new JobRun(
-                new SimulatedService(cluster, this, index, random.Fork((ulong)index)),
-                Store,
-                Candidate.Telemetry,
-                Host.Clock,
-                Host.Threads,
-                NullLogger.Instance),
-            setup.HasKeySource ? 0 : setup.Partitions,
-            setup.HasKeySource ? ListKeysAsync : null,
-            new PartitionOptions { MaxPerNode = setup.MaxPerNode, SettlingTime = setup.SettlingTime })
-        {
-            Rotation = index,
-        });
-        Candidate.JobClient.Partitions = new PartitionClient(Candidate, [.. definitions]);
+        List<PartitionDefinition> definitions =
+        [
+            .. Enumerable.Range(0, setup.Services).Select(index => new PartitionDefinition(
+                SimulatedService.Define(cluster, this, index, random.Fork((ulong)index)),
+                setup.HasKeySource ? 0 : setup.Partitions,
+                setup.HasKeySource ? ListKeysAsync : null,
+                new PartitionOptions { MaxPerNode = setup.MaxPerNode, SettlingTime = setup.SettlingTime })
+            {
+                Rotation = index,
+            }),
+        ];
+        var leaderWork = cluster.Work?.DefineLeaderWork(this) ?? [];
+        if (cluster.Work is { } work)
+            definitions.Add(work.DefinePartitionedJob(this, definitions[0]));
+        var context = WorkContext.Create(Candidate, [.. leaderWork, .. definitions.Select(d => d.Work)], Host.Clock);
+        var runner = leaderWork.Count == 0 ? null : new WorkRunner(context, leaderWork);
+        if (runner is not null)
+            Candidate.AddWork(runner.RunAsync);
+        Candidate.JobClient.Attach(() => new Workload(context, null, runner, new(Candidate, context, definitions)));
+        Candidate.JobClient.Prepare();
     }
 
     public Host Host { get; }
@@ -46,13 +51,52 @@ internal sealed class ClusterProcess
 
     public int Index => _node.Index;
 
-    public IReadOnlyList<PartitionNode> Services => Candidate.JobClient.Partitions!.Nodes;
+    public IReadOnlyList<PartitionNode> Services => Candidate.JobClient.Workload.Partitions!.Nodes;
 
     public bool IsPlanner => Services[0].IsPlanner;
 
     public bool IsStopping => Host.IsAlive && _node.IsLeaving;
 
     public bool IsAvailable => Host.IsAlive && !IsStopping && !_isStandby;
+
+    public long StartedAt { get; }
+
+    /// <summary>Whether a command is in progress.</summary>
+    public bool IsBusy => _commands > 0 && Host.IsAlive;
+
+    /// <summary>Gives a command in this process. It may fail if the store or the key source does.</summary>
+    public void Run(string what, Func<Candidate, Task> command)
+    {
+        _cluster.History.Log.Note($"{this} {what}");
+        _commands++;
+        Host.Post(_ => _ = RunAsync(), null);
+
+        async Task RunAsync()
+        {
+            try
+            {
+                await command(Candidate);
+            }
+            catch (StoreUnavailableException)
+            {
+                _cluster.History.Log.Note($"{this} {what}, which fails");
+            }
+            catch (Exception exception)
+            {
+                _cluster.History.Fail(Checkers.Scenario, exception.ToString());
+            }
+
+            _commands--;
+        }
+    }
+
+    /// <summary>Stops the process gracefully, and starts another on its node.</summary>
+    public void Restart()
+    {
+        _cluster.Stop(Index);
+        _cluster.RunUntil(() => !Host.IsAlive, Checkers.Scenario, "the process stops");
+        _cluster.Start(Index);
+    }
 
     public void SetStandby(bool isStandby)
     {
@@ -68,6 +112,7 @@ internal sealed class ClusterProcess
         var duration = _cluster.KeySourceHangs ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(5);
         await Host.Clock.PauseAsync(duration, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
+        _cluster.Work?.Requests.OnKeysListed();
         return _cluster.KeySourceFails
             ? throw new InvalidOperationException("The tenant database is unavailable.")
             : _cluster.Keys.ToArray();

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Simulation.Partitions;
@@ -28,11 +29,16 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
     /// <summary>Whether the wall clocks of the nodes always agree. Otherwise the seed decides.</summary>
     public bool SynchronizesClocks { get; init; }
 
+    /// <summary>If set, each process also has the jobs and services of a <see cref="Work.Application"/>.</summary>
+    public JobRetry? JobRetry { get; init; }
+
     public Plan CreatePlan()
     {
         const long Millisecond = TimeSpan.TicksPerMillisecond;
         var random = new SeededRandom(Seed).Fork((ulong)Store + 200);
-        var leaseDuration = TimeSpan.FromSeconds(random.Pick(2, 10, 10));
+        var leaseDuration = JobRetry is null
+            ? TimeSpan.FromSeconds(random.Pick(2, 10, 10))
+            : new ElectionOptions().LeaseDuration;
         var wallClocksAgree = random.NextBool(0.5) || SynchronizesClocks;
         var nodes = Enumerable.Range(0, MaxNodes).Select(_ => new NodePlan(
             Priority: 0,

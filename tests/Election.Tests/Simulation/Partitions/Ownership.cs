@@ -69,12 +69,19 @@ internal sealed class Ownership(Cluster cluster)
     /// A process that was already a candidate for the partition knows only the terms that it has observed. Any other
     /// process must wait if it had read the plan that the store then lost.
     /// </summary>
-    private static bool CouldKnow(ServiceRun run, ServiceRun lost, long lostAt)
+    private bool CouldKnow(ServiceRun run, ServiceRun lost, long lostAt)
     {
         var (process, election) = (run.Process, run.Leadership.Term.Election);
         var store = process.Store;
         if (store.ObservedSince.GetValueOrDefault(election, long.MaxValue) <= lostAt)
-            return store.KnownTerms.GetValueOrDefault((election, lost.Leadership.Token)) > run.Leadership.StartedAt;
+        {
+            // A term that is observed only after the loss may arrive while the request for the lease is in flight.
+            var (seenAt, endsAt) = store.KnownTerms.GetValueOrDefault((election, lost.Leadership.Token));
+            return endsAt > run.Leadership.StartedAt && (seenAt <= lostAt ||
+                cluster.History.KnownLiveTerms.GetValueOrDefault(run.Leadership.Token)?.Contains(lost.Leadership.Token)
+                    == true);
+        }
+
         var planElection = process.Services[run.Service].Service.PlanElection;
         return store.FirstPlanAt.GetValueOrDefault(planElection, long.MaxValue) <= lostAt;
     }

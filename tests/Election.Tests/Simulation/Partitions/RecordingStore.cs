@@ -23,8 +23,8 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
     /// <summary>When the process began each observation that is still active.</summary>
     public Dictionary<string, long> ObservedSince { get; } = [];
 
-    /// <summary>Until when the process knows each observed term to last, by its own clock.</summary>
-    public Dictionary<(string Election, long Token), long> KnownTerms { get; } = [];
+    /// <summary>When the process first observed each term, and until when it lasts by the process's clock.</summary>
+    public Dictionary<(string Election, long Token), (long SeenAt, long EndsAt)> KnownTerms { get; } = [];
 
     /// <summary>When the trust window of each of the process's terms began.</summary>
     public Dictionary<Term, long> TrustedSince { get; } = [];
@@ -60,7 +60,12 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
             await foreach (var sighting in store.ObserveAsync(election, cancellationToken))
             {
                 if (sighting.Leader is { } leader)
-                    KnownTerms[(election, leader.Term)] = sighting.EndsAt;
+                {
+                    var term = (election, leader.Term);
+                    var seenAt = KnownTerms.TryGetValue(term, out var known) ? known.SeenAt : cluster.Now;
+                    KnownTerms[term] = (seenAt, sighting.EndsAt);
+                }
+
                 yield return sighting;
             }
         }
@@ -96,14 +101,17 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
         // A plan without its origin is only half written.
         if (entries.ContainsKey(PlanKey) && entries.ContainsKey("origin"))
             FirstPlanAt.TryAdd(election, cluster.Now);
-        return entries;
+        return cluster.Work?.Backups.OnRead(election, entries) ?? entries;
     }
 
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         if (key == PlanKey)
             cluster.OnPlanWritten(host.Node, value);
-        return store.WriteAsync(term, key, value, cancellationToken);
+        var onAcknowledged = cluster.Work?.Requests.OnWriting(term, key, value);
+        await store.WriteAsync(term, key, value, cancellationToken);
+        onAcknowledged?.Invoke();
+        cluster.Work?.Backups.OnWritten(term.Election, key, value);
     }
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>

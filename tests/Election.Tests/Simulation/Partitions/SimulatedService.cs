@@ -1,31 +1,48 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Simulation.Work;
 using AspireElection.Timing;
+using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Simulation.Partitions;
 
 /// <summary>A partitioned service that takes time to start and to drain, and reports both to the checkers.</summary>
-internal sealed class SimulatedService(Cluster cluster, ClusterProcess process, int index, SeededRandom random)
-    : ILeaderJob
+internal sealed class SimulatedService(
+    Cluster cluster, ClusterProcess process, int index, SeededRandom random, JobContext context) : IHostedService
 {
-    public string Name => $"service-{index}";
+    private readonly ServiceRun _run = new(process, index, context.Partition!.Key, context.Leadership, cluster.Now);
+    private IDisposable? _active;
 
-    public JobSchedule Schedule => JobSchedule.WhileLeading;
+    private TimeProvider Clock => process.Host.Clock;
 
-    public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
+    public static ServiceDefinition Define(Cluster cluster, ClusterProcess process, int index, SeededRandom random) =>
+        new(
+            $"service-{index}",
+            JobRetry.Default,
+            context => (new SimulatedService(cluster, process, index, random, context), false));
+
+    public Task StartAsync(CancellationToken cancellationToken)
     {
-        var (clock, setup) = (process.Host.Clock, cluster.Setup);
-        var run = new ServiceRun(process, index, context.Partition!.Key, context.Leadership, cluster.Now);
-        cluster.Ownership.OnStarted(run);
-        await clock.PauseAsync(TimeSpan.FromTicks(cluster.Ticks(setup.StartTime)), stopping);
-        context.OnServiceStarted!();
-        await clock.PauseAsync(Timeout.InfiniteTimeSpan, stopping);
-        var drain = TimeSpan.FromTicks(random.NextInt64(cluster.Ticks(setup.DrainTime)));
-        // The end of the term cuts the drain short, because the next term would otherwise wait for this run on a
-        // semaphore, which resumes outside the simulation.
-        await clock.PauseAsync(drain, context.Leadership.Lost);
-        cluster.Ownership.OnEnded(run);
-        throw new OperationCanceledException(stopping);
+        cluster.Ownership.OnStarted(_run);
+        _active = cluster.Work?.OnStarted(process, $"service-{index}", context.Leadership, cancellationToken);
+        // Only the record store runs the library's code for the order of writes. The others are models.
+        if (cluster is { Work: not null, Setup.Store: StoreKind.Records })
+            _ = Checkpoints.RunAsync(cluster, context.Partition!, Clock, cancellationToken);
+        if (_run.Key == cluster.FatalKey)
+        {
+            cluster.Crashes++;
+            cluster.Schedule(FaultKind.Crash, process.Index, duration: 0.2, after: 0.05);
+        }
+
+        return Clock.PauseAsync(TimeSpan.FromTicks(cluster.Ticks(cluster.Setup.StartTime)), cancellationToken);
+    }
+
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        var drain = TimeSpan.FromTicks(random.NextInt64(cluster.Ticks(cluster.Setup.DrainTime)));
+        await Clock.PauseAsync(drain, context.Leadership.Lost);
+        cluster.Ownership.OnEnded(_run);
+        _active?.Dispose();
     }
 }
 

@@ -1,6 +1,5 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Jobs;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Stores.Records;
 
@@ -52,16 +51,11 @@ public sealed class RecordLoadTests(ITestOutputHelper output)
 
     private static Candidate CreateCandidate(RecordWorld world, RecordProcess process, string election)
     {
-        var (simulation, store, log) = (world.Simulation, process.Store, NullLogger.Instance);
+        var (simulation, store) = (world.Simulation, process.Store);
         var options = new ElectionOptions { NodeId = process.Id.NodeId };
         var candidate = simulation.CreateCandidate(election, store, options, null, world.Random);
         var job = JobNodes.Once("report", _ => { }) with { Schedule = JobSchedule.Every(TimeSpan.FromHours(1)) };
-        var run = new JobRun(job, store, candidate.Telemetry, simulation.Clock, simulation.Threads, log);
-        var commands = new JobCommandStore(candidate.Context);
-        candidate.AddWork(new LeaderJobs([run], store, simulation.Clock, candidate.Context.Times.RetryPeriod, log)
-        {
-            CreatePoller = stopping => new JobCommandPoller(candidate.Context, commands, simulation.Clock, stopping),
-        }.RunAsync);
+        JobNodes.AddJobs(candidate, [job]);
         return candidate;
     }
 

@@ -10,6 +10,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 internal sealed class NodeThreads(Host host) : ElectionThreads
 {
     private readonly Queue<CancellationTokenSource> _cancelling = new();
+    private readonly List<IDeadline> _deadlines = [];
 
     /// <summary>
     /// Waits for the deadline in short intervals, as the real watcher thread does, because timers do not advance during
@@ -17,6 +18,8 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
     /// </summary>
     public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval)
     {
+        _deadlines.RemoveAll(watched => watched.ExpiresAt == long.MinValue);
+        _deadlines.Add(deadline);
         ITimer? timer = null;
         timer = host.Clock.CreateTimer(_ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Check();
@@ -58,15 +61,36 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
         await work();
     }
 
+    /// <summary>Runs only the deadline and cancellation threads of a paused host, as if its pool hung.</summary>
+    public void RunDedicatedThreads()
+    {
+        SynchronizationContext.SetSynchronizationContext(new DedicatedThread(host));
+        foreach (var deadline in _deadlines.FindAll(watched => watched.ExpiresAt <= host.Clock.GetTimestamp()))
+        {
+            if (deadline.ExpiresAt != long.MinValue)
+                deadline.Expire();
+        }
+
+        while (_cancelling.Count > 0)
+            CancelNext(_cancelling);
+    }
+
     private static void CancelNext(Queue<CancellationTokenSource> queue)
     {
         try
         {
-            queue.Dequeue().Cancel();
+            if (queue.TryDequeue(out var source))
+                source.Cancel();
         }
         catch (ObjectDisposedException)
         {
             // The cancellation token source was disposed, so it has no listeners to notify.
         }
+    }
+
+    /// <summary>Differs from the host's context, so that no continuation runs inline.</summary>
+    private sealed class DedicatedThread(Host host) : SynchronizationContext, ISimulatedContext
+    {
+        public override void Post(SendOrPostCallback d, object? state) => host.Post(d, state);
     }
 }

@@ -1,0 +1,101 @@
+using AspireElection.History;
+using AspireElection.Jobs;
+using AspireElection.Migrations;
+using AspireElection.Partitions;
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Hosting;
+
+/// <summary>Turns what was added to an election into its candidate's <see cref="Workload"/>.</summary>
+internal static class WorkloadFactory
+{
+    /// <exception cref="InvalidOperationException">A job, a service or a partition option is invalid.</exception>
+    public static Workload Create(
+        IServiceProvider services, Candidate candidate, IElectionStore store, ElectionOptions options)
+    {
+        var (election, logger) = (candidate.Election, candidate.Context.Logger);
+        var jobs = services.GetKeyedServices<ILeaderJob>(election).ToList();
+        var hosted = services.GetKeyedServices<ServiceRegistration>(election).ToList();
+        var partitioned = new PartitionedWork(services, candidate, store);
+        JobValidation.ThrowIfInvalid(
+            election, [.. jobs, .. partitioned.Jobs], [.. hosted, .. partitioned.Services], services);
+        if (services.GetKeyedService<EmptyServiceGroup>(election) is not null)
+            JobLog.NoServicesAdded(logger, election);
+
+        var clock = StoreCapabilities.Of(store).JobClock ?? candidate.Context.Clock;
+        var scopes = services.GetRequiredService<IServiceScopeFactory>();
+        List<WorkDefinition> leaderWork =
+        [
+            .. jobs.Select(job => new JobDefinition(job, election, clock, logger) { Scopes = scopes }),
+            .. hosted.Select(service => service.Define(services, candidate)),
+        ];
+        var partitions = partitioned.Define(clock);
+        List<WorkDefinition> all = [.. leaderWork, .. partitions.Select(definition => definition.Work)];
+        var overrides = JobConfiguration.Read(
+            services.GetService<IConfiguration>(), election, all, ElectionName.AllOf(services));
+        all.ForEach(work => work.Override = overrides[work.Name]);
+        if (all.Count > 0)
+            services.GetRequiredService<CandidateDisposal>().Candidate = candidate;
+
+        var context = WorkContext.Create(candidate, all, clock);
+        Migrator? migrator = null;
+        // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
+        if (leaderWork.Find(work => work is JobDefinition { Job: MigrationJob { SkipReason: null } }) is { } migrations)
+        {
+            leaderWork.Remove(migrations);
+            var name = MigrationElection.NameOf(election, isTaken: ElectionName.AllOf(services).Contains);
+            var lease = new MigrationElection(name, candidate, options);
+            migrator = new Migrator(candidate, context, (JobDefinition)migrations, lease, store as IDatabaseStore);
+        }
+
+        var throttle = services.GetRequiredKeyedService<SemaphoreSlim>(nameof(TransitionRecorder));
+        return new Workload(
+            context,
+            migrator,
+            AddLeaderWork(candidate, context, leaderWork, migrator, options, throttle),
+            partitions.Count == 0 ? null : new PartitionClient(candidate, context, partitions));
+    }
+
+    /// <summary>Adds what a candidate does in each term: the history, the migrations, the jobs and services.</summary>
+    /// <param name="candidate">A candidate that has not started.</param>
+    /// <param name="context">What all work of the node shares.</param>
+    /// <param name="work">The jobs and services, in the order in which they were added.</param>
+    /// <param name="migrator">The migrations, which come before the other work, or null.</param>
+    /// <param name="options">The candidate's options.</param>
+    /// <param name="throttle">Limits concurrent history and job catalog requests across the host's elections.</param>
+    public static WorkRunner? AddLeaderWork(
+        Candidate candidate,
+        WorkContext context,
+        IReadOnlyList<WorkDefinition> work,
+        Migrator? migrator,
+        ElectionOptions options,
+        SemaphoreSlim throttle)
+    {
+        var (store, election) = (candidate.Store, candidate.Context);
+        var recorder =
+            new TransitionRecorder(store, election.Times, election.Clock, election.Threads, throttle, election.Logger)
+            {
+                Labels = election.Labels,
+                IsNotifiedOfJobs = work.Count > 0,
+                HasWork = options.WhileLeading.Count > 0,
+            };
+        candidate.AddWork(recorder.StartAsync);
+        var listed = migrator is null ? work : [migrator.Worker.Definition, .. work];
+        candidate.AddWork(
+            new JobCatalogWriter(listed, store, throttle, election.Times.RetryPeriod, election.Clock).StartAsync);
+        if (migrator is not null)
+            candidate.AddWork(new LeaderMigrations(candidate, migrator).StartAsync);
+        if (work.Count == 0)
+            return null;
+        var runner = new WorkRunner(context, work) { OnPlanned = recorder.OnJobsStarted };
+        candidate.AddWork(async held =>
+        {
+            await (migrator?.Recorded.WaitAsync(held.Resigning) ?? Task.CompletedTask);
+            await runner.RunAsync(held);
+        });
+        return runner;
+    }
+}

@@ -1,0 +1,163 @@
+using System.Diagnostics.CodeAnalysis;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Provides the stored commands to all work of one node. It never moves backward: if the store returns an older
+/// command, as it does after a restore, the feed keeps the later one and writes it back.
+/// </summary>
+/// <param name="context">The context of the main election.</param>
+/// <param name="store">The stored commands.</param>
+/// <param name="work">The jobs and services of this build, including the partitioned ones.</param>
+/// <param name="jobClock">The clock by which jobs are due.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle to free.")]
+internal sealed class CommandFeed(
+    ElectionContext context, JobCommandStore store, IEnumerable<WorkDefinition> work, TimeProvider jobClock)
+{
+    /// <summary>By this many failed reads in a row, the candidate has noticed an outage of the whole store.</summary>
+    private const int FailuresBeforeWarning = 4;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, KnownCommands> _known =
+        work.ToDictionary(definition => definition.Name, definition => new KnownCommands(definition));
+    private CancellationTokenSource _changed = new();
+    private (long Number, DateTimeOffset StartedAt, JobCommands? Commands) _lastRead;
+    private long _reads;
+    private long _nextReadAt = long.MinValue;
+    private int _failures;
+    private int _isWriting;
+
+    /// <summary>Canceled at the next change of any command or setting. Its callbacks must not block.</summary>
+    public CancellationToken Changed => Volatile.Read(ref _changed).Token;
+
+    public bool HasRead => Volatile.Read(ref _lastRead.Commands) is not null;
+
+    /// <inheritdoc cref="KnownCommands.For"/>
+    public Commands For(WorkDefinition definition, string? key = null, bool existed = true)
+    {
+        lock (_gate)
+            return _known[definition.Name].For(key, existed);
+    }
+
+    /// <summary>Returns the latest known order of a job's pauses and ID of its requests, or zeros.</summary>
+    public (long Pause, long Request) HighestOf(string job)
+    {
+        lock (_gate)
+            return _known.GetValueOrDefault(job)?.Highest ?? default;
+    }
+
+    /// <inheritdoc cref="KnownCommands.Remember"/>
+    public void Remember(WorkDefinition definition, JobControlRecord applied, bool isLeader)
+    {
+        bool hasChanged;
+        lock (_gate)
+            hasChanged = _known[definition.Name].Remember(applied, isLeader);
+        if (hasChanged)
+            NotifyChanged();
+    }
+
+    /// <summary>Lists partitioned work with the commands, where the page and nodes of other builds find it.</summary>
+    public void Register(WorkDefinition definition, CancellationToken stopping)
+    {
+        lock (_gate)
+        {
+            if (_known[definition.Name].IsRegistered)
+                return;
+            _known[definition.Name].IsRegistered = true;
+        }
+
+        _ = WriteBackAsync(stopping);
+    }
+
+    /// <summary>Wakes all schedulers and supervisors of this node.</summary>
+    public void NotifyChanged()
+    {
+        Interlocked.Exchange(ref _changed, new()).Cancel();
+        lock (_gate)
+        {
+            foreach (var known in _known.Values)
+                known.LogChanges(context.Logger, context.Election);
+        }
+    }
+
+    /// <summary>Polls the store until the token is canceled. Concurrent callers share their reads.</summary>
+    public async Task PollAsync(CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            var dueAt = Interlocked.Read(ref _nextReadAt);
+            if (context.Clock.GetTimestamp() < dueAt)
+                await context.Clock.PauseAsync(context.Clock.Until(dueAt).ForTimer(), stopping);
+            else if (await TryReadAsync(stopping))
+                _ = WriteBackAsync(stopping);
+        }
+    }
+
+    public async Task<bool> TryReadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ReadAsync(cancellationToken);
+            _failures = 0;
+            return true;
+        }
+        catch (Exception exception)
+        {
+            if (context.Health.Error is null && !cancellationToken.IsCancellationRequested &&
+                Interlocked.Increment(ref _failures) == FailuresBeforeWarning)
+            {
+                var reason = exception is StoreUnavailableException ? exception.Message : exception.GetType().Name;
+                ControlLog.CommandsUnreadable(context.Logger, context.Election, store.Election, reason);
+            }
+
+            return false;
+        }
+    }
+
+    public async Task ReadAsync(CancellationToken cancellationToken)
+    {
+        // The rest of the retry period is left for the read, so that a command takes effect within one period.
+        Interlocked.Exchange(ref _nextReadAt, context.Clock.After(context.Times.RetryPeriod * 0.75));
+        var (number, startedAt) = (Interlocked.Increment(ref _reads), jobClock.GetUtcNow());
+        // Otherwise the store's client would start a trace for every poll.
+        using var untraced = context.Telemetry.StartUntracedWait();
+        var stored = await store.ReadAsync(cancellationToken);
+        var hasChanged = !HasRead;
+        lock (_gate)
+        {
+            if (number < _lastRead.Number)
+                return;
+            foreach (var known in _known.Values)
+                hasChanged |= known.Merge(stored, _lastRead.StartedAt);
+            _lastRead = (number, startedAt, stored);
+        }
+
+        if (hasChanged)
+            NotifyChanged();
+    }
+
+    private async Task WriteBackAsync(CancellationToken stopping)
+    {
+        if (Volatile.Read(ref _lastRead.Commands) is not { } stored || FindMissing(stored).Count == 0 ||
+            Interlocked.Exchange(ref _isWriting, 1) == 1)
+            return;
+        try
+        {
+            await store.WriteAsync((_, current) => FindMissing(current), stopping);
+        }
+        catch (Exception)
+        {
+            // The next poll tries again, and the candidate reports an outage.
+        }
+
+        Volatile.Write(ref _isWriting, 0);
+    }
+
+    private List<(string Key, string Value)> FindMissing(JobCommands stored)
+    {
+        lock (_gate)
+            return [.. _known.Values.SelectMany(known => known.FindMissing(stored))];
+    }
+}

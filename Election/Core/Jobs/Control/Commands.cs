@@ -1,0 +1,65 @@
+using System.Buffers.Text;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Serialization;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The commands and configuration for one job or service under one lease.</summary>
+/// <param name="Pause">The latest pause or resume command, or null.</param>
+/// <param name="IsDisabled">Whether this node's configuration disables the work.</param>
+/// <param name="Request">The ID of the latest run request, or 0.</param>
+/// <param name="RequestApplies">Whether that request is open, and was made for this lease.</param>
+internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, long Request, bool RequestApplies)
+{
+    public bool IsPaused => Pause?.IsPaused == true;
+}
+
+/// <param name="IsPaused">True for a pause, false for a resume.</param>
+/// <param name="At">When the job was paused or resumed, by the wall clock of the node that stored the command.</param>
+/// <param name="Sequence">The <see cref="Order"/>. Earlier releases do not store one.</param>
+internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequence = null)
+{
+    /// <summary>
+    /// Increases with each command for a job. It follows the clock, so it keeps increasing if the store loses data.
+    /// </summary>
+    [JsonIgnore]
+    public long Order => Sequence ?? At.UtcTicks;
+
+    public static PauseCommand? Later(PauseCommand? known, PauseCommand? other) =>
+        known is null || other?.Order > known.Order || (other?.Order == known.Order && other.IsPaused != known.IsPaused)
+            ? other
+            : known;
+}
+
+/// <summary>A request to run a job once.</summary>
+/// <param name="Id">Increases with each request for a job.</param>
+/// <param name="Keys">The result of <see cref="Describe"/>, <see cref="AllKeys"/>, or null for a leader job.</param>
+/// <param name="IsClosed">Whether the request must not be served again, whatever the job's records say.</param>
+internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
+{
+    /// <summary>Stands for all partitions of a fixed count.</summary>
+    public const string AllKeys = "*";
+
+    /// <summary>Stands for a request from an earlier release, which does not record what it was made for.</summary>
+    public const string UnknownKeys = "?";
+
+    private const int HashBytes = 6;
+
+    /// <summary>Hashes the keys, because every node reads the request with each poll.</summary>
+    public static string Describe(IEnumerable<string> keys) => string.Concat(keys.Select(Hash));
+
+    /// <param name="key">The partition's key, or null for the leader.</param>
+    /// <param name="existed">Whether the job or partition can have existed when the request was made.</param>
+    public bool AppliesTo(string? key, bool existed) => !IsClosed && Keys switch
+    {
+        UnknownKeys => existed,
+        null => key is null,
+        _ => key is not null && (Keys == AllKeys || Keys.Contains(Hash(key), StringComparison.Ordinal)),
+    };
+
+    public RunRequest Close() => new(Id, null, IsClosed: true);
+
+    private static string Hash(string key) =>
+        Base64Url.EncodeToString(SHA256.HashData(Encoding.UTF8.GetBytes(key)).AsSpan(0, HashBytes));
+}

@@ -1,0 +1,54 @@
+using System.Text.Json.Serialization;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// The part of a job's or service's plan that outlasts a term. The members that JSON ignores are stored in the job's
+/// state and control record, where earlier releases read them.
+/// </summary>
+internal sealed record SavedPlan
+{
+    /// <summary>Keeps a stored count from overflowing.</summary>
+    private const int MaxCount = 1_000_000;
+
+    public DateTimeOffset? Scheduled { get; init => field = JobState.NullIfImplausible(value); }
+
+    public DateTimeOffset? RetryAt { get; init => field = JobState.NullIfImplausible(value); }
+
+    public DateTimeOffset? HeldUntil { get; init => field = JobState.NullIfImplausible(value); }
+
+    public int Failures { get; init => field = Math.Clamp(value, 0, MaxCount); }
+
+    public int Level { get; init => field = Math.Clamp(value, 0, MaxCount); }
+
+    public int Crashes { get; init => field = Math.Clamp(value, 0, MaxCount); }
+
+    [JsonIgnore]
+    public RetryState Retry { get => new(Failures, Level, Crashes); init => (Failures, Level, Crashes) = value; }
+
+    [JsonIgnore]
+    public string? Schedule { get; init; }
+
+    [JsonIgnore]
+    public string? Version { get; init; }
+
+    [JsonIgnore]
+    public JobControlRecord Control { get => field ?? JobControlRecord.None; init; }
+
+    [JsonIgnore]
+    public long StartedRequest { get; init; }
+
+    /// <summary>The time of the next run if the job is not suspended.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? NextRun =>
+        (Scheduled < RetryAt ? Scheduled : RetryAt ?? Scheduled) is var due && HeldUntil > due ? HeldUntil : due;
+}
+
+/// <summary>What the earlier terms have recorded about a job or service.</summary>
+/// <param name="Plan">The plan that the last of them saved.</param>
+/// <param name="LastRun">When the last run started.</param>
+/// <param name="HasCrashed">Whether the last run has a start but no result.</param>
+/// <param name="WasInterrupted">Whether the last run crashed or was stopped.</param>
+/// <param name="Versions">The versions of a run-once job that have succeeded.</param>
+internal sealed record JobHistory(
+    SavedPlan Plan, DateTimeOffset? LastRun, bool HasCrashed, bool WasInterrupted, IReadOnlyList<string> Versions);

@@ -1,0 +1,51 @@
+namespace AspireElection.Jobs;
+
+/// <summary>The state from which <see cref="JobRules"/> decides when a job runs.</summary>
+/// <param name="Schedule">The schedule that the other members were planned for.</param>
+/// <param name="Control">The applied commands, with the last run request that needs no further run.</param>
+internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
+{
+    /// <summary>The next run by the schedule, or null if there is none.</summary>
+    public DueTime? Scheduled { get; init; }
+
+    /// <summary>When the last run, which failed or was interrupted, is repeated.</summary>
+    public DueTime? RetryAt { get; init; }
+
+    /// <summary>Before this time, a job that keeps crashing its nodes runs only on request.</summary>
+    public DueTime? HeldUntil { get; init; }
+
+    public RetryState Retry { get; init; }
+
+    public DateTimeOffset? LastRun { get; init; }
+
+    /// <summary>The ID of the latest run request that is known.</summary>
+    public long Request { get; init; }
+
+    /// <summary>The ID of the latest run request for which a run has started.</summary>
+    public long StartedRequest { get; init; }
+
+    /// <summary>Whether a requested run has yet to start.</summary>
+    public bool IsRequested { get; init; }
+
+    public SavedPlan Save() => new()
+    {
+        Schedule = Schedule.ToString(),
+        Version = Schedule.Version,
+        Control = Control,
+        StartedRequest = StartedRequest,
+        Scheduled = Scheduled?.Wall,
+        RetryAt = RetryAt?.Wall,
+        HeldUntil = HeldUntil?.Wall,
+        Retry = Retry,
+    };
+}
+
+internal enum RunReason
+{
+    Schedule,
+    Retry,
+    Request,
+}
+
+/// <summary>What to do about a job: run it, wait until a time, or, if both members are null, nothing.</summary>
+internal readonly record struct JobDecision(RunReason? Run, DueTime? WaitUntil);

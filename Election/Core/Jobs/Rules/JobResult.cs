@@ -1,0 +1,27 @@
+namespace AspireElection.Jobs;
+
+/// <summary>How one run of a job or service ended.</summary>
+/// <param name="Outcome">The kind of end.</param>
+/// <param name="Duration">The duration of the run.</param>
+/// <param name="Text">The skip reason or error message.</param>
+internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration, string? Text = null)
+{
+    /// <summary>The outcome as it appears in telemetry and in the ledger.</summary>
+    public string OutcomeName => Outcome switch
+    {
+        RunOutcome.Done => "done",
+        RunOutcome.Skipped => "skipped",
+        RunOutcome.Stopped => "stopped",
+        _ => "failed",
+    };
+}
+
+internal enum RunOutcome
+{
+    Done,
+    Skipped,
+
+    /// <summary>The term ended, or a service was paused or disabled.</summary>
+    Stopped,
+    Failed,
+}

@@ -1,0 +1,25 @@
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Jobs;
+
+/// <summary>A hosted service of this build.</summary>
+/// <param name="name">The name of the service.</param>
+/// <param name="retry">The delays before it is restarted.</param>
+/// <param name="create">Gets the instance for one start. A shared one outlives the term, and is not disposed.</param>
+internal sealed class ServiceDefinition(
+    string name, JobRetry retry, Func<JobContext, (IHostedService Service, bool IsShared)> create)
+    : WorkDefinition(name)
+{
+    public override JobRetry Retry => retry;
+
+    public Func<JobContext, (IHostedService Service, bool IsShared)> Create => create;
+
+    /// <summary>The host's startup timeout and concurrency settings.</summary>
+    public HostOptions Host { get; init; } = new();
+
+    /// <summary>Whether a return from <c>ExecuteAsync</c> ends the instance.</summary>
+    public bool RestartsAfterReturn { get; init; }
+
+    /// <summary>For a service that can start only once in a process: called when that instance has ended.</summary>
+    public Action? OnSpent { get; init; }
+}

@@ -1,0 +1,125 @@
+using AspireElection.Hosting;
+using AspireElection.Tests.Simulation;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Tests.Hosting;
+
+/// <summary>Tests <c>AddHostedServices</c>. The tests that stop a host share the process's exit code.</summary>
+public sealed class LibraryServiceTests : SimulatedHostTests
+{
+    private readonly Journal _journal = new();
+
+    [Fact]
+    public void Hosted_services_run_in_order_on_the_leader_and_the_rest_stays_in_the_container() => Run(async () =>
+    {
+        await using var leader = await new Replica("a", Store, Add).LeadAsync();
+        await using var follower = await new Replica("b", Store, Add).StartAsync();
+        await _journal.UntilAsync("instance started");
+
+        await leader.Node.StopAsync();
+        await _journal.UntilAsync("instance started", times: 2);
+
+        Assert.Same(_journal, follower.Host.Services.GetService<Journal>());
+        Assert.Equal(
+            ["LibraryServiceTests", "Scheduler", "Server", "Server-2", "Server-3"],
+            (await follower.Node.GetJobsAsync()).Select(job => job.Job));
+        Assert.Equal(
+            [
+                "class started", "factory started", "untyped started", "singleton started", "instance started",
+                "instance stopped", "singleton stopped", "untyped stopped", "factory stopped", "class stopped",
+                "untyped disposed", "factory disposed", "class disposed", "class started",
+            ],
+            _journal.Lines.Take(14));
+
+        void Add(ElectionBuilder election) => election.AddHostedServices(services => services
+            .AddSingleton(_journal)
+            .AddHostedService<Scheduler>()
+            .AddTransient<IHostedService, Server>(_ => new Server("factory", _journal))
+            .AddSingleton<IHostedService>(_ => new Server("untyped", _journal))
+            .AddSingleton(_ => new Server("singleton", _journal))
+            .AddSingleton<IHostedService, Server>(provider => provider.GetRequiredService<Server>())
+            .AddSingleton<IHostedService>(new Server("instance", _journal)));
+    });
+
+    [Fact]
+    public void A_service_that_two_functions_add_runs_once_and_the_second_function_is_reported() => Run(async () =>
+    {
+        await using var replica = await new Replica("a", Store, election => election
+            .AddHostedServices(services => services.AddSingleton(_journal).AddHostedService<Scheduler>())
+            .AddHostedServices(services => services.AddHostedService<Scheduler>())).LeadAsync();
+
+        await World.DelayAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(["class started"], _journal.Lines);
+        Assert.Single(replica.Log, line => line.Contains("added no hosted service", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public void A_missing_dependency_fails_host_startup() => Run(async () =>
+    {
+        await using var replica = new Replica(
+            "a", Store, election => election.AddHostedServices(services => services.AddHostedService<Scheduler>()));
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(replica.StartAsync);
+
+        Assert.Contains(nameof(Journal), error.Message, StringComparison.Ordinal);
+    });
+
+    [Theory]
+    [InlineData("resign", 1)]
+    [InlineData("pause", 1)]
+    [InlineData("fail", 1)]
+    [InlineData("shut down", 0)]
+    public void A_service_that_starts_once_stops_its_host_when_it_ends(string end, int exitCode) => Run(async () =>
+    {
+        await using var leader = await new Replica("a", Store, election => Add(election, "a")).LeadAsync();
+        await using var follower = await new Replica("b", Store, election => Add(election, "b")).StartAsync();
+        await _journal.UntilAsync("a started");
+        try
+        {
+            await (end switch
+            {
+                "resign" => leader.Node.ResignAsync(),
+                "pause" => follower.Node.PauseJobAsync(nameof(Server)),
+                "fail" => Task.CompletedTask,
+                _ => leader.Host.StopAsync(),
+            });
+            await Poll.UntilAsync(() => follower.Node.IsLeader, "the follower leads");
+            await World.DelayAsync(TimeSpan.FromSeconds(10));
+
+            Assert.Equal((exitCode, 1), (Environment.ExitCode, _journal.Count("a started")));
+            Assert.Equal((true, false), (IsStopping(leader), IsStopping(follower)));
+        }
+        finally
+        {
+            Environment.ExitCode = 0;
+        }
+
+        void Add(ElectionBuilder election, string node) => election.AddHostedServices(
+            services => services.AddHostedService(_ => new Server(node, _journal, fails: (node, end) == ("a", "fail"))),
+            options => options.StartsOncePerProcess = true);
+
+        static bool IsStopping(Replica replica) => replica.Host.Services.GetRequiredService<IHostApplicationLifetime>()
+            .ApplicationStopping.IsCancellationRequested;
+    });
+
+    private class Server(string name, Journal journal, bool fails = false) : IHostedService, IDisposable
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            journal.Write($"{name} started");
+            return fails ? throw new IOException("The broker is unavailable.") : Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken)
+        {
+            journal.Write($"{name} stopped");
+            return Task.CompletedTask;
+        }
+
+        public void Dispose() => journal.Write($"{name} disposed");
+    }
+
+    private sealed class Scheduler(Journal journal) : Server("class", journal);
+}

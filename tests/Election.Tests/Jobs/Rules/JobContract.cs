@@ -1,0 +1,118 @@
+using AspireElection.Jobs;
+
+namespace AspireElection.Tests.Jobs.Rules;
+
+/// <summary>What docs/jobs.md promises about when a job runs. It sees only events, and never the plan.</summary>
+internal sealed class JobContract(string name, JobSchedule schedule, JobRetry policy, DateTimeOffset start)
+{
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(1);
+
+    private DateTimeOffset? _occurrence = schedule.Expression is not null ? schedule.NextAfter(start)
+        : schedule.IsManual ? null
+        : start;
+    private DateTimeOffset? _retryAt;
+    private (DateTimeOffset Earliest, DateTimeOffset Latest) _hold;
+    private TimeSpan _lastDelay;
+    private int _failures;
+    private int _crashes;
+    private bool _hasCrashed;
+    private bool _isPaused;
+    private bool _isRequested;
+    private bool _wasRequested;
+
+    public void OnRequested() => _isRequested = true;
+
+    public void SetPaused(bool isPaused, DateTimeOffset now)
+    {
+        _isPaused = isPaused;
+        if (isPaused)
+            return;
+        // Runs that were due during the pause are not caught up, but an interrupted run is still repeated.
+        if (_occurrence < now)
+        {
+            _occurrence = schedule.Period is { } period
+                ? _occurrence + (period * (((now - _occurrence.Value).Ticks / period.Ticks) + 1))
+                : schedule.NextAfter(now);
+        }
+
+        _retryAt = _failures > 0 && _retryAt < now ? null : _retryAt;
+    }
+
+    public void OnIdleUntil(DateTimeOffset now)
+    {
+        Require(!_isRequested, "a request was not served", now);
+        if (_isPaused || now <= _hold.Latest + Tolerance)
+            return;
+        Require(!(now > _occurrence + Tolerance), $"the run of {_occurrence:O} did not start", now);
+        Require(!(now > _retryAt + Tolerance), $"the retry of {_retryAt:O} did not start", now);
+    }
+
+    public void OnStarted(DateTimeOffset now)
+    {
+        var isScheduled = now + Tolerance >= _occurrence;
+        if (!_isRequested)
+        {
+            Require(!_isPaused, "a paused job started", now);
+            Require(isScheduled || now + Tolerance >= _retryAt, "a run has no schedule, retry or request", now);
+            Require(now + Tolerance >= _hold.Earliest, "a job that keeps crashing did not wait", now);
+        }
+
+        if (_isRequested || isScheduled)
+            (_failures, _lastDelay) = (0, default);
+        if (isScheduled)
+        {
+            _occurrence = schedule.Period is not { } period ? schedule.NextAfter(now + Tolerance)
+                : now - _occurrence < period / 2 ? _occurrence + period
+                : now + period;
+        }
+
+        (_wasRequested, _isRequested, _retryAt, _hold) = (_isRequested, false, null, default);
+    }
+
+    /// <param name="outcome">Null for a crash.</param>
+    /// <param name="duration">The duration of the run.</param>
+    /// <param name="now">The end of the run.</param>
+    public void OnEnded(RunOutcome? outcome, TimeSpan duration, DateTimeOffset now)
+    {
+        _hasCrashed = outcome is null;
+        if (outcome == RunOutcome.Done)
+        {
+            (_failures, _crashes, _lastDelay) = (0, 0, default);
+        }
+        else if (outcome == RunOutcome.Failed)
+        {
+            var isStable = duration >= TimeSpan.FromMinutes(1) && duration >= policy.InitialDelay * 10;
+            _lastDelay = isStable || duration >= _lastDelay * 10 ? policy.InitialDelay : Limit(_lastDelay * 2);
+            _crashes = isStable ? 0 : _crashes;
+            _retryAt = ++_failures > policy.MaxRetries ? null : now + _lastDelay;
+        }
+        else
+        {
+            _crashes += _hasCrashed ? 1 : 0;
+            var repeats = policy.MaxRetries != 0 && !(_hasCrashed && _crashes - 2 > policy.MaxRetries);
+            _retryAt = repeats ? now : null;
+            _isRequested = _wasRequested && repeats && _crashes < 3;
+        }
+    }
+
+    public void OnTermStarted(DateTimeOffset now)
+    {
+        if (_hasCrashed && _retryAt is not null)
+            _retryAt = now;
+        if (_hasCrashed && _crashes >= 3)
+        {
+            var delay = Limit(policy.InitialDelay * Math.Pow(2, Math.Min(_crashes - 3, 20)));
+            _hold = (now + (delay / 2), now + delay);
+        }
+
+        _hasCrashed = false;
+    }
+
+    private TimeSpan Limit(TimeSpan delay) => delay < policy.MaxDelay ? delay : policy.MaxDelay;
+
+    private void Require(bool condition, string violation, DateTimeOffset now)
+    {
+        if (!condition)
+            Assert.Fail($"{name}: at {now:O}, {violation}");
+    }
+}

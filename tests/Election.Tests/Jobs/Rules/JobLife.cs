@@ -1,0 +1,128 @@
+using AspireElection.Jobs;
+using AspireElection.Tests.Simulation.Histories;
+
+namespace AspireElection.Tests.Jobs.Rules;
+
+/// <summary>
+/// Takes one job through random runs, commands, handovers and crashes. A new term knows only the stored text.
+/// </summary>
+internal sealed class JobLife
+{
+    private const int Steps = 150;
+
+    private readonly SeededRandom _random;
+    private readonly JobSchedule _schedule;
+    private readonly JobRetry _policy;
+    private readonly JobContract _contract;
+    private readonly HashSet<RunReason> _reasons = [];
+    private Moment _now;
+    private Commands _commands;
+    private JobPlan _plan;
+
+    public JobLife(ulong seed)
+    {
+        _random = new SeededRandom(seed);
+        // The start is near a change of daylight saving time in Europe or America.
+        var start = _random.Pick<DateTime>(new(2026, 3, 7), new(2026, 3, 27), new(2026, 10, 23), new(2026, 10, 31));
+        _now = new(new DateTimeOffset(start, TimeSpan.Zero) + Duration(1, 200_000), default);
+        var zone = _random.Pick("UTC", "Europe/Berlin", "America/New_York");
+        _schedule = _random.Next(5) switch
+        {
+            0 => JobSchedule.Manual,
+            1 or 2 => JobSchedule.Every(Duration(1, 90 * 86_400)),
+            _ => JobSchedule.Cron(_random.Pick("*/10 * * * * *", "*/30 * * * *", "30 2 * * *", "0 2 1 * *"), zone),
+        };
+        _policy = _random.Pick(
+            JobRetry.Default,
+            JobRetry.Default,
+            JobRetry.Never,
+            new JobRetry { MaxRetries = 3, InitialDelay = TimeSpan.FromMinutes(2), MaxDelay = TimeSpan.FromHours(1) });
+        _contract = new JobContract($"seed {seed}, {_schedule}", _schedule, _policy, _now.Wall);
+        _plan = JobRules.Restore(JobRecord.None.Recover(null).History, _schedule, _policy, 0, _now);
+    }
+
+    public HashSet<RunReason> Run()
+    {
+        for (var step = 0; step < Steps; step++)
+        {
+            _plan = JobRules.OnCommands(_plan, _commands, _now);
+            var decision = JobRules.Decide(_plan, _now);
+            if (decision.Run is { } reason)
+            {
+                Execute(reason);
+                continue;
+            }
+
+            var wait = decision.WaitUntil is { } due ? _now.Until(due) : Duration(1, 40 * 86_400);
+            var isInterrupted = decision.WaitUntil is null || _random.NextBool(0.3);
+            Advance(isInterrupted ? wait * _random.NextDouble() : wait);
+            _contract.OnIdleUntil(_now.Wall);
+            if (isInterrupted)
+                Interrupt();
+        }
+
+        return _reasons;
+    }
+
+    private void Execute(RunReason reason)
+    {
+        _reasons.Add(reason);
+        _contract.OnStarted(_now.Wall);
+        _plan = JobRules.OnStarted(_plan, reason, _now);
+        var duration = Duration(0.001, 3 * 3600);
+        Advance(duration);
+        var outcome = _random.Pick<RunOutcome?>(
+            RunOutcome.Done, RunOutcome.Failed, RunOutcome.Failed, RunOutcome.Failed, RunOutcome.Stopped, null, null);
+        if (outcome is { } ended)
+            _plan = JobRules.OnEnded(_plan, new(ended, duration), _policy, _now);
+        _contract.OnEnded(outcome, duration, _now.Wall);
+        if (outcome is null or RunOutcome.Stopped)
+            ChangeLeader(outcome is null ? "running" : "waiting", interrupted: outcome is null ? 0 : 1);
+    }
+
+    private void Interrupt()
+    {
+        switch (_random.Next(4))
+        {
+            case 0:
+                _commands = _commands with { Request = _commands.Request + 1, RequestApplies = true };
+                _contract.OnRequested();
+                break;
+            case 1:
+                ChangeLeader("waiting", interrupted: 0);
+                break;
+            default:
+                var isPaused = !_commands.IsPaused;
+                _commands = _commands with { Pause = new(isPaused, _now.Wall, (_commands.Pause?.Order ?? 0) + 1) };
+                _contract.SetPaused(isPaused, _now.Wall);
+                break;
+        }
+    }
+
+    private void ChangeLeader(string status, int interrupted)
+    {
+        var saved = _plan.Save();
+        var state = new JobState
+        {
+            Job = "job",
+            Schedule = saved.Schedule!,
+            State = status,
+            LastRun = _plan.LastRun,
+            Interrupted = interrupted,
+            RunRequest = saved.StartedRequest,
+            Plan = saved,
+        };
+        Dictionary<string, string> entries =
+            new() { ["jobs/job"] = state.ToJson(), ["jobs/job/control"] = saved.Control.ToJson() };
+        _now = new(_now.Wall + Duration(0.001, 3 * 86_400), Duration(1, 86_400));
+        var history = JobRecord.From(entries, "job").Recover(null).History;
+        _plan = JobRules.Restore(history, _schedule, _policy, _random.Next(100), _now);
+        _contract.OnTermStarted(_now.Wall);
+    }
+
+    private void Advance(TimeSpan time) => _now = new(_now.Wall + time, _now.Uptime + time);
+
+    /// <summary>Each order of magnitude between the limits, in seconds, is equally likely.</summary>
+    private TimeSpan Duration(double min, double max) =>
+        TimeSpan.FromSeconds(Math.Round(min * Math.Pow(max / min, _random.NextDouble()), 3));
+}

@@ -1,0 +1,21 @@
+using AspireElection.Jobs;
+using AspireElection.Tests.Simulation.Histories;
+
+namespace AspireElection.Tests.Jobs.Rules;
+
+/// <summary>Checks the pure rules against the documentation, over up to several simulated years per seed.</summary>
+public sealed class JobRulesTests
+{
+    [Fact]
+    public void Every_run_is_due_and_every_due_run_starts_on_time()
+    {
+        var first = HistoriesTests.FromEnvironment("FIRST_SEED", 0);
+        var count = HistoriesTests.FromEnvironment("RULE_HISTORIES", 1000);
+        var reasons = new HashSet<RunReason>();
+
+        for (var seed = first; seed < first + count; seed++)
+            reasons.UnionWith(new JobLife(seed).Run());
+
+        Assert.Equal(3, reasons.Count);
+    }
+}

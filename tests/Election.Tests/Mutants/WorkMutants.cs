@@ -1,0 +1,114 @@
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Jobs;
+using AspireElection.Tests.Jobs.Rules;
+using AspireElection.Tests.Partitions;
+using AspireElection.Tests.Simulation.Work;
+
+namespace AspireElection.Tests.Mutants;
+
+/// <summary>Defects of jobs, services and commands, each with the test that must detect it.</summary>
+internal static class WorkMutants
+{
+    private const string Rules = "Core/Jobs/Rules/JobRules.cs";
+    private const string Retry = "Core/Jobs/Rules/RetryState.cs";
+    private const string Known = "Core/Jobs/Control/KnownCommands.cs";
+    private const string Commands = "Core/Jobs/Control/Commands.cs";
+    private const string Instance = "Core/Jobs/Services/ServiceInstance.cs";
+    private const string Runner = "Core/Jobs/WorkRunner.cs";
+
+    public static IReadOnlyList<TestedMutant> All { get; } =
+    [
+        InRules("a long cron run is not retried", "a nightly job that fails after a minute waits a day",
+            new Edit(
+                Rules,
+                "retry.Failures > policy.MaxRetries ?",
+                "retry.Failures > policy.MaxRetries || " +
+                "(plan.Schedule.Expression is not null && result.Duration.TotalMinutes > 1) ?")),
+        InRules("a missed occurrence is dropped", "a job that was due without a leader does not run",
+            new Edit(Rules, "saved.Schedule == schedule.ToString() ?", "saved.Scheduled > now.Wall ?")),
+        InRules("a resume catches up", "runs that were due during the pause start",
+            new Edit(Rules, "missed && missed < from", "missed && missed < from.AddYears(-100)")),
+        InRules("a retry shifts the schedule", "a periodic job drifts with its failures",
+            new Edit(
+                Rules,
+                "now.HasReached(plan.Scheduled) ? NextAfterStart",
+                "plan.Scheduled != null ? NextAfterStart")),
+        InRules("a handover counts as a crash", "a rolling update delays a long job",
+            new Edit(
+                Rules,
+                "past.HasCrashed ? saved.Retry.AfterCrash()",
+                "past.WasInterrupted ? saved.Retry.AfterCrash()")),
+        InRules("the schedule overrides a crash delay", "a frequent job kills every node in turn",
+            new Edit(Rules, "is { } held &&", "is { } held && !now.HasReached(plan.Scheduled) &&")),
+        InRules("only a very long run ends a backoff", "a consumer that is often disconnected waits five minutes",
+            new Edit(
+                Retry,
+                "isStable || duration / MuchLonger >= policy.GetDelay(Level)",
+                "duration > policy.MaxDelay")),
+        InHistories("any other request is new", "a stale or restored request runs the job again",
+            new Edit(Rules, "commands.Request > plan.Request &&", "commands.Request != plan.Request &&"),
+            new Edit(Rules, "Math.Max(plan.Request, commands.Request)", "commands.Request"),
+            new Edit(Known, "is { } request && !_isRequestLost", "is { } request")),
+        InHistories("a request covers every key", "a tenant that is added later runs an old request",
+            new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
+        InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
+            new Edit("Core/Jobs/Control/JobOperator.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
+        InHistories("an older pause command applies", "a restore resumes a paused job",
+            new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),
+        InHistories("a pause does not hold the schedule", "a paused job keeps running",
+            new Edit(Rules, "if (plan.Control.IsSuspended ||", "if (plan.Control.IsDisabled ||")),
+        InHistories("commands are read too seldom", "a pause takes longer than a retry period",
+            new Edit("Core/Jobs/Control/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
+        InHistories("a lost lease cancels a service from the pool", "two instances work while the pool is blocked",
+            new Edit(
+                Instance,
+                "_ => term.Election.Threads.Cancel(_start)",
+                "_ => term.Election.Threads.Start(CancelStartAsync)")),
+        InHistories("writes of one term overtake each other", "a checkpoint moves backward",
+            new Edit(
+                "Core/PartitionContext.cs",
+                "await Ledger.WriteAsync(Term, CheckpointPrefix",
+                "if (value[^1] % 2 == 0) await Ledger.ReadAsync(Term.Election, name, cancellationToken); " +
+                "await Ledger.WriteAsync(Term, CheckpointPrefix")),
+        new(
+            new("partitions do not count crashes", "one partition kills every node in turn",
+                new Edit(Runner, "term.Leadership.Succession.WasReleased ?", "term.Leadership.Token > 0 ?")),
+            typeof(WorkHistoriesTests),
+            nameof(WorkHistoriesTests.A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run)),
+        new(
+            new("a leader's request covers partitions", "a job that becomes partitioned runs at the deployment",
+                new Edit(Commands, "null => key is null,", "null => true,")),
+            typeof(PartitionRequestTests),
+            nameof(PartitionRequestTests
+                .A_request_that_the_leader_has_served_does_not_run_the_partitions_of_a_later_build)),
+        new(
+            new("a served request stays open", "deleting a damaged ledger repeats the last request",
+                new Edit(Known, "if (isLeader &&", "if (!isLeader && isLeader &&")),
+            typeof(JobCommandTests),
+            nameof(JobCommandTests
+                .A_served_request_is_not_repeated_by_another_node_after_the_jobs_records_were_deleted)),
+        new(
+            new("a lost lease cancels the cleanup", "a service that honors the token of StopAsync stops nothing",
+                new Edit(
+                    Instance,
+                    "if (_needsStop) {",
+                    "if (!term.Leadership.IsTrusted) limit.Cancel(); if (_needsStop) {")),
+            typeof(ServiceTokenTests),
+            nameof(ServiceTokenTests.A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure)),
+        new(
+            new("a failed service is not reported", "the leader is healthy while the service runs nowhere",
+                new Edit("Core/Jobs/Services/SupervisedService.cs", "_term.IsEnding ? null : error", "null")),
+            typeof(ServiceRestartTests),
+            nameof(ServiceRestartTests.The_leader_is_degraded_while_a_service_cannot_start)),
+    ];
+
+    private static TestedMutant InRules(string name, string reason, params Edit[] edits) => new(
+        new(name, reason, edits),
+        typeof(JobRulesTests),
+        nameof(JobRulesTests.Every_run_is_due_and_every_due_run_starts_on_time));
+
+    private static TestedMutant InHistories(string name, string reason, params Edit[] edits) => new(
+        new(name, reason, edits),
+        typeof(LongWorkHistoriesTests),
+        nameof(LongWorkHistoriesTests.The_first_histories_of_work_satisfy_every_invariant));
+}
