@@ -18,6 +18,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
 {
     private string? _watchedProcess;
     private long _lastFailoverAt = long.MinValue;
+    private long _abandonedTerm;
     private volatile bool _isDisabled;
     private bool _hasReportedLimitation;
 
@@ -78,7 +79,12 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
             seen is { EndReason: null, Previous: { } previous } &&
             LivenessSocket.NameIn(previous.Incarnation) is { } socketName &&
             ProcessExitWatch.HasExited(socketName);
-        return hasExited ? seen with { EndReason = "died" } : seen;
+        return seen with
+        {
+            EndReason = hasExited ? "died" : seen.EndReason,
+            WasHandedOver = grant.PreviousTermReleased == true &&
+                seen.Previous?.Term != Interlocked.Read(ref _abandonedTerm),
+        };
     }
 
     public void Doubt() => context.Node.Doubt();
@@ -129,6 +135,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
             // A leader may hand over and exit between two polls. That is no crash, so it must not delay the next one.
             if (StoreCapabilities.Of(context.Store).IsHeldAsync is { } isHeldAsync && !await isHeldAsync(term))
                 return;
+            Interlocked.Exchange(ref _abandonedTerm, exited.Term);
             if (!TryStartFailover())
                 return;
             using var timeout = new CancellationTokenSource(context.Times.LeaseDuration, context.Clock);

@@ -69,7 +69,6 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
             {
                 // A node that never observed a leader may still know how long the lease was free.
                 Leaderless = seen.Leaderless ?? Gap(),
-                WasReleased = grant.PreviousTermReleased ?? seen.Released,
                 CutOff = grant.PreviousTermReleased == false,
                 SinceSessionEnded = grant.SinceSessionEnded,
                 EndReason = seen.Previous?.Term == _earlyEnd.Term ? _earlyEnd.Reason : null,

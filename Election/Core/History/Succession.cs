@@ -13,8 +13,8 @@ internal sealed record Succession
     /// <summary>Whether the store reported that the previous lease was released.</summary>
     public bool Released { get; init; }
 
-    /// <summary>Whether the previous term is known to have been released, even if this node never saw it.</summary>
-    public bool WasReleased { get; init; }
+    /// <summary>Whether the previous term was released, and not by a follower that saw its process exit.</summary>
+    public bool WasHandedOver { get; init; }
 
     /// <summary>Whether the store reported that the previous lease ended without being released.</summary>
     public bool CutOff { get; init; }

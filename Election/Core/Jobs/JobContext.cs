@@ -50,11 +50,11 @@ public sealed class JobContext
     /// <summary>
     /// Reports the job's progress for display. Progress is written to the store at most once per second.
     /// </summary>
-    /// <param name="progress">The completed fraction, from 0 to 1. Other values are clamped to that range.</param>
+    /// <param name="progress">The completed fraction, from 0 to 1. Other numbers are clamped; NaN is ignored.</param>
     public Task ReportAsync(double progress)
     {
         using var detached = CallerContext.Leave();
-        return _report(Math.Clamp(progress, 0, 1));
+        return double.IsNaN(progress) ? Task.CompletedTask : _report(Math.Clamp(progress, 0, 1));
     }
 
     internal JobContext WithServices(IServiceProvider services) =>

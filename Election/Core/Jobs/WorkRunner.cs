@@ -80,7 +80,20 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         {
             var admitted = waiting.FindAll(loop => loop.Names.Any(isAdmitted));
             waiting.RemoveAll(admitted.Contains);
-            running.AddRange(admitted.Select(loop => loop.Run()));
+            running.AddRange(admitted.Select(loop => RunLoggedAsync(loop.Run)));
+        }
+
+        // Only the application's logger or a listener can make a loop throw. The other loops keep running.
+        async Task RunLoggedAsync(Func<Task> loop)
+        {
+            try
+            {
+                await loop();
+            }
+            catch (Exception exception)
+            {
+                ElectionLog.WorkFailed(term.Logger, term.Leadership.Term.Election, term.Leadership.Token, exception);
+            }
         }
     }
 
@@ -106,17 +119,15 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
     private async Task<IReadOnlyDictionary<string, string>?> PreparePartitionAsync(WorkTerm term)
     {
         var definition = Workers[0].Definition;
-        // A service needs its record only to count crashes, and a lease that was released rules one out.
+        // A service needs its record only to count crashes, and a handover rules one out.
         if (definition is ServiceDefinition)
-            return term.Leadership.Succession.WasReleased ? null : await ReadRecordsAsync(term);
+            return term.Leadership.Succession.WasHandedOver ? null : await ReadRecordsAsync(term);
         var entries = await ReadRecordsAsync(term);
-        // A request also looks unserved if the store has lost data since the last poll.
-        if (context.Commands.For(definition).Request > JobControlRecord.From(entries, definition.Name).RunRequest)
-        {
-            await context.Commands.TryReadAsync(term.Stopping)
+        // A served request also appears to be open if the store has lost data since the last poll.
+        var commands = context.Commands.For(definition, term.Partition!.Key);
+        if (commands.RequestApplies && commands.Request > JobControlRecord.From(entries, definition.Name).RunRequest)
+            await context.Commands.RefreshAsync()
                 .CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
-        }
-
         return entries;
     }
 

@@ -28,13 +28,17 @@ internal sealed class Worker(WorkDefinition definition)
     /// <summary>Whether a service has completed its start, and has not ended.</summary>
     public bool HasStarted { get; set; }
 
+    /// <summary>Since when a service whose start is expected to complete has been starting, or null.</summary>
+    public long? StartingSince { get; set; }
+
     /// <summary>Whether the work may be what keeps crashing its nodes.</summary>
     public bool IsSuspect { get; private set; }
 
     /// <summary>Why the work is not running as it should in the current term, or null.</summary>
     public string? Error { get; set; }
 
-    public void OnTermStarted() => (_isRequested, _isHeld, HasStarted, Error) = (0, false, false, null);
+    public void OnTermStarted() =>
+        (_isRequested, _isHeld, HasStarted, StartingSince, Error) = (0, false, false, null, null);
 
     /// <summary>Requests a run from within this process.</summary>
     public void RequestRun() => Volatile.Write(ref _isRequested, 1);

@@ -80,6 +80,24 @@ public sealed class ServiceRestartTests : SimulatedHostTests
                 : default;
     });
 
+    [Fact]
+    public void The_leader_is_degraded_while_an_earlier_instance_keeps_a_service_from_starting() => Run(async () =>
+    {
+        var end = new TaskCompletionSource();
+        await using var replica =
+            await new Replica("a", Store, election => election.AddHostedService(_ => new Consumer(_ => end.Task)))
+                .LeadAsync();
+        await World.DelayAsync(TimeSpan.FromSeconds(1));
+
+        await replica.Node.ResignAsync();
+        await World.DelayAsync(TimeSpan.FromMinutes(2));
+        var report = await replica.Host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        end.SetResult();
+
+        Assert.Contains(
+            "an earlier instance", report.Entries["election shop jobs"].Description, StringComparison.Ordinal);
+    });
+
     private void AssertDelays(int[] runSeconds, JobRetry? retry, double[] expected) => Run(async () =>
     {
         var work = Fail(runSeconds);

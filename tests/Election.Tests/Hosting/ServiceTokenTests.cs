@@ -25,7 +25,7 @@ public sealed class ServiceTokenTests : SimulatedHostTests
         var instance = new ServiceInstance(
             new ServiceDefinition("consumer", JobRetry.Default, _ => (service, true)),
             new WorkTerm(WorkContext.Create(node, [], World.Clock), test.Leadership));
-        _ = instance.RunAsync(onStarted: () => { });
+        _ = instance.RunAsync(report: _ => { });
         await instance.AdvanceAsync(ServicePhase.Started);
         await _journal.UntilAsync("executing");
 

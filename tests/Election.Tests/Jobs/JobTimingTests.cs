@@ -147,6 +147,41 @@ public sealed class JobTimingTests
                 Assert.InRange(b.TimeOfDay, TimeSpan.FromHours(2), TimeSpan.FromHours(2) + TimeSpan.FromSeconds(1)));
         }, Day * 10);
 
+    [Fact]
+    public void Progress_that_is_not_a_number_is_ignored_and_no_progress_outlasts_its_run() =>
+        SimulatedWorld.Run(async world =>
+        {
+            var nodes = new JobNodes(world);
+            await nodes.StartLeaderAsync("node-1", Every("job", 60, async (context, _) =>
+            {
+                await context.ReportAsync(double.NaN);
+                await context.ReportAsync(0.5);
+                throw new IOException("The batch failed.");
+            }));
+
+            await world.DelayAsync(TimeSpan.FromSeconds(4));
+
+            Assert.True(await nodes.StateAsync() is { Runs: 3, LastError: "The batch failed.", Progress: null });
+        });
+
+    [Fact]
+    public void The_longest_period_and_delays_do_not_overflow() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new JobNodes(world);
+        var retry = new JobRetry { InitialDelay = TimeSpan.MaxValue, MaxDelay = TimeSpan.MaxValue };
+        var job = Every("job", 1, () => throw new IOException("The job failed."));
+        var node = nodes.Create("node-1", job with { Schedule = JobSchedule.Every(TimeSpan.MaxValue), Retry = retry });
+        await node.PauseJobAsync("job");
+        await node.UntilLeadingAsync();
+        await world.DelayAsync(TimeSpan.FromSeconds(4));
+
+        await node.ResumeJobAsync("job");
+        await node.RunJobAsync("job");
+        await world.DelayAsync(TimeSpan.FromSeconds(4));
+
+        Assert.True(await nodes.StateAsync() is { Runs: 1, Status: LeaderJobStatus.Failed });
+    });
+
     private static void AssertFailsAt(double[] seconds, int period, JobRetry retry, TimeSpan within) =>
         SimulatedWorld.Run(async world =>
         {

@@ -72,7 +72,7 @@ internal static class WorkMutants
                 "await Ledger.WriteAsync(Term, CheckpointPrefix")),
         new(
             new("partitions do not count crashes", "one partition kills every node in turn",
-                new Edit(Runner, "term.Leadership.Succession.WasReleased ?", "term.Leadership.Token > 0 ?")),
+                new Edit(Runner, "term.Leadership.Succession.WasHandedOver ?", "term.Leadership.Token > 0 ?")),
             typeof(WorkHistoriesTests),
             nameof(WorkHistoriesTests.A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run)),
         new(
@@ -97,7 +97,7 @@ internal static class WorkMutants
             nameof(ServiceTokenTests.A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure)),
         new(
             new("a failed service is not reported", "the leader is healthy while the service runs nowhere",
-                new Edit("Core/Jobs/Services/SupervisedService.cs", "_term.IsEnding ? null : error", "null")),
+                new Edit("Core/Jobs/Services/SupervisedService.cs", "= (error, null);", "= (null, null);")),
             typeof(ServiceRestartTests),
             nameof(ServiceRestartTests.The_leader_is_degraded_while_a_service_cannot_start)),
     ];

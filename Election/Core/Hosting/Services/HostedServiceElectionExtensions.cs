@@ -13,7 +13,7 @@ public static class HostedServiceElectionExtensions
     /// </summary>
     /// <remarks>
     /// Each service has the lifecycle of <see cref="ElectionBuilder.AddHostedService{TService}(string)"/>. It is named
-    /// after its class, with the suffix <c>-2</c>, <c>-3</c> and so on if the name is taken. A hosted service that the
+    /// after its class, with the suffix <c>-2</c>, <c>-3</c> and so on if an earlier service has the name. One that the
     /// host already has is not moved, and a function that adds none is reported with a warning.
     /// </remarks>
     /// <param name="builder">The election.</param>

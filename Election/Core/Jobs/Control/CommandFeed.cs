@@ -1,6 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Jobs;
 
@@ -22,6 +24,7 @@ internal sealed class CommandFeed(
     private readonly Lock _gate = new();
     private readonly Dictionary<string, KnownCommands> _known =
         work.ToDictionary(definition => definition.Name, definition => new KnownCommands(definition));
+    private readonly SharedCall<bool> _refresh = new();
     private CancellationTokenSource _changed = new();
     private (long Number, DateTimeOffset StartedAt, JobCommands? Commands) _lastRead;
     private long _reads;
@@ -75,11 +78,11 @@ internal sealed class CommandFeed(
     public void NotifyChanged()
     {
         Interlocked.Exchange(ref _changed, new()).Cancel();
+        List<(string Job, Action<ILogger, string, string> Log)> changes;
         lock (_gate)
-        {
-            foreach (var known in _known.Values)
-                known.LogChanges(context.Logger, context.Election);
-        }
+            changes = [.. _known.SelectMany(known => known.Value.TakeChanges().Select(log => (known.Key, log)))];
+        // The application's logger may block, so it is called outside the lock.
+        changes.ForEach(change => change.Log(context.Logger, context.Election, change.Job));
     }
 
     /// <summary>Polls the store until the token is canceled. Concurrent callers share their reads.</summary>
@@ -94,6 +97,9 @@ internal sealed class CommandFeed(
                 _ = WriteBackAsync(stopping);
         }
     }
+
+    /// <summary>Reads the commands for any number of concurrent callers.</summary>
+    public Task<bool> RefreshAsync() => _refresh.JoinAsync(() => TryReadAsync(CancellationToken.None));
 
     public async Task<bool> TryReadAsync(CancellationToken cancellationToken)
     {

@@ -24,7 +24,7 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
     /// Increases with each command for a job. It follows the clock, so it keeps increasing if the store loses data.
     /// </summary>
     [JsonIgnore]
-    public long Order => Sequence ?? At.UtcTicks;
+    public long Order => Sequence is < JobCommands.MaxOrder and { } sequence ? sequence : At.UtcTicks;
 
     public static PauseCommand? Later(PauseCommand? known, PauseCommand? other) =>
         known is null || other?.Order > known.Order || (other?.Order == known.Order && other.IsPaused != known.IsPaused)

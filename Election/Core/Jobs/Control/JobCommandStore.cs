@@ -54,7 +54,7 @@ internal sealed class JobCommandStore(ElectionContext context)
                 }
                 catch (StaleTermException)
                 {
-                    // Nothing was written, so the command is safe to repeat under a new lease.
+                    // The entries are idempotent, so they are safe to write again under a new lease.
                 }
                 finally
                 {

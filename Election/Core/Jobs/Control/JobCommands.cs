@@ -11,6 +11,9 @@ namespace AspireElection.Jobs;
 /// </remarks>
 internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
 {
+    /// <summary>Larger sequence numbers and IDs are damaged. They would overflow, and block later commands.</summary>
+    public const long MaxOrder = long.MaxValue / 2;
+
     private const string PartitionedPrefix = "partitioned/";
     private const string ServiceKind = "service";
 
@@ -63,11 +66,16 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
         var request = entries.TryGetValue($"request/{job}", out var json)
             ? UntrustedJson.Parse(json, JobControlJson.Default.RunRequest)
             : null;
-        return long.TryParse(entries.GetValueOrDefault($"run/{job}"), CultureInfo.InvariantCulture, out var id) &&
-            !(request?.Id >= id)
-            ? new RunRequest(id, RunRequest.UnknownKeys)
-            : request;
+        request = request?.Id is > 0 and < MaxOrder ? request : null;
+        return RequestIdOf(job) is { } id && !(request?.Id >= id) ? new(id, RunRequest.UnknownKeys) : request;
     }
+
+    /// <summary>Returns the ID of the last run request as earlier releases read it, or null.</summary>
+    public long? RequestIdOf(string job) =>
+        long.TryParse(entries.GetValueOrDefault($"run/{job}"), CultureInfo.InvariantCulture, out var id) &&
+        id < MaxOrder
+            ? id
+            : null;
 
     /// <summary>The partitioned services and jobs that any build has run, in ordinal order.</summary>
     public IEnumerable<string> Partitioned => entries.Keys

@@ -65,13 +65,15 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
             throw new InvalidOperationException(
                 $"The service '{job}' of election '{context.Election}' is paused. Resume it instead.");
         var keys = !isPartitioned ? null : isService ? RunRequest.AllKeys : await ListKeysAsync(job, cancellationToken);
+        // The request keeps its ID if its writes are repeated, because the first of them may have been served.
+        RunRequest? request = null;
         await WriteAsync(
             "run",
             job,
             (term, commands) =>
             {
                 var known = Math.Max(commands.RunRequestOf(job)?.Id ?? 0, HighestOf(job).Request);
-                var request = new RunRequest(Math.Max(term.Token, known + 1), keys);
+                request = request?.Id == known ? request : new RunRequest(Math.Max(term.Token, known + 1), keys);
                 return [JobCommands.ToEntry(job, request), JobCommands.ToIdEntry(job, request)];
             },
             cancellationToken);

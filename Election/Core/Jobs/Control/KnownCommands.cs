@@ -67,23 +67,22 @@ internal sealed class KnownCommands(WorkDefinition work)
         if (_request?.Id > (request?.Id ?? 0) ||
             (_request is { IsClosed: true } && request is { IsClosed: false } && request.Id == _request.Id))
             yield return JobCommands.ToEntry(work.Name, _request.Close());
+        if (_request is not null && !(stored.RequestIdOf(work.Name) >= _request.Id))
+            yield return JobCommands.ToIdEntry(work.Name, _request);
         if (IsRegistered && stored.IsPartitionedService(work.Name) != work is ServiceDefinition)
             yield return JobCommands.ToPartitionedEntry(work.Name, work is ServiceDefinition);
     }
 
-    public void LogChanges(ILogger logger, string election)
+    /// <summary>Returns the log messages for what has changed since the last call.</summary>
+    public IEnumerable<Action<ILogger, string, string>> TakeChanges()
     {
         var previous = _logged;
         _logged = (_pause?.IsPaused == true, work.Override.IsDisabled, _request?.Id ?? 0);
         if (_logged.Request != previous.Request && _request is { IsClosed: false } && _isRequestNew)
-            ControlLog.RunRequested(logger, election, work.Name);
-        if ((_logged.IsPaused, _logged.IsDisabled) == (previous.IsPaused, previous.IsDisabled))
-            return;
-        if (_logged.IsDisabled)
-            ControlLog.JobDisabled(logger, election, work.Name);
-        else if (_logged.IsPaused)
-            ControlLog.JobPaused(logger, election, work.Name);
-        else
-            ControlLog.JobResumed(logger, election, work.Name);
+            yield return ControlLog.RunRequested;
+        if ((_logged.IsPaused, _logged.IsDisabled) != (previous.IsPaused, previous.IsDisabled))
+            yield return _logged.IsDisabled ? ControlLog.JobDisabled
+                : _logged.IsPaused ? ControlLog.JobPaused
+                : ControlLog.JobResumed;
     }
 }

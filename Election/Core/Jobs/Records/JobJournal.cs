@@ -96,6 +96,7 @@ internal sealed class JobJournal
             var isInterrupted = result.Outcome == RunOutcome.Stopped && !_isService;
             if (result.Outcome != RunOutcome.Skipped)
                 _record = _record.WithRun(ToPastRun(result, isInterrupted));
+            _state = _state with { Progress = null };
             var finished = _state.WithFinishedRun(result.Duration) with { State = "waiting" };
             _state = result.Outcome switch
             {
@@ -105,10 +106,10 @@ internal sealed class JobJournal
                     State = "failed",
                     LastError = Truncate(result.Text, JobState.MaxErrorLength),
                 },
-                RunOutcome.Done => finished with { DoneVersion = _plan.Version, Progress = null },
+                RunOutcome.Done => finished with { DoneVersion = _plan.Version },
                 _ => isInterrupted ? _state with { State = "waiting", Interrupted = _state.Interrupted + 1 } : finished,
             };
-            _isUnsaved |= !_isSparse || result.Outcome == RunOutcome.Failed || _plan.Crashes > 0;
+            _isUnsaved |= !_isSparse || result.Outcome == RunOutcome.Failed;
         }
     }
 

@@ -9,7 +9,7 @@ namespace AspireElection.Jobs;
 /// <param name="Crashes">The consecutive runs whose node failed before it recorded a result.</param>
 internal readonly record struct RetryState(int Failures, int Level, int Crashes)
 {
-    /// <summary>Nodes also fail for reasons of their own, so this many crashes are repeated without a delay.</summary>
+    /// <summary>Nodes also fail for unrelated reasons, so this many crashes are repeated without a delay.</summary>
     private const int ToleratedCrashes = 2;
 
     private const int MuchLonger = 10;

@@ -130,6 +130,7 @@ public sealed record JobSchedule
     /// <summary>Moves a missed run past those that were due before a time. Null if no later run is due.</summary>
     internal DateTimeOffset? FirstRunFrom(DateTimeOffset planned, DateTimeOffset time) =>
         Expression is not null ? NextAfter(time)
-        : Period is { } period ? time + period - TimeSpan.FromTicks((time - planned).Ticks % period.Ticks)
+        : Period is { } period && period < DateTimeOffset.MaxValue - time
+            ? time + period - TimeSpan.FromTicks((time - planned).Ticks % period.Ticks)
         : null;
 }

@@ -65,7 +65,8 @@ internal sealed class ServiceInstance(ServiceDefinition definition, WorkTerm ter
     public void CompleteAllPhases() => SetThrough(_completed, ServicePhase.Dispose);
 
     /// <summary>Runs the whole lifecycle. Returns null if the service was stopped, and throws if it failed.</summary>
-    public async Task<JobOutcome?> RunAsync(Action onStarted)
+    /// <param name="report">Receives null when the service has started, and the reason as soon as it is down.</param>
+    public async Task<JobOutcome?> RunAsync(Action<string?> report)
     {
         // Another node may already lead, so this cannot wait for StopAsync, which needs the thread pool. Each service
         // is canceled separately, because its callbacks may block.
@@ -76,11 +77,13 @@ internal sealed class ServiceInstance(ServiceDefinition definition, WorkTerm ter
         SetThrough(_completed, ServicePhase.Started);
         if (_errors.Count == 0)
         {
-            onStarted();
+            report(null);
             await WaitForEndAsync();
         }
 
         var wasStopped = IsStopping;
+        if (!wasStopped)
+            report((_errors.FirstOrDefault() ?? ExecuteTask?.Exception?.InnerException)?.Message ?? "it has ended");
         // A service that has failed stops alone, and one that has not started is only disposed.
         if (!wasStopped || !_needsStop)
             SetThrough(_allowed, ServicePhase.Dispose);

@@ -20,6 +20,19 @@ internal sealed class ServiceSupervisor(WorkTerm term, IReadOnlyList<SupervisedS
 
     public async Task RunAsync()
     {
+        try
+        {
+            await SuperviseAsync();
+        }
+        finally
+        {
+            _ = StopInOrderAsync([.. services.Select(service => service.Instance).OfType<ServiceInstance>().Reverse()]);
+            await Task.WhenAll(services.Select(service => service.FinishAsync()));
+        }
+    }
+
+    private async Task SuperviseAsync()
+    {
         using var whenStopped = _wake.SetOn(term.Stopping);
         while (!term.IsEnding)
         {
@@ -30,9 +43,6 @@ internal sealed class ServiceSupervisor(WorkTerm term, IReadOnlyList<SupervisedS
             using (_wake.SetOn(changed))
                 await _wake.WaitUntilAsync(services.Min(s => now.ToTimestamp(s.ChangesAt, term.Clock)));
         }
-
-        _ = StopInOrderAsync([.. services.Select(service => service.Instance).OfType<ServiceInstance>().Reverse()]);
-        await Task.WhenAll(services.Select(service => service.FinishAsync()));
     }
 
     private async Task StartInOrderAsync(List<ServiceInstance> group)

@@ -64,6 +64,7 @@ internal sealed class SupervisedService
         _plan = _plan.OnStarted(Definition.Retry, now);
         _journal.Update(_plan.Save());
         Instance = new(Definition, _term) { MayStall = Definition.RestartsAfterReturn || _worker.IsBusy };
+        _worker.StartingSince = Definition.RestartsAfterReturn ? null : _term.Election.Clock.GetTimestamp();
         _run = RunAsync(Instance);
         _run.GetAwaiter().OnCompleted(wake.Set);
         return Instance;
@@ -85,8 +86,9 @@ internal sealed class SupervisedService
             return null;
         await _journal.RecordStartAsync(_term.Clock.GetUtcNow());
         // A service gets no span, because all of its work would end up in one trace that lasts for days.
-        var result = await _worker.ExecuteAsync(_term, null, () => instance.RunAsync(() => Report(true, null)));
-        Report(false, result.Outcome == RunOutcome.Done ? "it returned from ExecuteAsync" : result.Text);
+        var result =
+            await _worker.ExecuteAsync(_term, null, () => instance.RunAsync(error => Report(error is null, error)));
+        Report(false, result.Outcome == RunOutcome.Stopped ? null : result.Text ?? _worker.Error);
         if (instance.WasCalled)
             Definition.OnSpent?.Invoke();
         return result;
@@ -95,7 +97,9 @@ internal sealed class SupervisedService
     private void Report(bool hasStarted, string? error)
     {
         // An instance that outlives its term must not report on behalf of a later one.
-        (_worker.HasStarted, _worker.Error) = (hasStarted, _term.IsEnding ? null : error);
+        if (!_term.IsEnding)
+            (_worker.Error, _worker.StartingSince) = (error, null);
+        _worker.HasStarted = hasStarted;
         _onChanged?.Invoke();
     }
 

@@ -128,6 +128,7 @@ public sealed class ProcessExitWatchTests : IDisposable
 
         await Wait.UntilAsync(() => next.IsLeader && (isReleased || IsFailoverLogged()), "the next node leads");
         Assert.Equal(!isReleased, IsFailoverLogged());
+        Assert.Equal(isReleased, next.Leadership!.Succession.WasHandedOver);
 
         bool IsFailoverLogged() => log.Lines.Any(line => line.Contains("has exited", StringComparison.Ordinal));
     }
