@@ -54,6 +54,7 @@ public static class AzureBlobStore
         return new(new BlobRecordStore(container, BootClock.Instance), new()
         {
             Kind = Kind,
+            MaxPartitions = 0,
             PollPeriod = options.PollPeriod,
         });
     }

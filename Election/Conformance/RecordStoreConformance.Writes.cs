@@ -126,4 +126,28 @@ public abstract partial class RecordStoreConformance
 
         return record!;
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Adapter_updates_several_records_each_on_its_own_condition(bool hasConflicts)
+    {
+        const string Rule = "WriteManyAsync must write exactly the records whose version is the expected one.";
+        var (one, two) = (await OpenAdapterAsync(), await OpenAdapterAsync());
+        List<(RecordUpdate Update, StoredRecord? Kept)> cases = [];
+        for (var index = 0; index < 12; index++)
+        {
+            var (key, isStale) = (Key($"{index}.record"), hasConflicts && index % 3 == 0);
+            var first = await one.CreateAsync(key);
+            cases.Add((new(key, $"value {index}", first.Version), isStale ? await one.UpdateAsync(key, first) : null));
+        }
+
+        var versions = await two.WriteManyAsync([.. cases.Select(entry => entry.Update)]);
+
+        foreach (var (update, kept) in cases)
+        {
+            Assert.True(versions.ContainsKey(update.Key) == kept is null, $"{Rule} It misreported {update.Key}.");
+            await one.AssertReadAsync(update.Key, kept ?? new(update.Value, versions[update.Key]), Rule);
+        }
+    }
 }

@@ -84,6 +84,38 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
         }
     }
 
+    public async ValueTask<IReadOnlyDictionary<string, string>> WriteManyAsync(
+        IReadOnlyList<RecordUpdate> updates, CancellationToken cancellationToken)
+    {
+        var version = Guid.NewGuid().ToString("N");
+        var written = await _runner.RunAsync(UpdateAsync, cancellationToken);
+        IEnumerable<string> keys = written == 0 ? [] : updates.Select(update => update.Key);
+        // Not every server can return the affected keys, so a partial success is read back.
+        if (written > 0 && written != updates.Count)
+        {
+            var records = await ReadManyAsync([.. keys], cancellationToken);
+            keys = records.Where(record => record.Value.Version == version).Select(record => record.Key);
+        }
+
+        return keys.ToDictionary(key => key, _ => version);
+
+        async Task<int> UpdateAsync(DbConnection connection, CancellationToken abort)
+        {
+            await using var command = CreateCommand(
+                connection,
+                _dialect.UpdateRecords(_table, updates.Count),
+                [version, .. updates.SelectMany(u => (string[])[u.Key, u.Value, u.ExpectedVersion])]);
+            try
+            {
+                return await _dialect.CountWrittenAsync(command, abort);
+            }
+            catch (DbException e) when (_dialect.Classify(e) is SqlFailure.Conflict or SqlFailure.MissingTable)
+            {
+                return 0;
+            }
+        }
+    }
+
     public async ValueTask<DateTimeOffset?> GetTimeAsync(CancellationToken cancellationToken) =>
         await _runner.RunAsync<DateTimeOffset?>(
             async (connection, abort) =>

@@ -40,7 +40,9 @@ public static class SqlStore
     }
 
     internal static RecordElectionStore Create(SqlTarget target, SqlStoreOptions options, IDatabaseStore? database) =>
-        new(new SqlRecordStore(target, options), new() { Kind = Kind, PollPeriod = options.PollPeriod })
+        new(
+            new SqlRecordStore(target, options),
+            new() { Kind = Kind, PollPeriod = options.PollPeriod, MaxPartitions = target.Dialect.MaxPartitions })
         {
             Database = database,
         };

@@ -60,6 +60,11 @@ internal sealed class AdapterProbe(IRecordStore adapter, TimeSpan timeout) : IAs
         token => adapter.ReadManyAsync(keys, token),
         "It must accept 200 keys, and omit those that have no record.");
 
+    public Task<IReadOnlyDictionary<string, string>> WriteManyAsync(IReadOnlyList<RecordUpdate> updates) => CallAsync(
+        nameof(adapter.WriteManyAsync),
+        token => adapter.WriteManyAsync(updates, token),
+        "It must omit a record whose condition fails, and still write the others.");
+
     public Task<DateTimeOffset?> GetTimeAsync() => CallAsync(
         nameof(adapter.GetTimeAsync), adapter.GetTimeAsync, "It must return null if the server has no clock.");
 

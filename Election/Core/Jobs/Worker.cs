@@ -12,6 +12,7 @@ internal sealed class Worker(WorkDefinition definition)
 {
     private TaskCompletionSource? _run;
     private int _isRequested;
+    private int _isYielding;
     private bool _isHeld;
 
     /// <summary>Raised with the number of a run and the resulting state, after that state is written.</summary>
@@ -36,6 +37,15 @@ internal sealed class Worker(WorkDefinition definition)
 
     /// <summary>Why the work is not running as it should in the current term, or null.</summary>
     public string? Error { get; set; }
+
+    /// <summary>Whether a job's last run failed in an earlier term.</summary>
+    public bool HasFailedEarlier { get; set; }
+
+    /// <summary>Whether the lease is to be handed over, so that no further run of a job may start.</summary>
+    public bool IsYielding => Volatile.Read(ref _isYielding) == 1;
+
+    /// <summary>Returns whether the value has changed. The full fence orders it with the start of a run.</summary>
+    public bool SetYielding(bool value) => Interlocked.Exchange(ref _isYielding, value ? 1 : 0) != (value ? 1 : 0);
 
     public void OnTermStarted() =>
         (_isRequested, _isHeld, HasStarted, StartingSince, Error) = (0, false, false, null, null);

@@ -8,11 +8,16 @@ namespace AspireElection;
 /// </summary>
 internal sealed class StoreHealth(ElectionContext context)
 {
+    public const string StarvedPool =
+        "The thread pool is starved, which delays lease renewals. Make blocking work asynchronous, move it to " +
+        "dedicated threads, or give the process more CPU time.";
+
     private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(1);
 
     private long _lastSuccessAt = context.Clock.GetTimestamp();
     private long _nextReminder;
     private long _failedAt = long.MinValue;
+    private long _starvationReminder = long.MinValue;
     private string? _error;
     private volatile bool _refusesHeartbeats;
     private volatile bool _isUnsuitable;
@@ -43,6 +48,12 @@ internal sealed class StoreHealth(ElectionContext context)
         }
     }
 
+    /// <summary>Whether a starved thread pool has recently delayed a renewal or another request.</summary>
+    public bool IsStarved => WasPoolStarved &&
+        (Outage > TimeSpan.Zero || context.Clock.GetTimestamp() < Interlocked.Read(ref _starvationReminder));
+
+    private bool WasPoolStarved => context.Threads.PoolStarvedAt > context.Clock.After(-context.Times.LeaseDuration);
+
     /// <summary>The timestamp of the last store failure, or <see cref="long.MinValue"/> if there was none.</summary>
     public long FailedAt => Interlocked.Read(ref _failedAt);
 
@@ -59,9 +70,8 @@ internal sealed class StoreHealth(ElectionContext context)
             return;
         lock (this)
         {
-            if (_error is not null)
+            if (Interlocked.Exchange(ref _error, null) is not (null or StarvedPool))
             {
-                _error = null;
                 ElectionLog.StoreRecovered(
                     context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds);
             }
@@ -82,14 +92,28 @@ internal sealed class StoreHealth(ElectionContext context)
 
     public void RecordHeartbeat(bool wasRefused) => _refusesHeartbeats = wasRefused;
 
+    /// <summary>Returns whether the pool explains a late request, and then logs that at most once a minute.</summary>
+    public bool ReportStarvation()
+    {
+        if (!WasPoolStarved)
+            return false;
+        var dueAt = Interlocked.Read(ref _starvationReminder);
+        if (context.Clock.GetTimestamp() >= dueAt &&
+            Interlocked.CompareExchange(ref _starvationReminder, context.Clock.After(ReminderInterval), dueAt) == dueAt)
+            ElectionLog.PoolStarved(context.Logger, context.Election, ThreadPool.ThreadCount, StarvedPool);
+        return true;
+    }
+
     public void RecordFailure(Exception exception)
     {
+        var isStarved = ReportStarvation();
         lock (this)
         {
-            var first = _error is null;
+            var first = _error is null or StarvedPool;
             Interlocked.Exchange(ref _failedAt, context.Clock.GetTimestamp());
-            _error = Describe(exception);
-            if (!first && context.Clock.GetTimestamp() < _nextReminder)
+            // An outage that began before the starvation is still the store's.
+            _error = isStarved && first ? StarvedPool : Describe(exception);
+            if (_error == StarvedPool || (!first && context.Clock.GetTimestamp() < _nextReminder))
                 return;
             _nextReminder = context.Clock.After(ReminderInterval);
             if (first)

@@ -16,7 +16,7 @@ internal sealed record PartitionDefinition(
 {
     public string Name => Work.Name;
 
-    /// <summary>The most keys that the key source may list.</summary>
+    /// <summary>The most keys that all key sources of the election may list together.</summary>
     public int MaxKeys { get; init; } = PartitionElections.MaxPartitions;
 
     /// <summary>

@@ -13,6 +13,7 @@ internal sealed class PartitionNode
 {
     private readonly PlanLedger _ledger;
     private readonly Roster _roster;
+    private readonly PartitionRecords _records;
     private readonly PlanningRole _planning;
     private readonly Departure _departure;
     private readonly NodeLog _log;
@@ -21,6 +22,7 @@ internal sealed class PartitionNode
     private Task _loop = Task.CompletedTask;
     private Task _schedulePoll = Task.CompletedTask;
     private Task? _commandPoll;
+    private TaskCompletionSource? _keyConfirmation;
     private volatile Lazy<PartitionMap> _map;
     private (PartitionPlan?, long, bool) _mappedFor;
     private string? _reported;
@@ -36,7 +38,8 @@ internal sealed class PartitionNode
         _planning = new PlanningRole(Service, _ledger, _roster, _wake.Set);
         _departure = new Departure(Service, _wake.Set);
         _log = new NodeLog(Service);
-        _map = new(MapBuilder.Build(Service.Name, null, [], isPaused: false));
+        _records = new PartitionRecords(Context.Store, Context.Election, Service.Name);
+        _map = new(MapBuilder.Build(_records, null, [], isPaused: false));
         Local = new LocalPartitions(Service, _wake.Set);
     }
 
@@ -149,6 +152,8 @@ internal sealed class PartitionNode
     private async Task TickAsync(bool isRegular, CancellationToken stopping)
     {
         PollSchedule();
+        if ((_keyConfirmation ??= Local.TakeKeyConfirmation()) is not null)
+            _mustReadPlan = true;
         var isDeparting = _departure.IsPending;
         var needsStore = isRegular || (isDeparting && _departure.IsDue) || NeedsEarlyTick();
         var error = needsStore ? await TryAsync(ExchangeAsync, Times.RequestTimeout, stopping) : null;
@@ -162,6 +167,13 @@ internal sealed class PartitionNode
             if (Local.Apply(plan, IsCurrent ? _roster : null, isAvailable, intactAt) && intactAt != long.MinValue)
                 _mustReadPlan = true;
             AppliedVersion = plan.Version;
+        }
+
+        if (needsStore && IsCurrent && Interlocked.Exchange(ref _keyConfirmation, null) is { } confirmation)
+        {
+            // The terms that have waited start inline, which must not delay the reports.
+            _ = Context.Threads.Start(() => Task.FromResult(confirmation.TrySetResult()));
+            _wake.Set();
         }
 
         if (isDeparting && needsStore)
@@ -241,7 +253,7 @@ internal sealed class PartitionNode
         if ((plan, _roster.Revision, isPaused) != _mappedFor)
         {
             _mappedFor = (plan, _roster.Revision, isPaused);
-            _map = new(() => MapBuilder.Build(Service.Name, plan, members, isPaused));
+            _map = new(() => MapBuilder.Build(_records, plan, members, isPaused));
         }
 
         _log.OnRefusal(Refusal);

@@ -19,6 +19,12 @@ public sealed class PartitionOptions
     public int? MaxPerNode { get; set; }
 
     /// <summary>
+    /// Gets or sets how many partitions of a job may run concurrently on this node, at least 1. The others wait in the
+    /// order in which they became due, without a thread. The default is no limit. A service must not set it.
+    /// </summary>
+    public int? MaxConcurrentRuns { get; set; }
+
+    /// <summary>
     /// Gets or sets how long the nodes must stay the same before partitions move to even out the counts, from zero to
     /// 24 hours. A partition without an owner never waits. The default is two retry periods: 4 seconds.
     /// </summary>
@@ -40,6 +46,8 @@ public sealed class PartitionOptions
     {
         if (MaxPerNode < 1)
             yield return Problem(nameof(MaxPerNode), MaxPerNode, "at least 1");
+        if (MaxConcurrentRuns < 1)
+            yield return Problem(nameof(MaxConcurrentRuns), MaxConcurrentRuns, "at least 1");
         if (SettlingTime < TimeSpan.Zero || SettlingTime > ElectionOptionsValidator.MaxDuration)
             yield return Problem(nameof(SettlingTime), SettlingTime, "from 0 to 24h");
         if (KeyRefreshPeriod < TimeSpan.FromMilliseconds(10) || KeyRefreshPeriod > ElectionOptionsValidator.MaxDuration)

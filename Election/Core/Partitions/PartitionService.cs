@@ -28,6 +28,18 @@ internal sealed class PartitionService(Candidate node, WorkContext work, Partiti
     /// <summary>False while this node is on standby, or its configuration disables the service.</summary>
     public bool IsEnabled => !Context.Node.IsPassive && !definition.Work.Override.IsDisabled;
 
+    /// <summary>The most keys that the key source may list. It may always keep as many as it has.</summary>
+    public int KeyLimit
+    {
+        get
+        {
+            var nodes = node.JobClient.Workload.Partitions!.Nodes;
+            var sources = nodes.Where(source => source.Service.Definition.Count == 0).ToList();
+            var own = sources.Find(source => source.Service == this)!.Local.KeyCount;
+            return own + Math.Max(definition.MaxKeys - sources.Sum(source => source.Local.KeyCount), 0);
+        }
+    }
+
     public PartitionTimes Times { get; } = new(node.Context.Times, definition.Options);
 
     public string PlanElection => PartitionElections.Plan(_prefix);

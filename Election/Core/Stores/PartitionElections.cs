@@ -34,13 +34,14 @@ internal static class PartitionElections
     public static string Partition(string prefix, string key, bool isIndex) =>
         prefix + Separator + (isIndex ? key : "k" + Hash(key, KeyHashBytes));
 
+    /// <summary>Whether an election is that of a partition or of a plan.</summary>
+    public static bool IsPartitioned(string election) => election.AsSpan().Count(Separator) == 2;
+
     public static bool IsPlan(string? election) => election?.EndsWith(PlanSuffix, StringComparison.Ordinal) == true;
 
     /// <summary>Removes the partition from a name, so that metrics do not grow with the number of partitions.</summary>
     public static string WithoutPartition(string election) =>
-        election.AsSpan().Count(Separator) == 2
-            ? election[..election.LastIndexOf(Separator, StringComparison.Ordinal)]
-            : election;
+        IsPartitioned(election) ? election[..election.LastIndexOf(Separator, StringComparison.Ordinal)] : election;
 
     /// <summary>Replaces a name that is too long, or that could be confused with the separator.</summary>
     private static string Shorten(string name)

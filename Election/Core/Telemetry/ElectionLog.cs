@@ -148,6 +148,9 @@ internal static partial class ElectionLog
         "Election '{Election}': a guarantee of the {Store} store is weaker than documented: {Reason}")]
     public static partial void GuaranteeWeakened(ILogger logger, string election, string store, string reason);
 
+    [LoggerMessage(56, LogLevel.Warning, "Election '{Election}': queued work waits for {Threads} threads. {Advice}")]
+    public static partial void PoolStarved(ILogger logger, string election, int threads, string advice);
+
     [LoggerMessage(52, LogLevel.Warning,
         "The election page at {Path} requires no authorization, and shows node addresses, job errors and partition "
         + "keys. Add .RequireAuthorization(…) to MapElectionDashboard, with a policy that admits only operators")]

@@ -12,7 +12,10 @@ internal sealed class DeadlineThread
     private TimeSpan _checkInterval = TimeSpan.FromSeconds(1);
     private bool _started;
 
-    public DeadlineThread(TimeProvider clock) => _clock = clock;
+    public DeadlineThread(TimeProvider clock) => (_clock, Pool) = (clock, new PoolMonitor(clock));
+
+    /// <summary>Checked while any lease is held.</summary>
+    public PoolMonitor Pool { get; }
 
     public void Watch(IDeadline deadline, TimeSpan checkInterval)
     {
@@ -77,6 +80,7 @@ internal sealed class DeadlineThread
                 }
                 else if (_clock.Until(deadline) is var left && left > TimeSpan.Zero)
                 {
+                    Pool.Check();
                     Monitor.Wait(_gate, left < _checkInterval ? left + TimeSpan.FromMilliseconds(1) : _checkInterval);
                 }
                 else

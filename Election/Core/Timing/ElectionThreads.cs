@@ -11,6 +11,9 @@ internal abstract class ElectionThreads
     /// <summary>The implementation that uses real threads.</summary>
     public static ElectionThreads Default { get; } = new ProcessThreads(BootClock.Instance);
 
+    /// <inheritdoc cref="PoolMonitor.StarvedAt"/>
+    public virtual long PoolStarvedAt => long.MinValue;
+
     /// <summary>
     /// Calls <see cref="IDeadline.Expire"/> when the clock reaches <see cref="IDeadline.ExpiresAt"/>, which may move
     /// in the meantime.
@@ -50,6 +53,8 @@ internal abstract class ElectionThreads
     {
         private readonly DeadlineThread _deadlines = new(clock);
         private readonly CancellationThreads _cancellations = new();
+
+        public override long PoolStarvedAt => _deadlines.Pool.StarvedAt;
 
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>
             _deadlines.Watch(deadline, checkInterval);

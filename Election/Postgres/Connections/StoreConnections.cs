@@ -8,7 +8,7 @@ internal sealed class StoreConnections : IDisposable
     /// <summary>
     /// The maximum number of pooled connections that the store uses concurrently, for any number of elections.
     /// </summary>
-    public const int PoolSize = 4;
+    public const int PoolSize = 2;
 
     private const string FailedStatement = "Include Failed Batched Command";
 

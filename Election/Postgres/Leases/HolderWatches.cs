@@ -21,6 +21,8 @@ internal sealed class HolderWatches(LeaseKeeper keeper, LeaseQueues queues)
     /// </summary>
     public void Reconcile()
     {
+        if (queues.HasProbes)
+            keeper.Listen();
         foreach (var (_, obsolete) in _sessions.Where(s => !queues.ByHolder.ContainsKey(s.Key)))
             obsolete?.Abort();
         foreach (var holder in queues.ByHolder.Keys.Where(h => !_sessions.ContainsKey(h)))

@@ -5,6 +5,7 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>
 /// The queues of all elections of a <see cref="LeaseKeeper"/>. Only the keeper's loop uses this class. Each queue is in
 /// one of three states: it holds its lease, it waits for a retry time, or it waits for a holder's session to end.
+/// Partitions never wait in that way, so that a node's sessions do not depend on the number of nodes.
 /// </summary>
 internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, TimeProvider clock)
 {
@@ -14,6 +15,7 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
     /// </summary>
     private const int MaxWatchedHolders = 8;
 
+    private readonly HolderProbes _probes = new(clock);
     private readonly Dictionary<string, LeaseQueue> _all = new(StringComparer.Ordinal);
     private readonly Dictionary<LeaseQueue, long> _due = [];
     private readonly InterruptedWaits _interrupted = new(clock);
@@ -22,12 +24,16 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
 
     public int Count => _all.Count;
 
-    public long NextDueAt => _due.Count == 0 ? long.MaxValue : _due.Values.Min();
+    public long NextDueAt => Math.Min(_probes.NextDueAt, _due.Count == 0 ? long.MaxValue : _due.Values.Min());
+
+    /// <summary>Whether a partition waits for a lease that another session holds.</summary>
+    public bool HasProbes => _probes.NextDueAt != long.MaxValue;
 
     /// <summary>Returns the queues that are due for an attempt to acquire their lease.</summary>
     public List<LeaseQueue> GetDue(int maxCount)
     {
         var now = clock.GetTimestamp();
+        _probes.TakeDue().ForEach(queue => _due[queue] = 0);
         return [.. _due.Where(d => d.Value <= now).Take(maxCount).Select(d => d.Key)];
     }
 
@@ -68,6 +74,7 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
 
     public void Grant(LeaseQueue queue, AcquireResult.Acquired acquired, long anchor)
     {
+        OnAttempted(queue, holder: 0);
         var waiter = queue.Waiters[0];
         held.Add(
             queue.Lease =
@@ -88,7 +95,9 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
 
     public void ScheduleRetry(LeaseQueue queue, AcquireResult result)
     {
-        Schedule(queue, queue.GetNextAttemptAt(result), (result as AcquireResult.Held)?.Holder ?? 0);
+        var holder = (result as AcquireResult.Held)?.Holder ?? 0;
+        OnAttempted(queue, holder);
+        Schedule(queue, queue.GetNextAttemptAt(result), holder);
         if (result is AcquireResult.Held)
             queue.HolderEndedAt = null;
         // There is no new term yet to signal the end of the old one, so observers would keep showing the old leader.
@@ -140,12 +149,20 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
             outbox.Add(waiter.Candidacy, isWaiting: true);
     }
 
+    /// <summary>If a lease has left its holder without a notification, the holder's session may have ended.</summary>
+    private void OnAttempted(LeaseQueue queue, long holder)
+    {
+        foreach (var other in _probes.TakeOthersIfChanged(queue, holder))
+            RetryNow(other.Election);
+    }
+
     /// <summary>
     /// Makes the queue wait for the holder's session to end if possible, or else until the given time.
     /// </summary>
     private void Schedule(LeaseQueue queue, long at, long holder = 0)
     {
         _due.Remove(queue);
+        _probes.Remove(queue);
         if (ByHolder.TryGetValue(queue.Holder, out var others) && others.Remove(queue) && others.Count == 0)
             ByHolder.Remove(queue.Holder);
         queue.Holder = 0;
@@ -153,6 +170,8 @@ internal sealed class LeaseQueues(HeldLeases held, NotificationOutbox outbox, Ti
             return;
         if (queue.Waiters.Count == 0)
             _all.Remove(queue.Election);
+        else if (holder != 0 && PartitionElections.IsPartitioned(queue.Election))
+            _due[queue] = _probes.Add(queue, holder);
         else if (holder != 0 &&
             (ByHolder.ContainsKey(holder) || (ByHolder.Count < MaxWatchedHolders && ByHolder.TryAdd(holder, []))))
             ByHolder[queue.Holder = holder].Add(queue);

@@ -63,8 +63,9 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
                 [Sql.Command(Unlock, leaseKeys, legacyKeys, holder, isLast, backend)], cancellationToken);
         }
 
-        // A lease without a term was never visible to other nodes, so it needs no notification.
-        if (!isLast && leases[0].Term.Token > 0)
+        // A lease without a term was never visible to other nodes, so it needs no notification. No session waits
+        // for the holder of a partition.
+        if (leases[0].Term.Token > 0 && (!isLast || leases.Any(s => PartitionElections.IsPartitioned(s.Term.Election))))
             await ListeningSession.NotifyAsync(
                 connection, ListeningSession.NotifyReleased, leases.Select(s => s.Term.Election), cancellationToken);
     }

@@ -8,7 +8,8 @@ namespace AspireElection.Stores.Sql;
 [SuppressMessage("Design", "CA2213", Justification = "The semaphore has no wait handle to free.")]
 internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, SqlErrors errors) : IAsyncDisposable
 {
-    private const int MaxConcurrency = 8;
+    /// <summary>Forty nodes then fit in the default connection limit of MySQL and MariaDB.</summary>
+    private const int MaxConcurrency = 3;
 
     // SQLite has one writer, so concurrent statements would only wait for each other's file locks.
     private readonly SemaphoreSlim _slots = new(target.Dialect.Kind == SqlDialect.Sqlite ? 1 : MaxConcurrency);

@@ -26,6 +26,9 @@ internal abstract class Dialect
     /// </summary>
     public virtual TimeSpan CommandTimeout => RequestTimeout.Max;
 
+    /// <summary>The most partitions of one election.</summary>
+    public virtual int MaxPartitions => 512;
+
     /// <summary>The name of the drivers' connection classes, ignoring case.</summary>
     protected abstract string ConnectionType { get; }
 
@@ -71,6 +74,9 @@ internal abstract class Dialect
     /// <summary>Takes the key, version, content and expected version.</summary>
     public virtual string UpdateRecord(TableName table) =>
         $"UPDATE {table} SET version = @p1, content = @p2 WHERE record_key = @p0 AND version = @p3";
+
+    /// <summary>Takes one new version, and then the key, content and expected version of each record.</summary>
+    public virtual string UpdateRecords(TableName table, int count) => UpdateRecords(table.Qualified, count);
 
     /// <summary>Returns 1 if the table exists, and otherwise 0. It never fails a transaction.</summary>
     public abstract string CountTables(TableName table);
@@ -133,8 +139,12 @@ internal abstract class Dialect
         connection.OpenAsync(cancellationToken);
 
     /// <summary>Runs a conditional write, and returns whether it affected a row.</summary>
-    public virtual async Task<bool> TryWriteAsync(DbCommand write, CancellationToken cancellationToken) =>
-        await write.ExecuteNonQueryAsync(cancellationToken) > 0;
+    public async Task<bool> TryWriteAsync(DbCommand write, CancellationToken cancellationToken) =>
+        await CountWrittenAsync(write, cancellationToken) > 0;
+
+    /// <summary>Runs a conditional write, and returns the number of affected rows.</summary>
+    public virtual Task<int> CountWrittenAsync(DbCommand write, CancellationToken cancellationToken) =>
+        write.ExecuteNonQueryAsync(cancellationToken);
 
     public DbCommand CreateCommand(DbConnection connection, string sql, IReadOnlyList<object> values)
     {
@@ -184,6 +194,17 @@ internal abstract class Dialect
         var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
         settings[keyword] = value;
         connection.ConnectionString = settings.ConnectionString;
+    }
+
+    /// <summary>The list of keys makes the server read and lock only these rows.</summary>
+    protected static string UpdateRecords(string target, int count)
+    {
+        var keys = Enumerable.Range(0, count).Select(row => 1 + (3 * row)).ToList();
+        return $"UPDATE {target} SET version = @p0, content = {ByKey(offset: 1)} " +
+            $"WHERE record_key IN ({string.Join(", ", keys.Select(ParameterName))}) AND version = {ByKey(offset: 2)}";
+
+        string ByKey(int offset) => "CASE record_key " +
+            $"{string.Concat(keys.Select(key => $"WHEN {ParameterName(key)} THEN {ParameterName(key + offset)} "))}END";
     }
 
     protected virtual string Quote(string name) => $"\"{name}\"";

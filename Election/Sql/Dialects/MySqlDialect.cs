@@ -31,6 +31,8 @@ internal sealed class MySqlDialect : Dialect
     /// </remarks>
     public override TimeSpan CommandTimeout => TimeSpan.FromMinutes(1);
 
+    public override int MaxPartitions => PartitionElections.MaxPartitions;
+
     protected override string ConnectionType => "MySqlConnection";
 
     /// <summary>
@@ -56,6 +58,10 @@ internal sealed class MySqlDialect : Dialect
     /// <summary><c>INSERT IGNORE</c> would also hide errors other than a duplicate key.</summary>
     public override string InsertRecord(TableName table) =>
         $"INSERT INTO {table} (record_key, version, content) VALUES (@p0, @p1, @p2)";
+
+    /// <summary>The optimizer would scan a small table, and so lock the rows of all nodes.</summary>
+    public override string UpdateRecords(TableName table, int count) =>
+        UpdateRecords($"{table} FORCE INDEX (PRIMARY)", count);
 
     public override string CountTables(TableName table) =>
         "SELECT COUNT(*) FROM information_schema.tables " +

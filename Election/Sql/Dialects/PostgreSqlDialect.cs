@@ -18,6 +18,8 @@ internal sealed class PostgreSqlDialect : Dialect
     /// <summary>The commit of an aborted transaction rolls back without an error, but a savepoint fails.</summary>
     public override string CheckTransaction => "SAVEPOINT election_fence";
 
+    public override int MaxPartitions => PartitionElections.MaxPartitions;
+
     protected override string ConnectionType => "NpgsqlConnection";
 
     public override string DescribeSession(TableName table) => table.Schema is not null
@@ -28,6 +30,9 @@ internal sealed class PostgreSqlDialect : Dialect
     public override string InsertRecord(TableName table) => base.InsertRecord(table) + CommitDurably;
 
     public override string UpdateRecord(TableName table) => base.UpdateRecord(table) + CommitDurably;
+
+    public override string UpdateRecords(TableName table, int count) =>
+        base.UpdateRecords(table, count) + CommitDurably;
 
     public override string CreateRecordsTable(TableName table) =>
         CreateTable(table, "records", "record_key text PRIMARY KEY, version text NOT NULL, content text NOT NULL");

@@ -54,6 +54,9 @@ internal sealed class SqlServerDialect : Dialect
 
     public override string UpdateRecord(TableName table) => ReadCommitted + base.UpdateRecord(table) + SelectCount;
 
+    public override string UpdateRecords(TableName table, int count) =>
+        ReadCommitted + base.UpdateRecords(table, count) + SelectCount;
+
     public override string CountTables(TableName table) =>
         $"SELECT CASE WHEN OBJECT_ID(N'{table}', N'U') IS NULL THEN 0 ELSE 1 END";
 
@@ -69,7 +72,7 @@ internal sealed class SqlServerDialect : Dialect
     public override string AdvanceFence(TableName table) => base.AdvanceFence(table) + SelectCount;
 
     /// <summary>The count is the last result, because a trigger can return results too.</summary>
-    public override async Task<bool> TryWriteAsync(DbCommand write, CancellationToken cancellationToken)
+    public override async Task<int> CountWrittenAsync(DbCommand write, CancellationToken cancellationToken)
     {
         await using var results = await write.ExecuteReaderAsync(cancellationToken);
         object? last;
@@ -78,7 +81,7 @@ internal sealed class SqlServerDialect : Dialect
             last = await results.ReadAsync(cancellationToken) ? results.GetValue(0) : null;
         }
         while (await results.NextResultAsync(cancellationToken));
-        return last is int and > 0;
+        return last as int? ?? 0;
     }
 
     /// <summary>

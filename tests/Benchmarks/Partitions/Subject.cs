@@ -16,6 +16,9 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
     /// <summary>Whether <see cref="Count"/> is the store's limit, whose figures have a separate table.</summary>
     public bool IsLimit { get; init; }
 
+    /// <summary>Whether the nodes have to work with little CPU time.</summary>
+    public bool IsSlow { get; init; }
+
     public bool IsOwn => Kind is NodeKind.Own or NodeKind.OwnRemote;
 
     /// <summary>Whether the library moves partitions to a node that joins.</summary>
@@ -34,7 +37,7 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
     {
         NodeKind.Locks => 15,
         NodeKind.Wolverine => 120,
-        _ => 60,
+        _ => IsSlow ? 180 : 60,
     });
 
     /// <summary>The time without a start or stop after which a step is complete.</summary>
@@ -46,6 +49,10 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
     public static Subject[] Wolverines() =>
         [new(Names.Postgres, NodeKind.Wolverine, Few), new(Names.Postgres, NodeKind.TunedWolverine, Few)];
 
+    /// <summary>The SQL store's subjects for which the idle cost is measured.</summary>
+    public static Subject[] OnSql(int count) =>
+        [new(Names.PostgresSql, NodeKind.Own, count), new(Names.MariaDb, NodeKind.Own, count)];
+
     public string FigureName(string measurement) =>
         Names.Of($"{Store}, {(IsLimit ? "most" : Numbers.Text(Count))} partitions", Library, measurement);
 
@@ -53,7 +60,7 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
     public async Task<string> CreateConnectionAsync(Servers servers) => Store switch
     {
         Names.Redis => (await servers.RedisAsync()).ConnectionString,
-        Names.Postgres => await servers.NewDatabaseAsync(),
+        Names.Postgres or Names.PostgresSql => await servers.NewDatabaseAsync(),
         Names.MariaDb => (await servers.MariaDbAsync()).ConnectionString,
         Names.Sqlite => $"Data Source={Path.Combine(servers.NewFolder(), "election.db")}",
         _ => servers.NewFolder(),

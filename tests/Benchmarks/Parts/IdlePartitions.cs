@@ -26,7 +26,7 @@ internal sealed class IdlePartitions : IPart
         await MeasureAsync(run, Subject.OnBothStores(NodeKind.Own, Subject.Many));
     }
 
-    private static async Task MeasureAsync(Run run, Subject[] subjects)
+    public static async Task MeasureAsync(Run run, Subject[] subjects)
     {
         var allStarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var measurements = new List<Task>();

@@ -24,7 +24,7 @@ internal sealed class PartitionLimits : IPart
         [
             AtLimit(Names.Redis, typeof(RedisStore), "redis"),
             AtLimit(Names.Postgres, typeof(PostgresStore), "postgres"),
-            AtLimit(Names.MariaDb, typeof(SqlStore), SqlStore.Kind),
+            new(Names.MariaDb, NodeKind.Own, Dialect.Of(SqlDialect.MySql).MaxPartitions) { IsLimit = true },
             AtLimit(Names.Sqlite, typeof(SqlStore), SqlStore.Kind),
             AtLimit(Names.Files, typeof(FileStore), "file"),
         ];

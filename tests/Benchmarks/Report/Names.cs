@@ -26,6 +26,7 @@ internal static class Names
     public const string Etcd = "etcd";
     public const string Quorum = "quorum";
     public const string Files = "files";
+    public const string PostgresSql = "PostgreSQL through UseSql";
     public const string MariaDb = "MariaDB";
     public const string Sqlite = "SQLite";
     public const string Azurite = "Azurite";

@@ -22,6 +22,11 @@ internal static class PartitionNames
     public const string IdleOverlaps = "overlaps while idle";
     public const string IdleCpu = "idle CPU time per node";
     public const string Memory = "memory per node";
+    public const string EvenTime = "start: time until even";
+    public const string Connections = "connections per node at rest";
+    public const string RecoveryTime = "recovery: time until all run";
+    public const string RecoveryStops = "recovery: instances stopped again";
+    public const string RecoveryOverlaps = "recovery: overlaps";
     public const string Limit = "partitions";
     public const string StartTime = "start: time until all run";
 

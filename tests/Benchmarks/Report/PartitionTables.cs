@@ -1,4 +1,5 @@
 using AspireElection.Benchmarks.Partitions;
+using AspireElection.Benchmarks.Parts;
 using static AspireElection.Benchmarks.Report.PartitionNames;
 
 namespace AspireElection.Benchmarks.Report;
@@ -21,6 +22,8 @@ internal sealed class PartitionTables(Findings findings)
           server. CPU time is the median of three lease durations after 90 s. At a store's limit it is one lease
           duration after 8 s. Both include background JIT compilation, which is expensive in the first
           minute, and the spinning of idle thread pool threads. Memory is the whole live heap.
+        - The **40 nodes** are hosts in one process, each with a separate client. **Recovery** starts when four nodes
+          resume after a freeze of 12 s, in which all leases have expired.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
@@ -60,11 +63,18 @@ internal sealed class PartitionTables(Findings findings)
         Compare(Names.Postgres, NodeKind.Own, NodeKind.Locks, NodeKind.Wolverine, NodeKind.TunedWolverine),
         CompareCounts(),
         ListLimits(),
+        List("SQL store", PartitionScale.SqlSubjects, [IdleCpu, Memory, IdleOverlaps]),
+        List(
+            "40 nodes",
+            PartitionScale.NodeSubjects,
+            [EvenTime, IdleMoves, StopMoves, JoinMoves, Connections, Overlaps]),
+        List("beside 60 busy processes", [Recovery.Subject], [RecoveryTime, RecoveryStops, RecoveryOverlaps]),
     ]).OfType<string>());
 
     /// <summary>The section of the benchmark page followed by a blank line, or an empty string.</summary>
     public string Section => Tables is { Length: > 0 } tables
-        ? $"## Partitions\n\nEach figure is from one round with four nodes.\n\n{tables}\n\n{Method}\n\n"
+        ? "## Partitions\n\nEach figure is from one round with four nodes. The last three tables have the worst of " +
+            $"three rounds.\n\n{tables}\n\n{Method}\n\n"
         : string.Empty;
 
     private string? Compare(string store, params NodeKind[] kinds)
@@ -95,6 +105,11 @@ internal sealed class PartitionTables(Findings findings)
             ["at each store's limit", .. subjects.Select(s => $"{s.Store}:")],
             s_limitRows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
     }
+
+    private string? List(string title, Subject[] subjects, string[] rows) =>
+        subjects.All(subject => Find(subject, rows[0]) is null) ? null : TextTable.Of(
+            [title, .. subjects.Select(s => $"{s.Store}, {Numbers.Text(s.Count)} partitions:")],
+            rows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
 
     private bool HasFigures(Subject subject) => s_rows.Any(row => Find(subject, row.Measurement) is not null);
 

@@ -73,7 +73,8 @@ public sealed class PartitionPageTests(ITestOutputHelper output) : PageTestBase
 
         Assert.DoesNotMatch("<img|<script>|&#x202E;|k{300}", page);
         Assert.Equal(
-            "Partition <img src=x>\"\\u000a\\u202e: failed on a\n",
+            "Partition <img src=x>\"\\u000a\\u202e: failed on a\n" +
+            "Last success: none\nNext run: none\nLast error: <script>x</script>\n",
             await dashboard.Http.GetStringAsync($"{Lookup}&key={Uri.EscapeDataString(hostile)}"));
         Assert.Equal("Partition \"\": running on a\n", await dashboard.Http.GetStringAsync($"{Lookup}&key="));
         Assert.Equal("There is no such partition.\n", await dashboard.Http.GetStringAsync($"{Lookup}&key=other"));

@@ -204,8 +204,8 @@ internal static class RecordMutants
                 "the fence is not checked against the newer record",
                 new Edit(
                     Record,
-                    "mode != UpdateMode.Owner);",
-                    "mode != UpdateMode.Owner); " +
+                    "timeout, mode == UpdateMode.Owner);",
+                    "timeout, mode == UpdateMode.Owner); " +
                     "if (!isWritten) (isWritten, view) = await TryWriteAsync(view, content, timeout);")),
             typeof(RecordLedgerTests),
             nameof(RecordLedgerTests.A_write_that_a_newer_term_overtakes_is_refused)),

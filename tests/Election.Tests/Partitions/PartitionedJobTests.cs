@@ -77,44 +77,6 @@ public sealed class PartitionedJobTests
     });
 
     [Fact]
-    public void To_even_out_the_counts_a_run_is_interrupted_only_if_it_has_retries() => _cluster.Run(async () =>
-    {
-        var finish = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await _cluster.StartAsync("a", AddJobs);
-        await _runs.UntilAsync("single starts", times: 2);
-        await _runs.UntilAsync("repeated starts", times: 2);
-
-        var newcomer = await _cluster.StartAsync("b", AddJobs);
-        await _runs.UntilAsync("repeated starts", times: 3);
-        await newcomer.UntilMapAsync(HasMoved, "repeated");
-        finish.SetResult();
-
-        await newcomer.UntilMapAsync(HasMoved, "single");
-        await _runs.UntilAsync("single ends", times: 2);
-        Assert.Equal((2, 2), (_runs.Count("single starts"), _runs.Count("single ends")));
-
-        bool HasMoved(PartitionMap map) => map.Moves.Any(move => move.To == newcomer.Node.Id);
-
-        void AddJobs(ElectionBuilder election)
-        {
-            foreach (var (name, retry) in new[] { ("single", JobRetry.Never), ("repeated", JobRetry.Default) })
-            {
-                election.AddPartitionedJob(
-                    name,
-                    JobSchedule.Every(TimeSpan.FromDays(1)),
-                    2,
-                    async (_, stopping) =>
-                    {
-                        _runs.Write($"{name} starts");
-                        await finish.Task.WaitAsync(stopping);
-                        _runs.Write($"{name} ends");
-                    },
-                    retry: retry);
-            }
-        }
-    });
-
-    [Fact]
     public void A_job_class_gets_the_partition_from_its_context_and_its_failure_is_shown() => _cluster.Run(async () =>
     {
         var replica = await _cluster.StartAsync("a", election => election.AddPartitionedJob<FailsOnOne>(2));

@@ -226,8 +226,8 @@ public sealed class PartitionedServiceTests
                     .SequenceEqual([PartitionStatus.Running, PartitionStatus.Failed, PartitionStatus.Running]),
                 "sync");
 
-            var reader = new PartitionReader(_cluster.Store, Replica.Election, "sync", Poll.Clock);
-            Assert.Equal("The broker is unavailable.", await reader.ReadErrorAsync(map, "1", CancellationToken.None));
+            Assert.Equal("The broker is unavailable.", (await map.GetJobStateAsync(map.Partitions[1]))?.LastError);
+            Assert.Null(await map.GetJobStateAsync(map.Partitions[0]));
             Assert.Equal([0, 2], starts.Where(index => index != 1).Order());
         });
 

@@ -29,6 +29,9 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 
     public ElectionThreads Threads => Runtime.Threads;
 
+    /// <summary>Whether the library is to see a starved thread pool. The pool itself keeps running.</summary>
+    public bool IsPoolStarved { get; set; }
+
     public override void Post(SendOrPostCallback d, object? state)
     {
         lock (_ready)
@@ -128,6 +131,8 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     /// </summary>
     private sealed class InlineThreads(SimulatedWorld world) : ElectionThreads
     {
+        public override long PoolStarvedAt => world.IsPoolStarved ? world.Clock.Now : long.MinValue;
+
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) => _ = WatchAsync(deadline);
 
         public override ConfiguredTaskAwaitable YieldAsync() => Task.CompletedTask.ConfigureAwait(true);

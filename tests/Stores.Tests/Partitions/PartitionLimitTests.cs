@@ -14,7 +14,7 @@ public sealed class PartitionLimitTests
     [Theory]
     [InlineData("redis", 4096)]
     [InlineData("postgres", 4096)]
-    [InlineData("mariadb", 512)]
+    [InlineData("mariadb", 4096)]
     [InlineData("sqlite", 512)]
     [InlineData("file", 512)]
     public async Task The_most_partitions_that_a_store_allows_run_evenly_and_survive_a_stop(string store, int limit)

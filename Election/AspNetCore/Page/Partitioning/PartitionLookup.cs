@@ -1,5 +1,6 @@
 using System.Globalization;
 using AspireElection.Dashboard.Watching;
+using AspireElection.Jobs;
 using AspireElection.Partitions;
 
 namespace AspireElection.Dashboard.Partitioning;
@@ -12,6 +13,8 @@ internal static class PartitionLookup
 {
     /// <summary>The response header from which partitions.js learns which cell to mark.</summary>
     private const string IndexHeader = "Partition-Index";
+
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
     public static void MapPartitionLookup(this RouteGroupBuilder group, ElectionPage page) =>
         group.MapGet(
@@ -34,20 +37,52 @@ internal static class PartitionLookup
 
         var note = service.Error is null ? "" : $"This may be out of date. {service.Error}\n";
         if (query.TryGetValue("key", out var key))
-            return Describe(map.Find(key.ToString()), map.HasFixedCount ? "The key hashes to partition" : "Partition");
+        {
+            return await DescribeAsync(
+                map.Find(key.ToString()), map.HasFixedCount ? "The key hashes to partition" : "Partition");
+        }
+
         if (!query.TryGetValue("index", out var text))
             return Text(note + string.Join('\n', map.Partitions.Select(p => Line(map, "Partition", p))));
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
-            ? Describe(map.Partitions.ElementAtOrDefault(index), "Partition")
+            ? await DescribeAsync(map.Partitions.ElementAtOrDefault(index), "Partition")
             : Text("The 'index' parameter must be an integer, at least 0.", StatusCodes.Status400BadRequest);
 
-        IResult Describe(PartitionState? partition, string label)
+        async Task<IResult> DescribeAsync(PartitionState? partition, string label)
         {
             if (partition is null)
                 return Text($"{note}There is no such partition.");
             http.Response.Headers[IndexHeader] = partition.Index.ToString(CultureInfo.InvariantCulture);
-            return Text(note + Line(map, label, partition));
+            return Text(note + Line(map, label, partition) + await DescribeRunsAsync(map, partition, http));
         }
+    }
+
+    /// <summary>Returns the lines that explain why a partition has or has not run.</summary>
+    private static async Task<string> DescribeRunsAsync(PartitionMap map, PartitionState partition, HttpContext http)
+    {
+        JobState? state;
+        try
+        {
+            state = await new TimedReader(ReadTimeout)
+                .ReadAsync(timeout => map.GetJobStateAsync(partition, timeout), http.RequestAborted);
+        }
+        catch (Exception) when (!http.RequestAborted.IsCancellationRequested)
+        {
+            return "\nIts runs cannot be read from the store.";
+        }
+
+        if (state is null)
+            return "";
+        var failure = state.LastRuns.LastOrDefault(run => run.HasFailed);
+        var (text, failedAt) =
+            state.LastError is null ? (failure?.Error, failure?.Started) : (state.LastError, state.LastRun);
+        var error = text is null ? "" : $"\nLast error{(failedAt is null ? "" : $", {Time(failedAt)}")}: {text}";
+        return state.Schedule == JobState.ServiceSchedule
+            ? error
+            : $"\nLast success: {Time(state.LastSuccess)}\nNext run: {Time(state.NextRun)}{error}";
+
+        static string Time(DateTimeOffset? time) =>
+            time?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture) ?? "none";
     }
 
     private static string Line(PartitionMap map, string label, PartitionState partition) =>

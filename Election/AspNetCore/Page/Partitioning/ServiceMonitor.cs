@@ -1,7 +1,6 @@
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
-using AspireElection.Stores;
 
 namespace AspireElection.Dashboard.Partitioning;
 
@@ -59,9 +58,9 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
                 // An owner reports a failure before it has recorded the error.
                 if (failures[i].Error is not null && !areAllDue)
                     continue;
-                var key = failures[i].Partition.Key;
-                var error = await _reads.ReadAsync(timeout => _reader.ReadErrorAsync(map, key, timeout), stopping);
-                failures[i] = failures[i] with { Error = UntrustedText.Lines(error, JobState.MaxErrorLength) };
+                var partition = failures[i].Partition;
+                var state = await _reads.ReadAsync(timeout => map.GetJobStateAsync(partition, timeout), stopping);
+                failures[i] = failures[i] with { Error = state?.LastError };
             }
         }
         catch (Exception)

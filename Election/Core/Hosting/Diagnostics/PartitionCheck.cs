@@ -24,9 +24,9 @@ internal sealed class PartitionCheck(Candidate candidate) : IHealthCheck
 
     private static IEnumerable<string> ProblemsOf(PartitionNode node)
     {
-        if (!node.IsCurrent && node.Service.Context.Health.Error is not null)
+        if (!node.IsCurrent && node.Service.Context.Health is { Error: not null, IsStarved: false })
             yield return "The store is unavailable, so partitions stop when their leases expire.";
-        var failed = node.Local.GetStates().Count(state => state == SlotState.Failed);
+        var failed = node.Local.GetStates().Count(state => state.HasFailed());
         if (failed > 0)
             yield return string.Create(CultureInfo.InvariantCulture, $"{failed} of this node's partitions failed.");
         var problems = node.Error is { } error

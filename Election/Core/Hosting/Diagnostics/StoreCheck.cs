@@ -16,6 +16,8 @@ internal sealed class StoreCheck(Candidate candidate, HealthStatus afterLeaseDur
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var outage = candidate.StoreOutage;
+        if (candidate.Context.Health.IsStarved)
+            return Task.FromResult(HealthCheckResult.Degraded(StoreHealth.StarvedPool));
         if (outage == TimeSpan.Zero)
             return Task.FromResult(HealthCheckResult.Healthy());
         var description = string.Create(

@@ -61,6 +61,8 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
                 yield return $"the job '{name}' has the option Name '{other}'; allowed: none, or the job's name";
             if (work.Job is not null && options.Retry is not null)
                 yield return $"the job '{name}' has the option Retry; allowed: none, because a job has its own policy";
+            if (work.Job is null && options.MaxConcurrentRuns is not null)
+                yield return $"the service '{name}' has the option MaxConcurrentRuns; allowed: none. Use MaxPerNode";
             foreach (var problem in options.Validate())
                 yield return $"'{name}': {problem}";
         }
@@ -89,11 +91,12 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
             {
                 // A job class creates its own scope.
                 Scopes = job is DelegateJob ? scopes : null,
+                RunLimit = registration.Options.MaxConcurrentRuns is { } limit ? new(limit) : null,
             };
         return new PartitionDefinition(
             work, registration.Count ?? 0, registration.ListKeys is null ? null : ListAsync, registration.Options)
         {
-            MaxKeys = (int)(_capabilities.MaxPartitions - FixedCount) / Math.Max(KeySources, 1),
+            MaxKeys = (int)(_capabilities.MaxPartitions - FixedCount),
         };
 
         async Task<IEnumerable<string>> ListAsync(CancellationToken cancellationToken)

@@ -96,7 +96,7 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
 
         try
         {
-            return RunRequest.Describe(await KeySource.ListAsync(own, context, null, cancellationToken));
+            return RunRequest.Describe(await KeySource.ListAsync(own, own.MaxKeys, context, null, cancellationToken));
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {

@@ -106,7 +106,11 @@ internal sealed class JobJournal
                     State = "failed",
                     LastError = Truncate(result.Text, JobState.MaxErrorLength),
                 },
-                RunOutcome.Done => finished with { DoneVersion = _plan.Version },
+                RunOutcome.Done => finished with
+                {
+                    DoneVersion = _plan.Version,
+                    LastSuccess = _isService ? null : _record.Runs[^1].Ended,
+                },
                 _ => isInterrupted ? _state with { State = "waiting", Interrupted = _state.Interrupted + 1 } : finished,
             };
             _isUnsaved |= !_isSparse || result.Outcome == RunOutcome.Failed;

@@ -31,6 +31,9 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         var key = JobState.KeyPrefix + job;
         var state = entries.TryGetValue(key, out var json) ? JobState.FromJson(json) : null;
         var runs = PastRun.FromJson(entries.GetValueOrDefault(key + PastRun.KeySuffix));
+        // Earlier releases record a success only among the runs.
+        if (state?.Schedule != JobState.ServiceSchedule && runs.LastOrDefault(run => run.HasSucceeded) is { } success)
+            state = state is null ? null : state with { LastSuccess = success.Ended };
         // A job's state, runs and versions are written under separate keys, and earlier releases write only the first
         // two. Any of them proves that a version succeeded.
         string?[] versions =

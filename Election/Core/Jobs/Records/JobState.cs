@@ -66,6 +66,12 @@ public sealed record JobState
     /// </summary>
     public DateTimeOffset? LastRun { get; init; }
 
+    /// <summary>
+    /// Gets the time at which the last successful run ended, by the wall clock of its node, or null if none is known.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? LastSuccess { get; init; }
+
     /// <summary>Gets the duration of the last finished run in milliseconds, or null if no run has finished.</summary>
     public double? LastDurationMs { get; init; }
 
@@ -168,6 +174,7 @@ public sealed record JobState
                 LastError = UntrustedText.Lines(parsed.LastError, MaxErrorLength),
                 DurationsMs = [.. parsed.DurationsMs.TakeLast(DurationsKept)],
                 LastRun = NullIfImplausible(parsed.LastRun),
+                LastSuccess = NullIfImplausible(parsed.LastSuccess),
                 NextRun = NullIfImplausible(parsed.NextRun),
             }
             : null;

@@ -46,22 +46,24 @@ internal static class JobStateReader
     /// <summary>
     /// Takes the job's name from its ledger key, because the stored state could claim the name of another job.
     /// </summary>
-    private static JobState? ForDisplay(string job, JobRecord record) =>
+    public static JobState? ForDisplay(string job, JobRecord record) =>
         record.State is { } state
             ? state with { Job = UntrustedText.Line(job), LastRuns = record.Runs, Plan = null }
             : null;
 
-    private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
+    private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands) => WithControl(
+        state, PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job))?.IsPaused == true, applied.IsDisabled);
+
+    public static JobState WithControl(JobState state, bool isPaused, bool isDisabled)
     {
-        var isPaused = PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job))?.IsPaused == true;
-        if (!isPaused && !applied.IsDisabled)
+        if (!isPaused && !isDisabled)
             return state;
         return state with
         {
             IsPaused = isPaused,
             NextRun = null,
             State = state.Status is LeaderJobStatus.Running or LeaderJobStatus.Removed ? state.State
-                : applied.IsDisabled ? "disabled"
+                : isDisabled ? "disabled"
                 : "paused",
         };
     }

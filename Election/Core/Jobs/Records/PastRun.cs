@@ -57,6 +57,10 @@ public sealed record PastRun
 
     internal bool HasSucceeded => Outcome == "done";
 
+    /// <summary>When the run ended, or null if its stored times are implausible.</summary>
+    internal DateTimeOffset? Ended =>
+        JobState.NullIfImplausible(Started)?.AddMilliseconds(DurationMs is > 0 and < 1e12 ? DurationMs.Value : 0);
+
     internal bool HasFailed => Outcome == "failed";
 
     internal static string ToJson(IReadOnlyList<PastRun> runs) =>

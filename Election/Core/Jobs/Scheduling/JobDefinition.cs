@@ -26,6 +26,9 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
 
     public ILeaderJob Job => job;
 
+    /// <summary>Limits the concurrent runs of all partitions on this node. Null for no limit.</summary>
+    public Turnstile? RunLimit { get; init; }
+
     public override JobSchedule Schedule => _effective ?? _own;
 
     public override JobRetry Retry => _retry;

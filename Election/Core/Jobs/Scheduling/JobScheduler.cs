@@ -11,6 +11,7 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
     private static readonly TimeSpan MaxSleep = TimeSpan.FromMinutes(1);
 
     private readonly WakeSignal _wake = new(term.Clock, term.Election.Times.RetryPeriod);
+    private IDisposable? _turn;
 
     /// <summary>Called whenever no job is due, with the jobs that were admitted at that decision.</summary>
     public Action<Func<string, bool>>? OnIdle { get; init; }
@@ -19,6 +20,7 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
     public async Task RunAsync()
     {
         using var whenStopped = _wake.SetOn(term.Stopping);
+        using var lastTurn = new Undo(EndTurn);
         while (!term.IsEnding)
         {
             var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission.Current);
@@ -28,11 +30,17 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
             var decisions = Decide(isAdmitted, now).ToList();
             if (decisions.Find(entry => entry.Decision.Run is not null) is ({ } next, { Run: { } reason }))
             {
-                // A run of an earlier term may take long to end, so the decision is then made again.
-                await (next.Worker.IsBusy ? next.Worker.WhenIdleAsync(term) : next.RunAsync(reason));
+                // A wait for a run of an earlier term or for a turn may be long, so the decision is then made again.
+                if (next.Worker.IsBusy)
+                    await next.Worker.WhenIdleAsync(term);
+                else if (next.RunLimit is { } limit && _turn is null)
+                    _turn = await limit.TryEnterAsync(term.Stopping);
+                else
+                    await RunAsync(next, reason);
                 continue;
             }
 
+            EndTurn();
             OnIdle?.Invoke(isAdmitted);
             var dueAt = decisions.Select(entry => now.ToTimestamp(entry.Decision.WaitUntil, term.Clock))
                 .Append(long.MaxValue)
@@ -44,6 +52,14 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
         }
     }
 
+    private async Task RunAsync(ScheduledJob job, RunReason reason)
+    {
+        await job.RunAsync(reason);
+        EndTurn();
+    }
+
+    private void EndTurn() => Interlocked.Exchange(ref _turn, null)?.Dispose();
+
     /// <summary>A job waits for those before it to succeed, unless its run was requested.</summary>
     private IEnumerable<(ScheduledJob Job, JobDecision Decision)> Decide(Func<string, bool> isAdmitted, Moment now)
     {
@@ -51,7 +67,7 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
         foreach (var job in jobs)
         {
             var decision = JobRules.Decide(job.Plan, now);
-            if ((!isBlocked || decision.Run == RunReason.Request) && isAdmitted(job.Name))
+            if ((!isBlocked || decision.Run == RunReason.Request) && isAdmitted(job.Name) && !job.Worker.IsYielding)
                 yield return (job, decision);
             isBlocked |= job.BlocksLaterJobs;
         }

@@ -22,7 +22,7 @@ internal sealed class ScheduledJob
         Plan = JobRules.Restore(journal.History, _job.Schedule, _job.Retry, position, now);
         if (existed is not null)
             Plan = JobRules.OnCommands(Plan, term.ExchangeCommands(_job, Plan.Control, existed.Value), now);
-        worker.Error = journal.State is { Status: LeaderJobStatus.Failed } failed ? failed.LastError ?? "" : null;
+        worker.HasFailedEarlier = journal.State.Status == LeaderJobStatus.Failed;
     }
 
     public Worker Worker { get; }
@@ -30,6 +30,9 @@ internal sealed class ScheduledJob
     public string Name => _job.Name;
 
     public JobPlan Plan { get; private set; }
+
+    /// <inheritdoc cref="JobDefinition.RunLimit"/>
+    public Turnstile? RunLimit => _job.RunLimit;
 
     public bool RunsOnce => Plan.Schedule.Version is not null;
 
@@ -65,7 +68,7 @@ internal sealed class ScheduledJob
     public async Task<JobResult?> RunAsync(RunReason reason)
     {
         using var turn = await Worker.EnterAsync(_term);
-        if (turn is null)
+        if (turn is null || Worker.IsYielding)
             return null;
         var now = Moment.Of(_term.Clock);
         Plan = JobRules.OnStarted(Plan, reason, now);
@@ -76,7 +79,7 @@ internal sealed class ScheduledJob
             result = await Worker.ExecuteAsync(_term, span, () => InvokeAsync(report));
         now = Moment.Of(_term.Clock);
         Plan = JobRules.OnEnded(Plan, result, _job.Retry, now);
-        Worker.Error = result.Outcome == RunOutcome.Failed ? result.Text : null;
+        (Worker.Error, Worker.HasFailedEarlier) = (result.Outcome == RunOutcome.Failed ? result.Text : null, false);
         _journal.RecordEnd(result);
         var next = JobRules.Decide(Plan, now);
         await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), _term.Clock));

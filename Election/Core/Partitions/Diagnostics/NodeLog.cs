@@ -33,8 +33,10 @@ internal sealed class NodeLog(PartitionService service)
 
     public void OnLost(int count)
     {
-        if (count > 0)
-            PartitionLog.Lost(Context.Logger, Context.Election, service.Name, count);
+        if (count == 0)
+            return;
+        PartitionLog.Lost(Context.Logger, Context.Election, service.Name, count);
+        Context.Health.ReportStarvation();
     }
 
     /// <param name="error">Why the tick failed or a partition cannot be taken, or null.</param>

@@ -46,7 +46,8 @@ internal static class PartitionMetrics
         let states = node.Local.GetStates()
         from status in Statuses
         select new Measurement<long>(
-            states.Count(state => state == status.State), TagsOf(node.Service, "status", status.Name));
+            states.Count(state => (state.HasFailed() ? SlotState.Failed : state) == status.State),
+            TagsOf(node.Service, "status", status.Name));
 
     private static IEnumerable<Measurement<long>> ObserveUnowned() =>
         from node in Snapshot()

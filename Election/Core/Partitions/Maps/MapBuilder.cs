@@ -6,14 +6,15 @@ namespace AspireElection.Partitions;
 internal static class MapBuilder
 {
     public static PartitionMap Build(
-        string service, PartitionPlan? plan, IReadOnlyList<PartitionMember> members, bool isPaused)
+        PartitionRecords records, PartitionPlan? plan, IReadOnlyList<PartitionMember> members, bool isPaused)
     {
         PartitionState[] partitions = plan is null ? [] : [.. plan.OrderedSlots.Select(Describe)];
-        return new PartitionMap(service, partitions, plan is not { Count: 0 })
+        return new PartitionMap(records.Service, partitions, plan is not { Count: 0 })
         {
             IsPaused = isPaused,
             Moves = plan?.Moves ?? [],
             Nodes = members,
+            Records = records,
             Problems = plan is null ? [] : [.. FindProblems(plan, members)],
         };
 
@@ -23,7 +24,7 @@ internal static class MapBuilder
             var status = holder?.Report.StateOf(slot) switch
             {
                 SlotState.Running => PartitionStatus.Running,
-                SlotState.Failed => PartitionStatus.Failed,
+                SlotState.Failed or SlotState.FailedEarlier => PartitionStatus.Failed,
                 SlotState.Owned => PartitionStatus.Owned,
                 _ => members.Any(m => m.Id == planned.Owner) ? PartitionStatus.Assigned : PartitionStatus.Unassigned,
             };

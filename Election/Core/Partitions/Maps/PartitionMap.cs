@@ -1,3 +1,6 @@
+using AspireElection.Jobs;
+using AspireElection.Timing;
+
 namespace AspireElection.Partitions;
 
 /// <summary>
@@ -42,6 +45,8 @@ public sealed class PartitionMap
     /// <summary>The nodes that have reported recently, including those without partitions.</summary>
     internal IReadOnlyList<PartitionMember> Nodes { get; init; } = [];
 
+    internal PartitionRecords? Records { get; init; }
+
     internal bool HasFixedCount => _hasFixedCount;
 
     /// <summary>
@@ -56,5 +61,22 @@ public sealed class PartitionMap
         if (_hasFixedCount)
             return Partitions.Count == 0 ? null : Partitions[PartitionHash.IndexOf(key, Partitions.Count)];
         return (_byKey ??= Partitions.ToDictionary(partition => partition.Key)).GetValueOrDefault(key);
+    }
+
+    /// <summary>
+    /// Reads one partition's last error, last success, next run and recent runs from the store, with one request. A
+    /// service records only its last failure.
+    /// </summary>
+    /// <param name="partition">One of <see cref="Partitions"/>.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The state, or null if nothing is recorded or a test has created this map.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="partition"/> is null.</exception>
+    /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
+    public async Task<JobState?> GetJobStateAsync(
+        PartitionState partition, CancellationToken cancellationToken = default)
+    {
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(partition);
+        return Records is null ? null : await Records.ReadAsync(this, partition.Key, cancellationToken);
     }
 }

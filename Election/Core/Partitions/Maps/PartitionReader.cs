@@ -20,14 +20,7 @@ internal sealed class PartitionReader(IElectionStore store, string election, str
     {
         _roster.Update(await store.ListAsync(PartitionElections.Plan(_prefix), cancellationToken));
         await _ledger.ReadAsync(cancellationToken);
-        return MapBuilder.Build(service, _ledger.Plan, _roster.Responsive, commands.PauseOf(service)?.IsPaused == true);
-    }
-
-    /// <summary>Reads why a partition last failed, or returns null if that was not recorded.</summary>
-    public async Task<string?> ReadErrorAsync(PartitionMap map, string key, CancellationToken cancellationToken)
-    {
-        var partition = PartitionElections.Partition(_prefix, key, map.HasFixedCount);
-        var entries = await store.ReadAsync(partition, JobState.KeyPrefix + service, cancellationToken);
-        return JobRecord.From(entries, service).State?.LastError;
+        var isPaused = commands.PauseOf(service)?.IsPaused == true;
+        return MapBuilder.Build(new(store, election, service), _ledger.Plan, _roster.Responsive, isPaused);
     }
 }

@@ -14,10 +14,15 @@ internal enum SlotState : byte
     Owned = (byte)'o',
     Running = (byte)'r',
     Failed = (byte)'f',
+
+    /// <summary>The job's last run failed in an earlier term, so the failure says nothing about this node.</summary>
+    FailedEarlier = (byte)'e',
 }
 
 internal static class SlotStates
 {
     public static bool IsHeld(this SlotState state) =>
-        state is SlotState.Owned or SlotState.Running or SlotState.Failed;
+        state is SlotState.Owned or SlotState.Running || state.HasFailed();
+
+    public static bool HasFailed(this SlotState state) => state is SlotState.Failed or SlotState.FailedEarlier;
 }

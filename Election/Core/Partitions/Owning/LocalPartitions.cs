@@ -22,6 +22,7 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     private readonly Lock _gate = new();
     private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
     private volatile KeyIndex _index = new([], []);
+    private TaskCompletionSource? _keysWanted;
     private int _admitted;
     private int _lost;
     private volatile bool _isStopped;
@@ -90,9 +91,10 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
                     _leases.Remove(lease.Key);
                 else if (!isAvailable || !IsNeeded(lease, plan, roster, hasRoom))
                     _ = lease.CloseAsync(LossReason.Resigned);
-                else if (lease.IsLeaving || (IsReadyToMove(lease, plan, roster) && ++handovers <= WaveSize))
+                else if (lease.IsLeaving ||
+                    (lease.PrepareMove(IsReadyToMove(lease, plan, roster)) && ++handovers <= WaveSize))
                     lease.HandOver();
-                else if (lease.Closing is null)
+                else
                     needsRead |= lease.Campaign(intactAt);
             }
 
@@ -132,6 +134,20 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
                 return Task.WhenAll([.. leases.Select(lease => lease.CloseAsync(LossReason.Stopped))]);
         }
     }
+
+    /// <summary>Completes when this node has applied a plan that it read after this call, if keys can change.</summary>
+    public Task ConfirmKeysAsync(CancellationToken stopping)
+    {
+        if (service.Definition.Count > 0)
+            return Task.CompletedTask;
+        var created = new TaskCompletionSource();
+        var wanted = Interlocked.CompareExchange(ref _keysWanted, created, null) ?? created;
+        onChanged();
+        return wanted.Task.CompletesWithinAsync(Timeout.InfiniteTimeSpan, service.Context.Clock, stopping);
+    }
+
+    /// <summary>Returns the source to complete after the next read of the plan has been applied, or null.</summary>
+    public TaskCompletionSource? TakeKeyConfirmation() => Interlocked.Exchange(ref _keysWanted, null);
 
     /// <summary>
     /// Counts a term toward this node's maximum. Returns null if there is no room, which happens if the owners of
@@ -191,7 +207,7 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     /// <summary>With any other node in the queue, the partition could go there and would have to move again.</summary>
     private bool IsReadyToMove(PartitionLease lease, PartitionPlan plan, Roster? roster)
     {
-        if (!lease.IsHeld || !lease.CanMove || !_index.Positions.TryGetValue(lease.Key, out var position) ||
+        if (!lease.IsHeld || !_index.Positions.TryGetValue(lease.Key, out var position) ||
             plan.Assignments[position.Slot] is not { IsMoving: true } planned || planned.Owner != service.Self ||
             roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
             return false;

@@ -5,6 +5,22 @@ using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
 
+/// <summary>What this node intends for one partition's lease.</summary>
+internal enum LeaseIntent
+{
+    /// <summary>The node only observes the lease, until it is safe and its turn to campaign.</summary>
+    Observe,
+
+    /// <summary>The node waits in the queue, or holds the lease.</summary>
+    Campaign,
+
+    /// <summary>The node releases the lease, and stays out of the queue until the successor has it.</summary>
+    HandOver,
+
+    /// <summary>The node releases the lease or leaves the queue, for good.</summary>
+    Close,
+}
+
 /// <summary>
 /// This node's candidate for one partition. Apart from the term's work, it is used under the lock of
 /// <see cref="LocalPartitions"/>.
@@ -14,9 +30,9 @@ internal sealed class PartitionLease
     private readonly PartitionService _service;
     private readonly LocalPartitions _local;
     private IDisposable? _suspension;
+    private Task _closing = Task.CompletedTask;
     private long? _seenFreeAt;
-    private long? _yieldsUntil;
-    private long _handoverStartedAt;
+    private (long StartedAt, long YieldsUntil) _handover;
     private volatile Leadership? _admitted;
     private volatile Leadership? _unused;
     private volatile Exception? _error;
@@ -27,10 +43,11 @@ internal sealed class PartitionLease
         Candidate = service.CreateCandidate(key);
         var context = service.Work with { Election = Candidate.Context, Ledger = Candidate.Context.Store };
         Runner = new WorkRunner(context, [service.Definition.Work]) { OnServiceChanged = local.OnChanged };
+        Worker.RunRecorded += (_, _) => (Worker.IsYielding ? local.OnChanged : null)?.Invoke();
         Candidate.Context.OnLeaseChanged = local.OnChanged;
         Candidate.Context.OnCampaignEnded = error => _error = error;
         Candidate.AddWork(RunTermAsync);
-        _suspension = Candidate.Loop.SuspendCampaign();
+        SetIntent(LeaseIntent.Observe);
         Candidate.Lifetime.TryStart();
     }
 
@@ -42,44 +59,41 @@ internal sealed class PartitionLease
 
     public Worker Worker => Runner.Workers[0];
 
-    /// <summary>
-    /// Whether the work may be interrupted merely to even out the counts. A run without retries would not be repeated,
-    /// and the next owner of a released lease does not count the crashes of a service.
-    /// </summary>
-    public bool CanMove => Worker.Definition is ServiceDefinition
-        ? Runner.IsPlanned && !Worker.IsSuspect
-        : !Worker.IsBusy || Worker.Definition.Retry.MaxRetries != 0;
-
-    /// <summary>Completes when the lease is released and the queue is left. Null until it is closed.</summary>
-    public Task? Closing { get; private set; }
+    public LeaseIntent Intent { get; private set; }
 
     /// <summary>A lease is kept while its work overruns, so that the work never runs twice in this process.</summary>
-    public bool IsFinished => Closing is { IsCompleted: true } && !Worker.IsBusy;
+    public bool IsFinished => IsClosed && !Worker.IsBusy;
 
     public bool IsHeld => Candidate.IsLeader;
 
+    /// <summary>Whether the term is to end, because it is being handed over or runs no work.</summary>
+    public bool IsLeaving => Candidate.Leadership is { } held && (held == _unused || held.StopReason is not null);
+
     /// <summary>Whether a handover has just begun. One with a long drain must not hold up the others.</summary>
-    public bool IsHandingOver => _yieldsUntil is not null && Closing is null && Observer.OtherLeader is null &&
-        Clock.GetElapsedTime(_handoverStartedAt) < _service.Times.FastTick;
+    public bool IsHandingOver => Intent == LeaseIntent.HandOver && Observer.OtherLeader is null &&
+        Clock.GetElapsedTime(_handover.StartedAt) < _service.Times.FastTick;
 
     /// <summary>Why this node cannot take the partition, or null.</summary>
     public string? Error =>
         IsOverrunning ? $"the work of partition '{UntrustedText.Line(Key)}' ignores its cancellation token"
-        : Closing is not null ? null
+        : Intent == LeaseIntent.Close ? null
         : Observer.Last is null ? Candidate.StoreError
-        : _error is { } error && _suspension is null && !IsQueued ? Candidate.Context.Health.Describe(error)
+        : _error is { } error && Intent == LeaseIntent.Campaign && !IsQueued ? Candidate.Context.Health.Describe(error)
         : null;
 
     public SlotState State =>
         Candidate.Leadership is { } held ? (held == _admitted ? WorkState : SlotState.Waiting)
         : Error is not null ? SlotState.Blocked
-        : _suspension is not null || Closing is { IsCompleted: true } ? SlotState.None
+        : _suspension is not null || IsClosed ? SlotState.None
         : SlotState.Waiting;
+
+    private bool IsClosed => Intent == LeaseIntent.Close && _closing.IsCompleted;
 
     private SlotState WorkState =>
         !Runner.IsPlanned && !Worker.IsBusy ? SlotState.Owned
         : (Worker.Definition is ServiceDefinition ? Worker.HasStarted : Worker.IsBusy) ? SlotState.Running
         : Worker.Error is not null ? SlotState.Failed
+        : Worker.HasFailedEarlier ? SlotState.FailedEarlier
         : SlotState.Owned;
 
     /// <summary>Whether the work of a term that has ended is still running.</summary>
@@ -101,13 +115,13 @@ internal sealed class PartitionLease
     /// <returns>True if the campaign waits for a later <paramref name="intactAt"/>.</returns>
     public bool Campaign(long intactAt)
     {
-        if (IsOverrunning)
-            _suspension ??= Candidate.Loop.SuspendCampaign();
-        if (_suspension is null || IsOverrunning || Observer.Last is not { } sighting)
+        if (IsOverrunning && Intent == LeaseIntent.Campaign)
+            SetIntent(LeaseIntent.Observe);
+        if (Intent is LeaseIntent.Campaign or LeaseIntent.Close || IsOverrunning || Observer.Last is not { } sighting)
             return false;
-        if (_yieldsUntil is { } until)
+        if (Intent == LeaseIntent.HandOver)
         {
-            if (Observer.OtherLeader is null && Clock.GetTimestamp() < until)
+            if (Observer.OtherLeader is null && Clock.GetTimestamp() < _handover.YieldsUntil)
                 return false;
         }
         else if (Observer.HighestTerm == 0 && !sighting.Released && intactAt <= (_seenFreeAt ??= Clock.GetTimestamp()))
@@ -115,38 +129,65 @@ internal sealed class PartitionLease
             return true;
         }
 
-        _suspension.Dispose();
-        (_suspension, _yieldsUntil) = (null, null);
+        SetIntent(LeaseIntent.Campaign);
         return false;
     }
 
-    /// <summary>Drains and releases the lease, and stays out of the queue until the successor has it.</summary>
+    /// <summary>
+    /// Keeps further runs of a job from starting while a planned move is ready, and returns whether it can take place.
+    /// A service that keeps crashing stays, because the next owner of a released lease does not count its crashes.
+    /// </summary>
+    public bool PrepareMove(bool isReady)
+    {
+        if (Worker.Definition is ServiceDefinition)
+            return isReady && Runner.IsPlanned && !Worker.IsSuspect;
+        if (Worker.SetYielding(isReady) && !isReady && IsHeld)
+            _service.Work.Commands.NotifyChanged();
+        return isReady && !Worker.IsBusy;
+    }
+
     public void HandOver()
     {
-        _suspension ??= Candidate.Loop.SuspendCampaign();
-        if (_yieldsUntil is null)
-            _handoverStartedAt = Clock.GetTimestamp();
+        if (Intent == LeaseIntent.Close)
+            return;
         // Each tick of the drain extends the wait, so that it is counted from the release.
-        _yieldsUntil = Clock.After(_service.Times.ReportTimeout);
+        _handover = (
+            Intent == LeaseIntent.HandOver ? _handover.StartedAt : Clock.GetTimestamp(),
+            Clock.After(_service.Times.ReportTimeout));
+        SetIntent(LeaseIntent.HandOver);
         Candidate.Context.Node.LeaderLoop?.Resign(LossReason.Resigned);
     }
 
-    /// <summary>Whether the term is to end, because it is being handed over or runs no work.</summary>
-    public bool IsLeaving => Candidate.Leadership is { } held && (held == _unused || held.StopReason is not null);
-
-    /// <summary>Drains and releases the lease, or leaves the queue. Idempotent.</summary>
+    /// <summary>Completes when the lease is released and the queue is left. Idempotent.</summary>
     /// <param name="reason">The reason that a current term ends with.</param>
-    public Task CloseAsync(LossReason reason) => Closing ??= DetachedTask.Start(async () =>
+    public Task CloseAsync(LossReason reason)
     {
-        Candidate.Loop.PrepareToStop();
-        Candidate.Context.Node.LeaderLoop?.Resign(reason);
-        await Candidate.StopAsync();
-        _local.OnChanged();
-    });
+        if (Intent == LeaseIntent.Close)
+            return _closing;
+        Intent = LeaseIntent.Close;
+        return _closing = DetachedTask.Start(async () =>
+        {
+            Candidate.Loop.PrepareToStop();
+            Candidate.Context.Node.LeaderLoop?.Resign(reason);
+            await Candidate.StopAsync();
+            _local.OnChanged();
+        });
+    }
+
+    private void SetIntent(LeaseIntent intent)
+    {
+        Intent = intent;
+        if (intent == LeaseIntent.Campaign)
+            Interlocked.Exchange(ref _suspension, null)?.Dispose();
+        else
+            _suspension ??= Candidate.Loop.SuspendCampaign();
+    }
 
     private async Task RunTermAsync(Leadership leadership)
     {
-        if (Worker.IsBusy || _local.TryAdmit(Key, leadership) is not { } partition)
+        // The previous owner may have released the lease because the key was removed.
+        await _local.ConfirmKeysAsync(leadership.Resigning);
+        if (Worker.IsBusy || leadership.StopReason is not null || _local.TryAdmit(Key, leadership) is not { } partition)
         {
             _unused = leadership;
             _local.OnChanged();
@@ -155,6 +196,7 @@ internal sealed class PartitionLease
 
         try
         {
+            Worker.SetYielding(false);
             _admitted = leadership;
             _local.OnChanged();
             var (context, key) = (_service.Context, UntrustedText.Line(Key));
@@ -163,7 +205,7 @@ internal sealed class PartitionLease
         }
         finally
         {
-            // If the worker has ended unexpectedly, another node must get the partition.
+            // If the work has ended unexpectedly, another node must get the partition.
             _unused = leadership;
             _local.OnTermEnded(leadership);
         }

@@ -11,25 +11,36 @@ internal sealed class Balancer
     private readonly List<Node> _nodes;
     private readonly List<Slot> _slots = [];
 
-    private Balancer(PartitionPlan plan, IReadOnlyList<PartitionMember> members, int rotation)
+    private Balancer(PartitionPlan plan, IReadOnlyList<PartitionMember> members, int rotation, FailureAdvice failures)
     {
         (_plan, _members) = (plan, members);
         var overtaken = FindOvertaken();
         var available = members.Where(m => m.Report.IsAvailable && !overtaken.Contains(m.Id)).ToList();
         var first = available.Count == 0 ? 0 : rotation % available.Count;
-        _nodes = [.. available.Skip(first).Concat(available.Take(first)).Select(member => new Node(member))];
+        _nodes =
+        [
+            .. available.Skip(first).Concat(available.Take(first))
+                .Select(member => new Node(member, failures.Avoided.Contains(member.Id))),
+        ];
     }
 
     /// <param name="plan">The previous plan, with the current keys.</param>
     /// <param name="members">The responsive nodes, in a stable order.</param>
     /// <param name="isSettled">Whether a node may give or receive partitions in order to even out the counts.</param>
     /// <param name="rotation">See <see cref="PartitionDefinition.Rotation"/>.</param>
+    /// <param name="failures">The failing partitions and nodes, or null if there are none.</param>
     public static Assignment[] Balance(
-        PartitionPlan plan, IReadOnlyList<PartitionMember> members, Func<CandidateId, bool> isSettled, int rotation)
+        PartitionPlan plan,
+        IReadOnlyList<PartitionMember> members,
+        Func<CandidateId, bool> isSettled,
+        int rotation,
+        FailureAdvice? failures = null)
     {
-        var balancer = new Balancer(plan, members, rotation);
+        failures ??= FailureAdvice.None;
+        var balancer = new Balancer(plan, members, rotation, failures);
         balancer.AdoptHolders();
         balancer.AssignOrphans();
+        balancer.MoveFailing(failures.Offered);
         balancer.EvenOut(isSettled);
         balancer.ChooseSuccessors();
         var assignments = new Assignment[plan.Keys.Count];
@@ -108,6 +119,19 @@ internal sealed class Balancer
         }
     }
 
+    /// <summary>If all other nodes fail too, the cause is not the owner, and nothing moves.</summary>
+    private void MoveFailing(IReadOnlySet<int> offered)
+    {
+        foreach (var slot in _slots.Where(s => s is { IsHeld: true, IsMoving: false } && offered.Contains(s.Index)))
+        {
+            if (_nodes.Where(node => node != slot.Owner && node is { HasRoom: true, IsAvoided: false })
+                .MinBy(node => node.Load) is not { } to)
+                continue;
+            (slot.Successor, slot.IsMoving) = (to, true);
+            (slot.Owner!.Load, to.Load) = (slot.Owner.Load - 1, to.Load + 1);
+        }
+    }
+
     /// <summary>Moves partitions from the fullest node to the emptiest, which takes the fewest moves.</summary>
     private void EvenOut(Func<CandidateId, bool> isSettled)
     {
@@ -116,7 +140,8 @@ internal sealed class Balancer
         var left = settled.ToDictionary(node => node, node => movable[node].Count());
         OrderedDictionary<(Node From, Node To), int> transfers = [];
         while (settled.Where(node => left[node] > 0).Reverse().MaxBy(node => node.Load) is { } from &&
-            settled.Where(node => node.HasRoom).MinBy(node => node.Load) is { } to && from.Load - to.Load > 1)
+            settled.Where(node => node is { HasRoom: true, IsAvoided: false }).MinBy(node => node.Load) is { } to &&
+            from.Load - to.Load > 1)
         {
             (left[from], from.Load, to.Load) = (left[from] - 1, from.Load - 1, to.Load + 1);
             transfers[(from, to)] = transfers.GetValueOrDefault((from, to)) + 1;
@@ -124,9 +149,11 @@ internal sealed class Balancer
 
         foreach (var ((from, to), count) in transfers)
         {
-            // A job is not interrupted if an idle one can move, and a successor that is in the queue saves a step.
+            // A failing partition must not return to the node that it has just left. A move waits for a running job,
+            // and a successor that is in the queue saves a step.
             var chosen = movable[from].Where(slot => !slot.IsMoving)
-                .OrderBy(slot => from.Report.StateOf(slot.Index) == SlotState.Running)
+                .OrderBy(slot => from.Report.StateOf(slot.Index).HasFailed())
+                .ThenBy(slot => from.Report.StateOf(slot.Index) == SlotState.Running)
                 .ThenBy(slot => slot.Successor != to)
                 .ThenByDescending(slot => slot.Index)
                 .Take(count);
@@ -169,13 +196,14 @@ internal sealed class Balancer
     private static int[] Distribute(List<Node> nodes, int count)
     {
         var shares = new int[nodes.Count];
-        var emptiest = new PriorityQueue<int, (int Load, int Position)>(
-            nodes.Index().Where(n => n.Item.HasRoom).Select(n => (n.Index, (n.Item.Load, n.Index))));
+        var emptiest = new PriorityQueue<int, (bool IsAvoided, int Load, int Position)>(nodes.Index()
+            .Where(n => n.Item.HasRoom)
+            .Select(n => (n.Index, (n.Item.IsAvoided, n.Item.Load, n.Index))));
         for (; count > 0 && emptiest.TryDequeue(out var at, out _); count--)
         {
             var load = nodes[at].Load + ++shares[at];
             if (load < nodes[at].Report.MaxPerNode)
-                emptiest.Enqueue(at, (load, at));
+                emptiest.Enqueue(at, (nodes[at].IsAvoided, load, at));
         }
 
         return shares;
@@ -185,8 +213,10 @@ internal sealed class Balancer
     private static IEnumerable<Node> Expand(List<Node> nodes, int[] shares) =>
         nodes.SelectMany((node, at) => Enumerable.Repeat(node, shares[at]));
 
-    private sealed class Node(PartitionMember member)
+    private sealed class Node(PartitionMember member, bool isAvoided)
     {
+        public bool IsAvoided => isAvoided;
+
         public CandidateId Id => member.Id;
 
         public NodeReport Report => member.Report;

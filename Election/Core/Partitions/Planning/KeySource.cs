@@ -38,11 +38,13 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
 
     /// <summary>Calls the key source once. The time limit applies even if it ignores its cancellation token.</summary>
     /// <param name="definition">Work that has a key source.</param>
+    /// <param name="maxKeys">The most keys that it may list.</param>
     /// <param name="context">The context of the main election.</param>
     /// <param name="onCalled">Receives the call, which may outlast this method.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public static async Task<HashSet<string>> ListAsync(
         PartitionDefinition definition,
+        int maxKeys,
         ElectionContext context,
         Action<Task>? onCalled,
         CancellationToken cancellationToken)
@@ -52,7 +54,7 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         var token = limit.Token;
         HashSet<string>? keys = null;
         var call = context.Threads.StartLongRunning(async () =>
-            keys = Validate(await definition.ListKeys!(token), definition.MaxKeys));
+            keys = Validate(await definition.ListKeys!(token), maxKeys));
         onCalled?.Invoke(call);
         try
         {
@@ -73,7 +75,8 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
             var call = Task.CompletedTask;
             try
             {
-                var keys = await ListAsync(service.Definition, Context, started => call = started, stopping);
+                var keys = await ListAsync(
+                    service.Definition, service.KeyLimit, Context, started => call = started, stopping);
                 Volatile.Write(ref _succeededAt, Context.Clock.GetTimestamp());
                 Publish(new KeyList(keys, null), null);
             }

@@ -9,7 +9,9 @@ internal sealed class Planner(
 {
     private readonly long _startedAt = service.Context.Clock.GetTimestamp();
     private readonly MoveHistory _history = new(roster);
-    private (PartitionPlan?, long, KeyList?, int, bool) _plannedFor;
+    private readonly FailureTracker _failures = new(service.Context.Clock, service.Times.LeaseDuration);
+    private FailureAdvice _advice = FailureAdvice.None;
+    private (PartitionPlan?, long, KeyList?, int, bool, FailureAdvice?) _plannedFor;
     private long? _missingSince;
     private long? _recoveringSince;
     private long? _unsettledSince;
@@ -38,7 +40,8 @@ internal sealed class Planner(
         var settled = FindSettled();
         var listed = keys?.Latest;
         var isRecovering = !(_recoveringSince is { } since && Clock.GetElapsedTime(since) > Times.LeaseDuration);
-        var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, isRecovering);
+        _advice = ledger.Plan is { } current ? _failures.Update(current, roster.Responsive) : FailureAdvice.None;
+        var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, isRecovering, _advice);
         if (inputs != _plannedFor || !ledger.IsIntact)
         {
             // Only a change is worth a read. It must follow one, because the member list of a store that has just lost
@@ -89,7 +92,8 @@ internal sealed class Planner(
     {
         var stored = ledger.Plan ?? PartitionPlan.Unassigned(service.Definition.Count);
         var keyed = listed?.Keys is { } current ? stored.WithKeys(current) : stored;
-        var assignments = Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation);
+        var assignments =
+            Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation, _advice);
         var moves = _history.Find(keyed, Clock.GetUtcNow());
         var next = keyed with
         {
@@ -114,7 +118,11 @@ internal sealed class Planner(
         if (wasLost)
             _recoveringSince = null;
         if (ledger.Plan is { } previous)
+        {
             _history.Remember(previous);
+            _failures.OnPlanned(previous, plan);
+        }
+
         await ledger.WriteAsync(leadership.Term, plan, cancellationToken);
         _missingSince = null;
         if (wasLost)

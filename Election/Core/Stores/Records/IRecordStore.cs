@@ -54,6 +54,26 @@ public interface IRecordStore
     }
 
     /// <summary>
+    /// Updates several existing records, each on its own condition as in <see cref="WriteAsync"/>. It renews and
+    /// releases the leases of partitions. Implement this if the server can update them in one request. The default
+    /// writes them concurrently.
+    /// </summary>
+    /// <param name="updates">Between 2 and 200 updates with distinct keys.</param>
+    /// <param name="cancellationToken">A token that is canceled when the request times out.</param>
+    /// <returns>
+    /// The new versions of the records that were written, by key. A record that has since been written again may be
+    /// missing.
+    /// </returns>
+    async ValueTask<IReadOnlyDictionary<string, string>> WriteManyAsync(
+        IReadOnlyList<RecordUpdate> updates, CancellationToken cancellationToken)
+    {
+        var versions = await Task.WhenAll(
+            updates.Select(async u => await WriteAsync(u.Key, u.Value, u.ExpectedVersion, cancellationToken)));
+        return updates.Zip(versions).Where(pair => pair.Second is not null)
+            .ToDictionary(pair => pair.First.Key, pair => pair.Second!);
+    }
+
+    /// <summary>
     /// Returns the server's time, accurate to a second. It is displayed, and keeps fencing tokens increasing after a
     /// data loss, but never decides when a lease expires. The default returns null, and each node uses its own clock.
     /// </summary>

@@ -20,6 +20,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     private readonly Observations _observations;
     private readonly FirstReadFence _fence;
     private readonly TimeSpan _pollPeriod;
+    private readonly int _maxPartitions;
     private int _isDisposed;
 
     /// <summary>Creates a store. No request is sent until it is first used.</summary>
@@ -41,7 +42,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         ArgumentNullException.ThrowIfNull(records);
         if (options.Validate().FirstOrDefault() is { } problem)
             throw new ArgumentException(problem, nameof(options));
-        (_records, _pollPeriod) = (records, options.PollPeriod);
+        (_records, _pollPeriod, _maxPartitions) = (records, options.PollPeriod, options.MaxPartitions);
         _client = new RecordClient(records, options, clock, nextRandom);
         _fence = new FirstReadFence(term => WriteLedgerAsync(term, static _ => { }, CancellationToken.None));
         _observations = new Observations(
@@ -62,7 +63,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         {
             Clock = _client.Clock,
             IsHeldAsync = IsHeldAsync,
-            MaxPartitions = StoreCapabilities.OfKind(Kind).MaxPartitions,
+            MaxPartitions = _maxPartitions,
         };
 
     /// <inheritdoc/>

@@ -20,6 +20,12 @@ public sealed class RecordStoreOptions
     /// </summary>
     public TimeSpan PollPeriod { get; set; } = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>
+    /// The most partitions of one election, from 0 to 4,096. Each is renewed every third of a lease duration and polled
+    /// by one other node, so raise it only if the adapter combines requests. The default is 512.
+    /// </summary>
+    public int MaxPartitions { get; set; } = 512;
+
     /// <summary>A timeout below the default would abort every attempt to connect to a remote server.</summary>
     internal TimeSpan MinRequestTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -33,9 +39,13 @@ public sealed class RecordStoreOptions
         }
     }
 
-    internal IEnumerable<string> Validate() =>
-        Kind is { Length: > 0 and <= 32 } && Kind.All(char.IsAsciiLetterLower)
-            ? ValidatePollPeriod(PollPeriod)
-            : ValidatePollPeriod(PollPeriod)
-                .Prepend($"{nameof(Kind)} is '{UntrustedText.Line(Kind)}'; allowed: 1 to 32 lowercase letters");
+    internal IEnumerable<string> Validate()
+    {
+        if (Kind is not { Length: > 0 and <= 32 } || !Kind.All(char.IsAsciiLetterLower))
+            yield return $"{nameof(Kind)} is '{UntrustedText.Line(Kind)}'; allowed: 1 to 32 lowercase letters";
+        foreach (var problem in ValidatePollPeriod(PollPeriod))
+            yield return problem;
+        if (MaxPartitions is < 0 or > PartitionElections.MaxPartitions)
+            yield return FormattableString.Invariant($"{nameof(MaxPartitions)} is {MaxPartitions}; allowed: 0 to 4096");
+    }
 }

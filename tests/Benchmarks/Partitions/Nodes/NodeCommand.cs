@@ -40,10 +40,11 @@ internal static class NodeCommand
         NodeProtocol.Run(host, () => AwaitRenewal(host.Services.GetRequiredService<ILeaderElection>()));
     }
 
-    private static ElectionBuilder UseStore(ElectionBuilder election, string store, string connection) => store switch
+    public static ElectionBuilder UseStore(ElectionBuilder election, string store, string connection) => store switch
     {
         Names.Redis => election.UseRedis(ConnectionMultiplexer.Connect(connection)),
         Names.Postgres => election.UsePostgres(NpgsqlDataSource.Create(connection)),
+        Names.PostgresSql => election.UseSql(NpgsqlDataSource.Create(connection)),
         Names.MariaDb => election.UseSql(_ => new MySqlConnection(connection)),
         Names.Sqlite => election.UseSql(_ => new SqliteConnection(connection)),
         Names.Files => election.UseFile(connection),

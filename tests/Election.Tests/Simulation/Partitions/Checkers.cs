@@ -10,6 +10,8 @@ internal static class Checkers
     public const string CountsAreEven = nameof(CountsAreEven);
     public const string NothingMovesAtRest = nameof(NothingMovesAtRest);
     public const string FewestMoves = nameof(FewestMoves);
+    public const string FailuresMove = nameof(FailuresMove);
+    public const string RemovedKeysStayStopped = nameof(RemovedKeysStayStopped);
     public const string NoRunWithoutRequest = nameof(NoRunWithoutRequest);
     public const string EveryRequestIsServed = nameof(EveryRequestIsServed);
     public const string PausedWorkDoesNotStart = nameof(PausedWorkDoesNotStart);

@@ -40,6 +40,12 @@ internal sealed class Cluster : IDisposable
     /// <summary>The key of a partition whose service ends its process shortly after it has started.</summary>
     public string? FatalKey { get; set; }
 
+    /// <summary>Whether a service throws when it starts for a key on a node.</summary>
+    public Func<int, string, bool> Fails { get; set; } = static (_, _) => false;
+
+    /// <summary>The node and key of each start that has thrown.</summary>
+    public List<(int Node, string Key)> Failures { get; } = [];
+
     public int Crashes { get; set; }
 
     public bool KeySourceFails { get; set; }
@@ -67,7 +73,7 @@ internal sealed class Cluster : IDisposable
     public void StartSettled(int nodes)
     {
         for (var node = 0; node < nodes; node++)
-            Schedule(FaultKind.Join, node, after: Random.Between(0, 0.05));
+            After(Random.Between(0, 0.05), $"node {node} joins", History.Nodes[node].Start);
         Settle();
     }
 

@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Simulation.Partitions;
 internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
 {
     /// <summary>The number of node names. Each start of a node creates a new process.</summary>
-    public const int MaxNodes = 8;
+    public int MaxNodes { get; init; } = 8;
 
     /// <summary>The number of partitions of each service, or of keys that its key source lists at first.</summary>
     public int Partitions { get; init; } = 12;

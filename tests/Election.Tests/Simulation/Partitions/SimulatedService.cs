@@ -23,6 +23,12 @@ internal sealed class SimulatedService(
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        if (cluster.Fails(process.Index, _run.Key))
+        {
+            cluster.Failures.Add((process.Index, _run.Key));
+            throw new IOException("The broker rejected the password.");
+        }
+
         cluster.Ownership.OnStarted(_run);
         _active = cluster.Work?.OnStarted(process, $"service-{index}", context.Leadership, cancellationToken);
         // Only the record store runs the library's code for the order of writes. The others are models.

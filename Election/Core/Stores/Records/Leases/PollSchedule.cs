@@ -12,6 +12,9 @@ internal sealed record PollSchedule(TimeSpan PollPeriod, TimeSpan RetryPeriod, T
     /// </summary>
     private const int SecondCandidateFactor = 4;
 
+    /// <summary>A process reads about this many leases of partitions per poll period.</summary>
+    private const int PartitionsPerPoll = 64;
+
     private static readonly TimeSpan MaxDefaultRetryPeriod = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -38,6 +41,10 @@ internal sealed record PollSchedule(TimeSpan PollPeriod, TimeSpan RetryPeriod, T
         1 => Min(PollPeriod * SecondCandidateFactor, RetryPeriod),
         _ => RetryPeriod,
     };
+
+    /// <summary>Returns the poll period of a partition in a process that waits for this many.</summary>
+    public TimeSpan PeriodAt(int position, int partitions) =>
+        Min(PeriodAt(position) * Math.Max(partitions / PartitionsPerPoll, 1), RetryPeriod);
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

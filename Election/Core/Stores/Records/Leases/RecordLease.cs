@@ -22,6 +22,9 @@ internal sealed class RecordLease
         _record = new(client, election, OnLatest);
     }
 
+    /// <inheritdoc cref="SharedRecord{T}.IsPartition"/>
+    public bool IsPartition => _record.IsPartition;
+
     /// <summary>The latest known state. It is available after the first read.</summary>
     public LeaseState Latest => _latest!;
 
@@ -59,8 +62,19 @@ internal sealed class RecordLease
         ? _record.ReadAsync(Timeout).AbandonOn(cancellationToken)
         : Task.CompletedTask;
 
-    /// <summary>Returns the timestamp at which the latest state is one period old.</summary>
-    public long NextPollAt(TimeSpan period) => Latest.View.ReceivedAt + period.ToTicksOf(_client.Clock);
+    /// <summary>
+    /// Returns the timestamp at which the latest state is one period old. Partitions poll at multiples of the period
+    /// instead, so that they share their requests.
+    /// </summary>
+    public long NextPollAt(TimeSpan period)
+    {
+        var (receivedAt, ticks) = (Latest.View.ReceivedAt, period.ToTicksOf(_client.Clock));
+        return receivedAt + ticks - (IsPartition ? receivedAt % ticks : 0);
+    }
+
+    /// <inheritdoc cref="RecordClient.EnterWriteQueueAsync"/>
+    public ValueTask<IDisposable?> EnterWriteQueueAsync(CancellationToken cancellationToken) =>
+        _record.EnterWriteQueueAsync(cancellationToken);
 
     /// <summary>Reads the record unless a request of this process has returned it within the period.</summary>
     public async ValueTask PollAsync(TimeSpan period, CancellationToken cancellationToken)

@@ -27,11 +27,13 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
 
     private TimeSpan Timeout => client.TimeoutFor(_schedule.LeaseDuration);
 
-    private TimeSpan PollPeriod => _schedule.PeriodAt(lease.Latest.Lease.AheadOf(_self).Count());
+    private TimeSpan PollPeriod => _schedule.PeriodAt(
+        lease.Latest.Lease.AheadOf(_self).Count(), lease.IsPartition ? client.WaitingPartitions : 0);
 
     public async ValueTask EnterAsync(CancellationToken cancellationToken)
     {
         lease.AddListener(Wake);
+        client.AddWaitingPartitions(lease.IsPartition ? 1 : 0);
         await ReadAsync().AbandonOn(cancellationToken);
 
         async Task<LeaseState> ReadAsync()
@@ -53,6 +55,8 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
 
     public async ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken)
     {
+        // The trust window starts after the wait for a turn.
+        using var turn = await lease.EnterWriteQueueAsync(cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         var (seen, anchor) = (_seen!, Clock.GetTimestamp());
         var previous = seen.Lease.Term;
@@ -85,6 +89,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
     public async ValueTask LeaveAsync(WaitOutcome outcome)
     {
         lease.RemoveListener(Wake);
+        client.AddWaitingPartitions(lease.IsPartition ? -1 : 0);
         // After a failure the store is probably unavailable, and the candidate usually campaigns again.
         if (outcome == WaitOutcome.Canceled && (_lastWrite is not null || _seen?.Lease.Queue.Contains(_self) == true))
             await WithdrawAsync().CompletesWithinAsync(RequestTimeout.Cleanup, Clock);

@@ -14,13 +14,26 @@ namespace AspireElection.Stores.Records;
 /// </remarks>
 internal sealed class RecordClient
 {
+    /// <summary>The time between batches under load, and the longest that a request waits to be sent.</summary>
+    public static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>This many reads are sent individually, so that a single election never waits.</summary>
+    private const int ReadBurst = 50;
+
+    /// <summary>Thousands of partitions may be acquired together. Renewals do not queue behind those writes.</summary>
+    private const int MaxQueuedWrites = 2;
+
     /// <summary>How long an adapter has to report why a request timed out, which it knows better.</summary>
     private static readonly TimeSpan ErrorGrace = TimeSpan.FromMilliseconds(100);
 
     private readonly IRecordStore _records;
     private readonly TimeSpan _minTimeout;
     private readonly Func<long> _nextRandom;
-    private readonly ReadBatcher _reads;
+    private readonly RequestBatcher<string, StoredRecord> _reads;
+    private readonly RequestBatcher<string, StoredRecord> _partitionReads;
+    private readonly RequestBatcher<RecordUpdate, string> _renewals;
+    private readonly Turnstile _writeQueue = new(MaxQueuedWrites);
+    private int _waitingPartitions;
     private readonly SharedCall<DateTimeOffset?> _timeRequest = new();
     private volatile bool _isClosed;
 
@@ -29,7 +42,8 @@ internal sealed class RecordClient
         (_records, Clock, _nextRandom) = (records, clock, nextRandom);
         (Kind, _minTimeout) = (options.Kind, options.MinRequestTimeout);
         Time = new ServerTime(clock);
-        _reads = new ReadBatcher(clock, SendReadAsync);
+        (_reads, _partitionReads) = (new(clock, ReadBurst, SendReadAsync), new(clock, 0, SendReadAsync));
+        _renewals = new(clock, 0, SendUpdatesAsync);
     }
 
     public string Kind { get; }
@@ -37,6 +51,8 @@ internal sealed class RecordClient
     public TimeProvider Clock { get; }
 
     public ServerTime Time { get; }
+
+    public int WaitingPartitions => Volatile.Read(ref _waitingPartitions);
 
     /// <summary>
     /// Returns the timeout of a request for a lease. It is shorter than the default renew period, so that the adapter's
@@ -50,8 +66,20 @@ internal sealed class RecordClient
     /// <summary>Returns a random duration below the limit.</summary>
     public TimeSpan Jitter(TimeSpan limit) => limit * ((_nextRandom() & 1023) / 1024.0);
 
-    public Task<StoredRecord?> ReadAsync(string key, TimeSpan timeout) =>
-        WaitAsync(_reads.ReadAsync(key, timeout), timeout + ReadBatcher.Interval + ErrorGrace);
+    /// <summary>Changes the number of partitions whose leases this process polls.</summary>
+    public void AddWaitingPartitions(int change) => Interlocked.Add(ref _waitingPartitions, change);
+
+    public Task<StoredRecord?> ReadAsync(string key, bool isPartition, TimeSpan timeout) => isPartition
+        ? _partitionReads.SendAsync(key, key, timeout)
+        : WaitAsync(_reads.SendAsync(key, key, timeout), timeout + BatchInterval + ErrorGrace);
+
+    /// <summary>Writes a lease that this process holds, together with others.</summary>
+    public Task<string?> UpdateAsync(RecordUpdate update, TimeSpan timeout) =>
+        _renewals.SendAsync(update.Key, update, timeout);
+
+    /// <summary>Waits for a turn among the writes of partitions that are not renewals.</summary>
+    public async Task<IDisposable> EnterWriteQueueAsync(CancellationToken cancellationToken) =>
+        await _writeQueue.TryEnterAsync(cancellationToken) ?? throw new OperationCanceledException(cancellationToken);
 
     public Task<string?> WriteAsync(string key, string value, string? expectedVersion, TimeSpan timeout) =>
         CallAsync(limit => _records.WriteAsync(key, value, expectedVersion, limit), timeout);
@@ -78,6 +106,17 @@ internal sealed class RecordClient
         if (await CallAsync(limit => _records.ReadAsync(key, limit), timeout) is { } record)
             records[key] = record;
         return records;
+    }
+
+    private async Task<IReadOnlyDictionary<string, string>> SendUpdatesAsync(
+        IReadOnlyList<RecordUpdate> updates, TimeSpan timeout)
+    {
+        if (updates is not [var (key, value, expected)])
+            return await CallAsync(limit => _records.WriteManyAsync(updates, limit), timeout);
+        var versions = new Dictionary<string, string>(1);
+        if (await WriteAsync(key, value, expected, timeout) is { } version)
+            versions[key] = version;
+        return versions;
     }
 
     private Task<T> CallAsync<T>(Func<CancellationToken, ValueTask<T>> request, TimeSpan timeout) =>

@@ -43,7 +43,12 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     private readonly string _key = $"{election}.{T.Name}";
     private readonly Lock _gate = new();
     private volatile RecordView<T>? _latest;
+    private volatile Parsed? _parsed;
     private volatile bool _isUnreadable;
+
+    /// <summary>Whether this is one of possibly thousands of records, whose requests are combined or queued.</summary>
+    public bool IsPartition { get; } =
+        PartitionElections.IsPartitioned(election) && !PartitionElections.IsPlan(election);
 
     /// <summary>Whether the last read found the record damaged or in a newer format.</summary>
     public bool IsUnreadable => _isUnreadable;
@@ -51,30 +56,40 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     public async Task<RecordView<T>> ReadAsync(TimeSpan timeout)
     {
         var before = _latest;
-        return Cache(before, Parse(await client.ReadAsync(_key, timeout)));
+        return Cache(before, Parse(await client.ReadAsync(_key, IsPartition, timeout)));
     }
+
+    /// <inheritdoc cref="RecordClient.EnterWriteQueueAsync"/>
+    public async ValueTask<IDisposable?> EnterWriteQueueAsync(CancellationToken cancellationToken) =>
+        IsPartition ? await client.EnterWriteQueueAsync(cancellationToken) : null;
 
     /// <summary>Writes the content if the record is still at the given version.</summary>
     /// <param name="basis">The version to replace.</param>
     /// <param name="content">The new content.</param>
     /// <param name="timeout">The timeout of each request.</param>
-    /// <param name="readsAfterTimeout">
-    /// Whether to spend a second timeout on finding out the outcome. The leader has given up on a renewal by then, and
-    /// would log its own timeout instead of the adapter's error.
+    /// <param name="isOwner">
+    /// Whether the caller holds the lease. It does not spend a second timeout on finding out the outcome, because the
+    /// leader has given up on a renewal by then, and would log its own timeout instead of the adapter's error.
     /// </param>
     /// <exception cref="StoreUnavailableException">The outcome is unknown.</exception>
     public async Task<WriteResult<T>> TryWriteAsync(
-        RecordView<T> basis, T content, TimeSpan timeout, bool readsAfterTimeout = true)
+        RecordView<T> basis, T content, TimeSpan timeout, bool isOwner = false)
     {
         var sentAt = client.Clock.GetTimestamp();
         var envelope = new Envelope<T>(RecordFormat.Current, basis.Sequence + 1, client.CreateId(), content);
         var (value, before) = (RecordFormat.Serialize(envelope), _latest);
         try
         {
-            if (await client.WriteAsync(_key, value, basis.Version, timeout) is { } version)
+            var write = isOwner && IsPartition && basis.Version is { } expected
+                ? client.UpdateAsync(new(_key, value, expected), timeout)
+                : client.WriteAsync(_key, value, basis.Version, timeout);
+            if (await write is { } version)
+            {
+                Remember(value, envelope);
                 return new(true, Cache(before, ToView(envelope, version)));
+            }
         }
-        catch (StoreUnavailableException) when (readsAfterTimeout || client.Clock.GetElapsedTime(sentAt) < timeout / 2)
+        catch (StoreUnavailableException) when (!isOwner || client.Clock.GetElapsedTime(sentAt) < timeout / 2)
         {
             // Only the response may have been lost. If the write is not found, it can still be in flight.
             if (await TryReadAsync(timeout) is { } found && found.WriteId == envelope.WriteId)
@@ -105,7 +120,9 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
             cancellationToken.ThrowIfCancellationRequested();
             if (change(view.Content) is not { } content)
                 return new(false, view);
-            (var isWritten, view) = await TryWriteAsync(view, content, timeout, mode != UpdateMode.Owner);
+            bool isWritten;
+            using (mode == UpdateMode.Contended ? await EnterWriteQueueAsync(cancellationToken) : null)
+                (isWritten, view) = await TryWriteAsync(view, content, timeout, mode == UpdateMode.Owner);
             if (isWritten)
                 return new(true, view);
             if (mode == UpdateMode.Owner)
@@ -152,7 +169,10 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
 
     private RecordView<T> Parse(StoredRecord? stored)
     {
-        var envelope = stored is null ? null : RecordFormat.Parse<T>(stored.Value);
+        // Most polls find the record unchanged.
+        var envelope = stored is null ? null
+            : _parsed is { } last && last.Text == stored.Value ? last.Envelope
+            : Remember(stored.Value, RecordFormat.Parse<T>(stored.Value));
         var problem = stored is not null && envelope is null ? FindProblem(stored.Value) : null;
         _isUnreadable = problem is not null;
         if (problem is not null)
@@ -162,6 +182,12 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
             : ToView(envelope, stored!.Version);
     }
 
+    private Envelope<T>? Remember(string text, Envelope<T>? envelope)
+    {
+        _parsed = onLatest is null || envelope is null ? null : new(text, envelope);
+        return envelope;
+    }
+
     private static string? FindProblem(string unreadable) =>
         RecordFormat.FormatOf(unreadable) is > RecordFormat.Current and var format
             ? $"has format version {format}, which this release cannot read; upgrade this node"
@@ -169,4 +195,6 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
 
     private RecordView<T> ToView(Envelope<T> envelope, string version) =>
         new(envelope.Content, version, envelope.Sequence, envelope.WriteId, client.Clock.GetTimestamp());
+
+    private sealed record Parsed(string Text, Envelope<T> Envelope);
 }

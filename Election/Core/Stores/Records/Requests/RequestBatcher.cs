@@ -3,36 +3,38 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Records;
 
 /// <summary>
-/// Limits a process to 20 read requests per second, however many elections it runs. Reads are sent immediately while a
-/// burst allowance lasts, so that a single election never waits. After that, they are collected and sent together.
+/// Limits one kind of request to 20 per second, however many elections a process runs. Requests are sent immediately
+/// while a burst allowance lasts. After that, they are collected and sent together.
 /// </summary>
 /// <param name="clock">The clock that paces the requests.</param>
-/// <param name="send">Reads the keys within a timeout.</param>
-internal sealed class ReadBatcher(
-    TimeProvider clock, Func<IReadOnlyList<string>, TimeSpan, Task<IReadOnlyDictionary<string, StoredRecord>>> send)
+/// <param name="burst">How many requests may be sent without a wait.</param>
+/// <param name="send">Sends the items within a timeout, and returns the results by key.</param>
+internal sealed class RequestBatcher<TItem, TResult>(
+    TimeProvider clock,
+    int burst,
+    Func<IReadOnlyList<TItem>, TimeSpan, Task<IReadOnlyDictionary<string, TResult>>> send)
+    where TItem : class
+    where TResult : class
 {
-    /// <summary>The time between requests under load, and the longest that a read waits to be sent.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
-
-    private const int Burst = 50;
     private const int MaxKeys = 200;
 
     private readonly Lock _gate = new();
     private Batch? _collecting;
     private long _lastSlot = long.MinValue;
 
-    public async Task<StoredRecord?> ReadAsync(string key, TimeSpan timeout)
+    public async Task<TResult?> SendAsync(string key, TItem item, TimeSpan timeout)
     {
         Batch batch;
         long? sendAt = null;
         lock (_gate)
         {
             // A read never joins a batch that has been sent, because that may miss a write that preceded the read.
-            if (_collecting is not { Keys.Count: < MaxKeys })
+            // Equal items share their result, and other items for the same key need separate batches.
+            if (_collecting is not { Items.Count: < MaxKeys } ||
+                !item.Equals(_collecting.Items.GetValueOrDefault(key, item)))
                 (_collecting, sendAt) = (new Batch(), ReserveSlot());
             batch = _collecting;
-            if (!batch.Keys.Contains(key))
-                batch.Keys.Add(key);
+            batch.Items[key] = item;
             batch.Timeout = timeout > batch.Timeout ? timeout : batch.Timeout;
         }
 
@@ -44,8 +46,8 @@ internal sealed class ReadBatcher(
     /// <summary>Returns when the next request may be sent. Unused slots accumulate up to the burst allowance.</summary>
     private long ReserveSlot()
     {
-        var (now, interval) = (clock.GetTimestamp(), Interval.ToTicksOf(clock));
-        return _lastSlot = Math.Clamp(_lastSlot + interval, now - (Burst * interval), now + interval);
+        var (now, interval) = (clock.GetTimestamp(), RecordClient.BatchInterval.ToTicksOf(clock));
+        return _lastSlot = Math.Clamp(_lastSlot + interval, now - (burst * interval), now + interval);
     }
 
     private async Task SendAsync(Batch batch, long at)
@@ -59,7 +61,7 @@ internal sealed class ReadBatcher(
                     _collecting = null;
             }
 
-            batch.Result.SetResult(await send(batch.Keys, batch.Timeout));
+            batch.Result.SetResult(await send([.. batch.Items.Values], batch.Timeout));
         }
         catch (Exception exception)
         {
@@ -69,11 +71,11 @@ internal sealed class ReadBatcher(
 
     private sealed class Batch
     {
-        public List<string> Keys { get; } = [];
+        public Dictionary<string, TItem> Items { get; } = [];
 
         public TimeSpan Timeout { get; set; }
 
-        public TaskCompletionSource<IReadOnlyDictionary<string, StoredRecord>> Result { get; } =
+        public TaskCompletionSource<IReadOnlyDictionary<string, TResult>> Result { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }
