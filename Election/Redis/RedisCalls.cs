@@ -12,10 +12,10 @@ namespace AspireElection.Stores.Redis;
 internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider clock)
 {
     /// <summary>
-    /// The concurrency limit for requests that are not urgent. Without it, thousands of elections that start together
-    /// would make each other time out, and their retries would sustain the overload.
+    /// The concurrency limit for requests that are not urgent. A campaign starts with such requests, so this also
+    /// limits the work that a renewal can wait behind in the thread pool when thousands of elections start together.
     /// </summary>
-    private const int MaxConcurrentRequests = 256;
+    private const int MaxConcurrentRequests = 16;
 
     private static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(30);
 

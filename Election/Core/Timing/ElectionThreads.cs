@@ -8,6 +8,9 @@ namespace AspireElection.Timing;
 /// </summary>
 internal abstract class ElectionThreads
 {
+    /// <summary>How many callbacks may block at the same time before further cancellations wait.</summary>
+    public const int MaxBlockedCancellations = 16;
+
     /// <summary>The implementation that uses real threads.</summary>
     public static ElectionThreads Default { get; } = new ProcessThreads(BootClock.Instance);
 
@@ -49,27 +52,45 @@ internal abstract class ElectionThreads
     /// </summary>
     public virtual Task StartLongRunning(Func<Task> work) => Start(work);
 
-    private sealed class ProcessThreads(TimeProvider clock) : ElectionThreads
+    internal sealed class ProcessThreads(TimeProvider clock) : ElectionThreads
     {
+        private const TaskCreationOptions Detached =
+            TaskCreationOptions.DenyChildAttach | TaskCreationOptions.HideScheduler;
+
         private readonly DeadlineThread _deadlines = new(clock);
-        private readonly CancellationThreads _cancellations = new();
+        private readonly DedicatedThreads _cancellations = new("election cancellations", MaxBlockedCancellations);
+        private readonly DedicatedThreads _work = new("election work", int.MaxValue);
 
         public override long PoolStarvedAt => _deadlines.Pool.StarvedAt;
 
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>
             _deadlines.Watch(deadline, checkInterval);
 
-        public override void Cancel(CancellationTokenSource source) => _cancellations.Cancel(source);
+        public override void Cancel(CancellationTokenSource source)
+        {
+            _ = Task.Factory.StartNew(CancelNow, CancellationToken.None, Detached, _cancellations);
+
+            void CancelNow()
+            {
+                try
+                {
+                    source.Cancel();
+                }
+                catch (Exception error) when (error is AggregateException or ObjectDisposedException)
+                {
+                    // The token is canceled even if a callback throws, and a disposed source has nothing to cancel.
+                }
+            }
+        }
 
         public override ConfiguredTaskAwaitable YieldAsync() =>
             Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
-        public override Task Start(Func<Task> work) => Start(work, TaskCreationOptions.DenyChildAttach);
+        public override Task Start(Func<Task> work) => Start(work, TaskScheduler.Default);
 
-        public override Task StartLongRunning(Func<Task> work) =>
-            Start(work, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.LongRunning);
+        public override Task StartLongRunning(Func<Task> work) => Start(work, _work);
 
-        private static Task Start(Func<Task> work, TaskCreationOptions options) =>
-            Task.Factory.StartNew(work, CancellationToken.None, options, TaskScheduler.Default).Unwrap();
+        private static Task Start(Func<Task> work, TaskScheduler scheduler) =>
+            Task.Factory.StartNew(work, CancellationToken.None, Detached, scheduler).Unwrap();
     }
 }

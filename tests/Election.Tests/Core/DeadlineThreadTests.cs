@@ -64,7 +64,7 @@ public sealed class DeadlineThreadTests
     [Fact]
     public async Task Later_token_sources_are_still_canceled_after_a_throwing_callback_or_a_disposed_source()
     {
-        var threads = new CancellationThreads();
+        var threads = new ElectionThreads.ProcessThreads(_clock);
         using var throwing = new CancellationTokenSource();
         throwing.Token.Register(() => throw new InvalidOperationException("a bug in application code"));
         var disposed = new CancellationTokenSource();
@@ -80,12 +80,36 @@ public sealed class DeadlineThreadTests
     }
 
     [Fact]
+    public async Task Work_that_blocks_gets_a_thread_each_and_later_work_reuses_them()
+    {
+        var threads = new ElectionThreads.ProcessThreads(_clock);
+        using var together = new Barrier(40);
+        var first = await RunAsync(40, () => Assert.True(together.SignalAndWait(WaitLimit)));
+        var later = await RunAsync(30, () => Assert.Same(TaskScheduler.Default, TaskScheduler.Current));
+        Assert.Equal(40, first.Count);
+        Assert.NotEmpty(first.Intersect(later));
+
+        async Task<HashSet<Thread>> RunAsync(int count, Action work)
+        {
+            var used = new Thread[count];
+            await Task.WhenAll(Enumerable.Range(0, count).Select(index => threads.StartLongRunning(() =>
+            {
+                used[index] = Thread.CurrentThread;
+                Assert.False(Thread.CurrentThread.IsThreadPoolThread);
+                work();
+                return Task.CompletedTask;
+            })));
+            return [.. used];
+        }
+    }
+
+    [Fact]
     public async Task A_blocking_cancellation_callback_does_not_delay_other_cancellations()
     {
-        var threads = new CancellationThreads();
+        var threads = new ElectionThreads.ProcessThreads(_clock);
         using var unblock = new ManualResetEventSlim();
-        var blocking =
-            Enumerable.Range(0, CancellationThreads.MaxThreads - 1).Select(_ => new CancellationTokenSource()).ToList();
+        var blocking = Enumerable.Range(0, ElectionThreads.MaxBlockedCancellations - 1)
+            .Select(_ => new CancellationTokenSource()).ToList();
         try
         {
             foreach (var source in blocking)

@@ -1,0 +1,88 @@
+namespace AspireElection.Timing;
+
+/// <summary>
+/// Runs application code that may block, outside the thread pool. One thread is enough until a task blocks. More are
+/// then started, so that later tasks still run.
+/// </summary>
+/// <remarks>
+/// Threads are reused and started one at a time, because starting one blocks until the operating system has scheduled
+/// it. On a busy machine, a thread per task would occupy the callers' pool threads, and lease renewals would be late.
+/// </remarks>
+/// <param name="name">The name of the threads.</param>
+/// <param name="maxThreads">How many tasks may block at the same time before further ones wait.</param>
+internal sealed class DedicatedThreads(string name, int maxThreads) : TaskScheduler
+{
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly object _gate = new();
+    private readonly Queue<Task> _queue = new();
+    private int _threads;
+    private int _busy;
+
+    protected override void QueueTask(Task task)
+    {
+        lock (_gate)
+        {
+            _queue.Enqueue(task);
+            Monitor.Pulse(_gate);
+        }
+
+        StartThreadIfNeeded();
+    }
+
+    protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
+
+    protected override IEnumerable<Task>? GetScheduledTasks() => null;
+
+    private void StartThreadIfNeeded()
+    {
+        lock (_gate)
+        {
+            if (_queue.Count == 0 || _busy < _threads || _threads == maxThreads)
+                return;
+            _threads++;
+        }
+
+        try
+        {
+            new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
+        }
+        catch (OutOfMemoryException)
+        {
+            // The process has reached its limit of threads. The task waits for a running one, or for the next attempt.
+            lock (_gate)
+                _threads--;
+        }
+    }
+
+    private void Run()
+    {
+        while (TakeNext() is { } task)
+        {
+            StartThreadIfNeeded();
+            TryExecuteTask(task);
+            lock (_gate)
+                _busy--;
+        }
+    }
+
+    /// <summary>Waits for a task. Returns null if the caller is a surplus thread that has been idle too long.</summary>
+    private Task? TakeNext()
+    {
+        lock (_gate)
+        {
+            while (_queue.Count == 0)
+            {
+                var wasSignaled = Monitor.Wait(_gate, _threads > 1 ? IdleTimeout : Timeout.InfiniteTimeSpan);
+                if (!wasSignaled && _queue.Count == 0 && _threads > 1)
+                {
+                    _threads--;
+                    return null;
+                }
+            }
+
+            _busy++;
+            return _queue.Dequeue();
+        }
+    }
+}
