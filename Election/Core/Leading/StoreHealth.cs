@@ -49,7 +49,7 @@ internal sealed class StoreHealth(ElectionContext context)
     }
 
     /// <summary>Whether a starved thread pool has recently delayed a renewal or another request.</summary>
-    public bool IsStarved => WasPoolStarved &&
+    public bool IsStarved => WasPoolStarved && Volatile.Read(ref _error) is null or StarvedPool &&
         (Outage > TimeSpan.Zero || context.Clock.GetTimestamp() < Interlocked.Read(ref _starvationReminder));
 
     private bool WasPoolStarved => context.Threads.PoolStarvedAt > context.Clock.After(-context.Times.LeaseDuration);

@@ -86,6 +86,18 @@ public sealed class PartitionFormatTests
         Assert.Equal(report, read with { States = states });
     }
 
+    [Fact]
+    public void An_inherited_failure_is_written_with_the_characters_that_earlier_releases_know()
+    {
+        SlotState[] states = [SlotState.FailedEarlier, SlotState.FailedEarlier, SlotState.Failed, SlotState.Running];
+        var report = new NodeReport(7, 4, 4, TimeSpan.FromSeconds(4), states, null);
+        SlotState[] scattered = [.. Enumerable.Range(0, 4096).Select(slot => states[1 + (slot % 2)])];
+
+        Assert.Equal("1|7|4|4|4000|f02fr|", report.ToText());
+        Assert.Equal(states, NodeReport.Parse(report.ToText())!.States);
+        Assert.Matches("\\|(of){2048}\\|", (report with { States = scattered }).ToText());
+    }
+
     [Theory]
     [InlineData("1|7|32|4096|4000|r16-15w|http://a|b", true)]
     [InlineData("1|0|0|0|4000||", true)]

@@ -10,7 +10,8 @@ namespace AspireElection.Partitions;
 /// </summary>
 /// <remarks>
 /// The format is <c>1|version|count|max|timeout|states|address</c>. The states have one character per slot, followed by
-/// the length of the run if that is more than one: <c>r16-32w16</c>.
+/// the length of the run if that is more than one: <c>r16-32w16</c>. A failure from an earlier term has a length with
+/// a leading zero, <c>f01</c>, which earlier releases read as an ordinary failure.
 /// </remarks>
 /// <param name="PlanVersion">The version of the plan that the node has read, or 0.</param>
 /// <param name="Count">The partition count of the node's build, or 0 for a key source.</param>
@@ -44,19 +45,32 @@ internal sealed record NodeReport(
 
     public string ToText()
     {
-        var text = new StringBuilder().Append(
+        // Every release cuts a report off after one character per slot.
+        var runs = FormatStates(States) is { Length: <= PartitionElections.MaxPartitions } exact
+            ? exact
+            : FormatStates([.. States.Select(state => state == SlotState.FailedEarlier ? SlotState.Owned : state)]);
+        var timeout = (int)Math.Ceiling(Timeout.TotalMilliseconds);
+        return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Format}|{PlanVersion}|{Count}|{MaxPerNode}|{(int)Math.Ceiling(Timeout.TotalMilliseconds)}|");
-        for (int start = 0, end; start < States.Length; start = end)
+            $"{Format}|{PlanVersion}|{Count}|{MaxPerNode}|{timeout}|{runs}|{UntrustedText.Line(Address)}");
+    }
+
+    private static string FormatStates(SlotState[] states)
+    {
+        var text = new StringBuilder();
+        for (int start = 0, end; start < states.Length; start = end)
         {
-            for (end = start + 1; end < States.Length && States[end] == States[start];)
+            for (end = start + 1; end < states.Length && states[end] == states[start];)
                 end++;
-            text.Append((char)States[start]);
-            if (end - start > 1)
-                text.Append(CultureInfo.InvariantCulture, $"{end - start}");
+            if (states[start] == SlotState.FailedEarlier)
+                text.Append(CultureInfo.InvariantCulture, $"{(char)SlotState.Failed}0{end - start}");
+            else if (end - start > 1)
+                text.Append(CultureInfo.InvariantCulture, $"{(char)states[start]}{end - start}");
+            else
+                text.Append((char)states[start]);
         }
 
-        return text.Append('|').Append(UntrustedText.Line(Address)).ToString();
+        return text.ToString();
     }
 
     private static int? ParseNumber(ReadOnlySpan<char> text) =>
@@ -71,8 +85,9 @@ internal sealed record NodeReport(
             var length = digits == 0 ? 1 : ParseNumber(runs.Slice(1, digits));
             if (length is null || length > PartitionElections.MaxPartitions - states.Count)
                 return null;
-            var state =
-                char.IsAscii(runs[0]) && Enum.IsDefined((SlotState)runs[0]) ? (SlotState)runs[0] : SlotState.None;
+            var state = runs is [(char)SlotState.Failed, '0', ..] ? SlotState.FailedEarlier
+                : char.IsAscii(runs[0]) && Enum.IsDefined((SlotState)runs[0]) ? (SlotState)runs[0]
+                : SlotState.None;
             states.AddRange(Enumerable.Repeat(state, length.Value));
             runs = runs[(1 + digits)..];
         }

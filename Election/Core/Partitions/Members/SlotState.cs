@@ -15,8 +15,11 @@ internal enum SlotState : byte
     Running = (byte)'r',
     Failed = (byte)'f',
 
-    /// <summary>The job's last run failed in an earlier term, so the failure says nothing about this node.</summary>
-    FailedEarlier = (byte)'e',
+    /// <summary>
+    /// The job's last run failed in an earlier term, so the failure says nothing about this node. It has no character
+    /// of its own in a <see cref="NodeReport"/>.
+    /// </summary>
+    FailedEarlier = 0x80,
 }
 
 internal static class SlotStates

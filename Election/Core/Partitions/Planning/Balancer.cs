@@ -119,13 +119,17 @@ internal sealed class Balancer
         }
     }
 
-    /// <summary>If all other nodes fail too, the cause is not the owner, and nothing moves.</summary>
+    /// <summary>
+    /// If most nodes fail, the cause is probably not the owner. No node therefore gets more than twice its share, and
+    /// nothing moves if all of them fail.
+    /// </summary>
     private void MoveFailing(IReadOnlySet<int> offered)
     {
+        var maxLoad = 2 * Math.Ceiling((double)_slots.Count / _nodes.Count);
         foreach (var slot in _slots.Where(s => s is { IsHeld: true, IsMoving: false } && offered.Contains(s.Index)))
         {
             if (_nodes.Where(node => node != slot.Owner && node is { HasRoom: true, IsAvoided: false })
-                .MinBy(node => node.Load) is not { } to)
+                .MinBy(node => node.Load) is not { } to || to.Load >= maxLoad)
                 continue;
             (slot.Successor, slot.IsMoving) = (to, true);
             (slot.Owner!.Load, to.Load) = (slot.Owner.Load - 1, to.Load + 1);

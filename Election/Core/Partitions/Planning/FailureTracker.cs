@@ -15,10 +15,13 @@ internal sealed record FailureAdvice(IReadOnlySet<int> Offered, IReadOnlySet<Can
 
 /// <summary>
 /// Follows the failures in the nodes' reports during one term of the planning election. One delay doubles with each
-/// move of a failing partition, and another with each partition that a node loses while most of its partitions fail.
+/// move of a failing partition, and another grows each time that a node loses partitions while most of them fail.
 /// </summary>
 internal sealed class FailureTracker(TimeProvider clock, TimeSpan leaseDuration)
 {
+    /// <summary>Each trial of a broken node interrupts a whole share, so its delay grows faster than a key's.</summary>
+    private const int DoublingsPerLoss = 3;
+
     private static readonly TimeSpan MaxDelay = TimeSpan.FromHours(1);
 
     private readonly JobRetry _delays = new() { InitialDelay = leaseDuration, MaxDelay = MaxDelay };
@@ -64,9 +67,12 @@ internal sealed class FailureTracker(TimeProvider clock, TimeSpan leaseDuration)
                 !_keys.TryGetValue(name, out var key))
                 continue;
             _keys[name] = key with { Moves = key.Moves + 1, Since = clock.GetTimestamp() };
-            var losses = _nodes.GetValueOrDefault(owner).Losses + 1;
-            if (_mostlyFailing.Contains(owner))
-                _nodes[owner] = (losses, clock.After(_delays.GetDelay(losses)));
+            if (!_mostlyFailing.Contains(owner))
+                continue;
+            // The partitions that a node loses while it is avoided count once, however many they are.
+            var (losses, until) = _nodes.GetValueOrDefault(owner, (0, long.MinValue));
+            losses += clock.GetTimestamp() < until ? 0 : 1;
+            _nodes[owner] = (losses, clock.After(_delays.GetDelay(1 + (losses * DoublingsPerLoss))));
         }
     }
 

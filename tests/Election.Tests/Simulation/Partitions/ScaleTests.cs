@@ -54,6 +54,28 @@ public sealed class ScaleTests
         });
 
     [Fact]
+    public void The_node_that_recovers_first_from_a_shared_outage_does_not_keep_all_partitions() => Seeds.Run(
+        setup => setup with { Partitions = 40 },
+        cluster =>
+        {
+            cluster.Fails = (_, _) => true;
+            for (var node = 0; node < 4; node++)
+                cluster.Start(node);
+            cluster.Run(4);
+            cluster.Fails = (node, _) => node != 0;
+            cluster.Run(6);
+            var most = MostOnOneNode();
+
+            cluster.Fails = (_, _) => false;
+            cluster.Run(25);
+
+            cluster.Require(most is > 10 and <= 20, Checkers.FailuresMove, $"one node ran {most} of 40 partitions");
+            cluster.Require(MostOnOneNode() == 10, Checkers.FailuresMove, "the counts have stayed uneven");
+
+            int MostOnOneNode() => cluster.Ownership.Runs.CountBy(run => run.Process.Index).Max(node => node.Value);
+        });
+
+    [Fact]
     public void A_removed_key_is_not_started_again_by_its_successor() => Seeds.Run(
         setup => setup with { HasKeySource = true },
         cluster =>
