@@ -127,10 +127,13 @@ public abstract partial class RecordStoreConformance
         return record!;
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Adapter_updates_several_records_each_on_its_own_condition(bool hasConflicts)
+    [Fact]
+    public Task Adapter_updates_several_records() => UpdateSeveralAsync(hasConflicts: false);
+
+    [Fact]
+    public Task Adapter_updates_several_records_each_on_its_own_condition() => UpdateSeveralAsync(hasConflicts: true);
+
+    private async Task UpdateSeveralAsync(bool hasConflicts)
     {
         const string Rule = "WriteManyAsync must write exactly the records whose version is the expected one.";
         var (one, two) = (await OpenAdapterAsync(), await OpenAdapterAsync());

@@ -1,5 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using AspireElection.Timing;
 using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
@@ -8,7 +8,6 @@ namespace AspireElection.Stores.Redis;
 /// Sends requests to Redis and enforces a timeout on each. StackExchange.Redis cannot be relied on for this: one
 /// version has no timeout, and others send queued requests late.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle needs no disposal.")]
 internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider clock)
 {
     /// <summary>
@@ -19,7 +18,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     private static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(30);
 
-    private readonly SemaphoreSlim _throttle = new(MaxConcurrentRequests);
+    private readonly Turnstile _throttle = new(MaxConcurrentRequests);
     private readonly ServerDiagnosis _diagnosis = ServerDiagnosis.For(connection, clock);
     private readonly SentinelPrimary? _sentinel = SentinelPrimary.For(connection, clock);
 
@@ -181,8 +180,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         Action<T>? onLateResponse,
         CancellationToken cancellationToken)
     {
-        if (isThrottled && !await _throttle.WaitAsync(MaxQueueTime, cancellationToken))
-            throw RedisErrors.ForRequest(connection, _diagnosis, new TimeoutException(), MaxQueueTime);
+        var turn = isThrottled ? await WaitForTurnAsync(cancellationToken) : null;
         Task<T>? pending = null;
         try
         {
@@ -206,8 +204,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         }
         finally
         {
-            if (isThrottled)
-                _throttle.Release();
+            turn?.Dispose();
             if (pending is not null)
             {
                 _ = ObserveLateResponseAsync(pending, response =>
@@ -220,6 +217,20 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
                 await Task.Yield();
             }
         }
+    }
+
+    private async ValueTask<IDisposable> WaitForTurnAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        // With a canceled token, the turnstile admits only a caller that need not wait, which then needs no timer.
+        if (await _throttle.TryEnterAsync(new CancellationToken(canceled: true)) is { } free)
+            return free;
+        using var timeout = new CancellationTokenSource(MaxQueueTime, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        if (await _throttle.TryEnterAsync(either.Token) is { } turn)
+            return turn;
+        cancellationToken.ThrowIfCancellationRequested();
+        throw RedisErrors.ForRequest(connection, _diagnosis, new TimeoutException(), MaxQueueTime);
     }
 
     private static async Task ObserveLateResponseAsync<T>(Task<T> response, Action<T>? onLateResponse)

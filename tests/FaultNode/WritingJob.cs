@@ -28,6 +28,9 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
 
     public JobSchedule Schedule { get; } = JobSchedule.Every(TimeSpan.FromMilliseconds(1));
 
+    /// <summary>Each fault counts as a crash of this job, so the default delays would grow to minutes.</summary>
+    public JobRetry Retry { get; } = new() { InitialDelay = RetryDelay, MaxDelay = RetryDelay };
+
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         var leadership = context.Leadership;

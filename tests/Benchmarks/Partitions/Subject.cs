@@ -51,7 +51,10 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
 
     /// <summary>The SQL store's subjects for which the idle cost is measured.</summary>
     public static Subject[] OnSql(int count) =>
-        [new(Names.PostgresSql, NodeKind.Own, count), new(Names.MariaDb, NodeKind.Own, count)];
+    [
+        new(Names.PostgresSql, NodeKind.Own, count) { IsSlow = true },
+        new(Names.MariaDb, NodeKind.Own, count) { IsSlow = true },
+    ];
 
     public string FigureName(string measurement) =>
         Names.Of($"{Store}, {(IsLimit ? "most" : Numbers.Text(Count))} partitions", Library, measurement);

@@ -24,7 +24,11 @@ internal sealed class PartitionLimits : IPart
         [
             AtLimit(Names.Redis, typeof(RedisStore), "redis"),
             AtLimit(Names.Postgres, typeof(PostgresStore), "postgres"),
-            new(Names.MariaDb, NodeKind.Own, Dialect.Of(SqlDialect.MySql).MaxPartitions) { IsLimit = true },
+            new(Names.MariaDb, NodeKind.Own, Dialect.Of(SqlDialect.MySql).MaxPartitions)
+            {
+                IsLimit = true,
+                IsSlow = true,
+            },
             AtLimit(Names.Sqlite, typeof(SqlStore), SqlStore.Kind),
             AtLimit(Names.Files, typeof(FileStore), "file"),
         ];

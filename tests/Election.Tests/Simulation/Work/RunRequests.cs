@@ -66,12 +66,12 @@ internal sealed class RunRequests(Cluster cluster, bool repeatsInterruptedRuns)
     }
 
     /// <summary>Returns a key for which a stored request has caused no run, or null.</summary>
+    /// <remarks>A later request replaces an earlier one.</remarks>
     /// <param name="since">Earlier requests may have been lost with the store's data.</param>
     public string? FindUnserved(long since) => (
         from request in _requests
         where request.IsStored && request.At > since
         from key in request.MustCover.Where(key => key == LeaderKey || cluster.Keys.Contains(key))
-        // A later request replaces an earlier one.
         where _requests.All(other => other.Job != request.Job || other.EndedAt < request.At ||
             other.MustCover.Contains(key))
         where !_runs.Exists(run => (run.Job, run.Key) == (request.Job, key) && run.At >= request.At)
