@@ -53,8 +53,11 @@ internal static class WorkMutants
             new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
             new Edit("Core/Jobs/Control/JobOperator.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
-        InHistories("an older pause command applies", "a restore resumes a paused job",
-            new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),
+        new(
+            new("an older pause command applies", "a restore resumes a paused job",
+                new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),
+            typeof(PauseOrderTests),
+            nameof(PauseOrderTests.A_command_replaces_only_an_older_one)),
         InHistories("a pause does not hold the schedule", "a paused job keeps running",
             new Edit(Rules, "if (plan.Control.IsSuspended ||", "if (plan.Control.IsDisabled ||")),
         InHistories("commands are read too seldom", "a pause takes longer than a retry period",

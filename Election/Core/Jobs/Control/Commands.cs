@@ -38,10 +38,10 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
 /// <param name="IsClosed">Whether the request must not be served again, whatever the job's records say.</param>
 internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 {
-    /// <summary>Stands for all partitions of a fixed count.</summary>
+    /// <summary>Matches all partitions of a fixed count.</summary>
     public const string AllKeys = "*";
 
-    /// <summary>Stands for a request from an earlier release, which does not record what it was made for.</summary>
+    /// <summary>Marks a request from an earlier release, which does not record its keys.</summary>
     public const string UnknownKeys = "?";
 
     private const int HashBytes = 6;
