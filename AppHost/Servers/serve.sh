@@ -12,7 +12,7 @@
 # SERVER_CLUSTER      etcd: the peer ports of all cluster members, starting with this one; default: a single member
 # SERVER_TIMEOUT      etcd: the election timeout in ms, default 1000; the minimum lease duration is 1.5 times this
 #                     value, in whole seconds
-# SERVER_FLAGS        redis, etcd: additional flags
+# SERVER_FLAGS        redis, etcd, mariadb, mysql: additional flags
 # SERVER_GRACE        seconds that a stop waits for clients to disconnect, so that a leader can resign; default 2
 set -eu
 umask 077
@@ -200,7 +200,8 @@ CREATE USER IF NOT EXISTS 'root'@'127.0.0.1' IDENTIFIED BY '$password';
 GRANT ALL ON *.* TO 'root'@'127.0.0.1' WITH GRANT OPTION;
 CREATE DATABASE IF NOT EXISTS \`$database\`;
 SQL
-    exec_as_account "$executable" "$@" --datadir="$folder/data" --init-file="$folder/init.sql" --socket=socket \
+    # shellcheck disable=SC2086 # The flags are separate words.
+    exec_as_account "$executable" "$@" $flags --datadir="$folder/data" --init-file="$folder/init.sql" --socket=socket \
         --bind-address=127.0.0.1 --port="$port" --skip-name-resolve --max-connections="$connections" &
     server=$!
 }

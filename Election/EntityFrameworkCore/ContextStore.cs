@@ -68,9 +68,10 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
             throw new UnusableConnectionException("The connection string is empty; check the configuration.");
         if (dialect.Kind == SqlDialect.Sqlite)
         {
-            return SqliteSibling.Locate(connection) is { } sibling
-                ? SharedSqlStores.Get(services, election, sibling, options, database: null)
-                : CreateInProcess();
+            if (SqliteSibling.Locate(connection) is not { } sibling)
+                return CreateInProcess();
+            SqliteMarker.Synchronize(scope.Context, sibling);
+            return SharedSqlStores.Get(services, election, sibling, options, database: null);
         }
 
         var address = new DatabaseAddress(connection, ContextName, hasInterceptors);

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using AspireElection.Stores.Records;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Stores.Sql;
@@ -22,7 +23,12 @@ internal static class SharedSqlStores
             var target = SqlTarget.Inspect(createConnection, options.Dialect);
             return services.GetRequiredService<SharedRecordStores>().Get(
                 (target.Identity, options.Schema, options.Table, options.PollPeriod, database?.GetType()),
-                () => SqlStore.Create(target, options, database));
+                () =>
+                {
+                    if (target.IsMySqlData && services.GetService<ILoggerFactory>() is { } loggers)
+                        SqlLog.UnreliableDriver(loggers.CreateLogger("AspireElection.Election"), election);
+                    return SqlStore.Create(target, options, database);
+                });
         }
         catch (UnusableConnectionException invalid)
         {

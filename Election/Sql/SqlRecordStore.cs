@@ -51,7 +51,7 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
     public async ValueTask<string?> WriteAsync(
         string key, string value, string? expectedVersion, CancellationToken cancellationToken)
     {
-        var version = Guid.NewGuid().ToString("N");
+        var (version, content) = (Guid.NewGuid().ToString("N"), _dialect.EncodeContent(value));
         return await _runner.RunAsync(WriteOrCreateAsync, cancellationToken) ? version : null;
 
         async Task<bool> WriteOrCreateAsync(DbConnection connection, CancellationToken abort)
@@ -71,8 +71,8 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
         async Task<bool> TryWriteAsync(DbConnection connection, CancellationToken abort)
         {
             await using var command = expectedVersion is null
-                ? CreateCommand(connection, _dialect.InsertRecord(_table), [key, version, value])
-                : CreateCommand(connection, _dialect.UpdateRecord(_table), [key, version, value, expectedVersion]);
+                ? CreateCommand(connection, _dialect.InsertRecord(_table), [key, version, content])
+                : CreateCommand(connection, _dialect.UpdateRecord(_table), [key, version, content, expectedVersion]);
             try
             {
                 return await _dialect.TryWriteAsync(command, abort);
@@ -104,7 +104,7 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
             await using var command = CreateCommand(
                 connection,
                 _dialect.UpdateRecords(_table, updates.Count),
-                [version, .. updates.SelectMany(u => (string[])[u.Key, u.Value, u.ExpectedVersion])]);
+                [version, .. updates.SelectMany(ToParameters)]);
             try
             {
                 return await _dialect.CountWrittenAsync(command, abort);
@@ -114,6 +114,9 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
                 return 0;
             }
         }
+
+        string[] ToParameters(RecordUpdate update) =>
+            [update.Key, _dialect.EncodeContent(update.Value), update.ExpectedVersion];
     }
 
     public async ValueTask<DateTimeOffset?> GetTimeAsync(CancellationToken cancellationToken) =>

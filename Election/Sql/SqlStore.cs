@@ -42,7 +42,13 @@ public static class SqlStore
     internal static RecordElectionStore Create(SqlTarget target, SqlStoreOptions options, IDatabaseStore? database) =>
         new(
             new SqlRecordStore(target, options),
-            new() { Kind = Kind, PollPeriod = options.PollPeriod, MaxPartitions = target.Dialect.MaxPartitions })
+            new()
+            {
+                Kind = Kind,
+                PollPeriod = options.PollPeriod,
+                MaxPartitions = target.Dialect.MaxPartitions,
+                SeparatesEntries = true,
+            })
         {
             Database = database,
         };

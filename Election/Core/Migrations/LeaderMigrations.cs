@@ -72,7 +72,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
         var work = migrator.Worker.Definition;
         var state = (record.Job.State ?? new JobState { Job = work.Name, Schedule = work.ScheduleText })
             .AsDone(migrator.Version);
-        return new RecordWriter(work.Name, new(migrator.Work, leadership), null, new(), () => [("", state.ToJson())])
-            .TryWriteAsync();
+        RecordEntry[] entries = [new("", state.ToJson())];
+        return new RecordWriter(work.Name, new(migrator.Work, leadership), null, new(), () => entries).TryWriteAsync();
     }
 }

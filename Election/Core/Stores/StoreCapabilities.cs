@@ -46,6 +46,12 @@ internal sealed record StoreCapabilities
     /// </summary>
     public Func<Term, Task<bool>>? IsHeldAsync { get; init; }
 
+    /// <summary>
+    /// Like <see cref="ILedger.WriteAsync"/>, for a value that changes often. An earlier release that has only just
+    /// joined may read a previous value. Null unless a normal write costs as much as the whole ledger.
+    /// </summary>
+    public Func<Term, string, string, CancellationToken, ValueTask>? WriteSeparatelyAsync { get; init; }
+
     public DisconnectFailover DisconnectFailover { get; init; }
 
     /// <summary>Whether the store cannot elect until this node's host accepts connections from its peers.</summary>

@@ -99,9 +99,7 @@ public sealed class ElectionTelemetry
     internal Activity? StartUntracedWait()
     {
         Activity.Current = null;
-        return _isMuted || !Source.HasListeners()
-            ? null
-            : new Activity("wait").SetIdFormat(ActivityIdFormat.W3C).Start();
+        return _isMuted || !Source.HasListeners() ? null : Untraced.Start("wait");
     }
 
     internal Activity? StartRenewal(long term) => Start("renew", term);

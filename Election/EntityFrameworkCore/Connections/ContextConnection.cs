@@ -1,6 +1,8 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using AspireElection.Stores.Sql;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 
@@ -13,7 +15,8 @@ namespace AspireElection.Stores.EntityFrameworkCore;
 /// </remarks>
 /// <param name="createContext">Creates a context whose connection no other context uses.</param>
 /// <param name="address">The database on which the election started.</param>
-internal sealed class ContextConnection(Func<ContextScope> createContext, DatabaseAddress address) : DbConnection
+internal sealed class ContextConnection(Func<ContextScope> createContext, DatabaseAddress address)
+    : DbConnection, IConnectionWrapper
 {
     private ContextScope? _scope;
     private IRelationalConnection? _opened;
@@ -32,6 +35,10 @@ internal sealed class ContextConnection(Func<ContextScope> createContext, Databa
     public override string ServerVersion => Inner.ServerVersion;
 
     public override ConnectionState State => _opened?.DbConnection.State ?? ConnectionState.Closed;
+
+    public Type DriverType => address.DriverType;
+
+    public DbConnection? DriverConnection => _scope?.Context.Database.GetDbConnection();
 
     private DbConnection Inner =>
         _opened?.DbConnection ?? throw new InvalidOperationException("The connection is closed.");

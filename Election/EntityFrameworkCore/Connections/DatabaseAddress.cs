@@ -20,7 +20,10 @@ internal sealed class DatabaseAddress
             ? ($"Context={context}", $"the server of {context}", string.Empty)
             : (connection.ConnectionString, connection.DataSource, connection.Database);
         _first = hasInterceptors ? null : Describe(connection);
+        DriverType = connection.GetType();
     }
+
+    public Type DriverType { get; }
 
     /// <summary>The connection string in the context's options, or a placeholder if they have none.</summary>
     public string ConnectionString { get; }

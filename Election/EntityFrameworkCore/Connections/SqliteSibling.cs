@@ -13,7 +13,8 @@ namespace AspireElection.Stores.EntityFrameworkCore;
 /// </summary>
 internal static class SqliteSibling
 {
-    private const string Suffix = "-election";
+    public const string Suffix = "-election";
+
     private const string UriScheme = "file:";
 
     /// <summary>Returns a function that creates connections to the file, or null if the database has no file.</summary>

@@ -20,6 +20,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private readonly ILogger _logger;
     private readonly bool _hasSchema;
     private readonly bool _hasSeeding;
+    private readonly bool _seedsSynchronously;
 
     /// <exception cref="InvalidOperationException">The context has no migrations.</exception>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
@@ -32,8 +33,9 @@ internal sealed class ContextMigrationStep : IMigrationStep
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
             Providers.GetConnection(context.Database);
-        _hasSeeding = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>()
-            is { Seeder: not null } or { AsyncSeeder: not null };
+        var options = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
+        _seedsSynchronously = options is { Seeder: not null, AsyncSeeder: null };
+        _hasSeeding = _seedsSynchronously || options?.AsyncSeeder is not null;
         string[] migrations = context.Database.IsRelational() ? [.. context.Database.GetMigrations()] : [];
         if (_hasSchema && migrations.Length == 0)
         {
@@ -79,15 +81,25 @@ internal sealed class ContextMigrationStep : IMigrationStep
         var database = scope.Context.Database;
         if (IsTestSubstitute(database))
         {
-            await database.EnsureCreatedAsync(cancellationToken);
+            await (_seedsSynchronously
+                ? RunBlockingAsync(() => database.EnsureCreated())
+                : database.EnsureCreatedAsync(cancellationToken));
             return;
         }
 
         if (Providers.IsSqlite(database) &&
             await SqliteMigrationLock.RemoveAbandonedAsync(database, _clock, cancellationToken))
             ContextLog.MigrationLockRemoved(_logger, _election, scope.Context.GetType().Name);
-        await database.MigrateAsync(cancellationToken);
+        await (_seedsSynchronously ? RunBlockingAsync(database.Migrate) : database.MigrateAsync(cancellationToken));
+        // The store could not mark a database that did not exist yet.
+        if (Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is { } sibling &&
+            File.Exists(database.GetDbConnection().DataSource + SqliteSibling.Suffix))
+            SqliteMarker.Synchronize(scope.Context, sibling);
     }
+
+    /// <summary>EF Core's asynchronous methods refuse a context that has only <c>UseSeeding</c>.</summary>
+    private static Task RunBlockingAsync(Action action) => Task.Factory.StartNew(
+        action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>
     /// Whether a test has replaced another provider with in-memory SQLite. EF Core refuses to apply that provider's

@@ -8,12 +8,13 @@ namespace AspireElection.Stores.Sql;
 /// <remarks>
 /// One connection is kept between statements, and a statement that is waiting for the pool takes any connection that
 /// another has finished with. Renewals therefore continue while the application exhausts the pool, and the driver sends
-/// no extra statements to reset the session for every poll.
+/// no extra statements to reset the session for every poll. The driver applies its connection lifetime only in the
+/// pool, so the kept connection is exchanged regularly, and returned only when its replacement is open.
 /// </remarks>
 internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
 {
-    /// <summary>A smaller pool cannot spare a connection permanently.</summary>
-    private const int MinPoolSizeToKeepOne = 10;
+    /// <summary>The longest time between two exchanges of the kept connection.</summary>
+    private static readonly TimeSpan MaxKeepTime = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// How long a statement waits for the kept connection before it opens another. Opening costs extra statements,
@@ -27,6 +28,11 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _allClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<TaskCompletionSource<DbConnection>> _waiters = [];
+    private readonly Dictionary<DbConnection, long> _replaceAt = [];
+    private readonly TimeSpan _keepTime =
+        target.ConnectionLifetime / 4 is { } quarter && quarter < MaxKeepTime ? quarter : MaxKeepTime;
+
+    private Task _replacing = Task.CompletedTask;
     private DbConnection? _kept;
     private volatile bool _hasKeptOne;
     private int _openCount;
@@ -43,7 +49,7 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     }
 
     /// <summary>Returns an open connection, to pass to <see cref="ReturnAsync"/> or <see cref="CloseAsync"/>.</summary>
-    public async Task<DbConnection> RentAsync(CancellationToken cancellationToken)
+    public async Task<DbConnection> RentAsync(CancellationToken cancellationToken, bool waitsForKept = true)
     {
         var waiter = new TaskCompletionSource<DbConnection>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
@@ -60,7 +66,7 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         try
         {
             using var registration = cancellationToken.Register(() => waiter.TrySetCanceled(cancellationToken));
-            if (_hasKeptOne)
+            if (_hasKeptOne && waitsForKept)
                 await Task.WhenAny(waiter.Task, Task.Delay(KeptConnectionWait, BootClock.Instance, cancellationToken));
             if (!waiter.Task.IsCompleted)
                 _ = IsolatedTask.Start(() => OpenForAsync(waiter));
@@ -75,8 +81,8 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
 
     public async ValueTask ReturnAsync(DbConnection connection)
     {
-        if (!TryReuse(connection))
-            await CloseAsync(connection);
+        if (Reuse(connection) is { } surplus)
+            await CloseAsync(surplus);
     }
 
     public async ValueTask CloseAsync(DbConnection? connection)
@@ -90,6 +96,8 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         {
             lock (_gate)
             {
+                if (connection is not null)
+                    _replaceAt.Remove(connection);
                 if (--_openCount == 0 && _isDisposed)
                     _allClosed.TrySetResult();
             }
@@ -112,8 +120,9 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
         await _allClosed.Task.CompletesWithinAsync(CloseTimeout, BootClock.Instance);
     }
 
+    /// <param name="waiter">The statement that needs the connection, or null if it replaces the kept one.</param>
     /// <returns>Whether the waiter got this connection.</returns>
-    private async Task<bool> OpenForAsync(TaskCompletionSource<DbConnection> waiter)
+    private async Task<bool> OpenForAsync(TaskCompletionSource<DbConnection>? waiter)
     {
         // The limit is separate from the statement's, so that a slow open still serves a later statement.
         using var limit = new CancellationTokenSource(RequestTimeout.Max * 2, BootClock.Instance);
@@ -128,32 +137,46 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
 
             connection = target.CreateConnection();
             if (connection.State != ConnectionState.Open)
-                await target.Dialect.OpenAsync(connection, limit.Token);
+                await target.Dialect.OpenAsync(connection, target.IsMySqlData ? default : limit.Token);
+            lock (_gate)
+                _replaceAt[connection] = BootClock.Instance.After(_keepTime);
         }
         catch (Exception exception)
         {
-            waiter.TrySetException(exception);
+            waiter?.TrySetException(exception);
             await CloseAsync(connection);
             return false;
         }
 
-        if (waiter.TrySetResult(connection))
+        if (waiter?.TrySetResult(connection) == true)
             return true;
         await ReturnAsync(connection);
         return false;
     }
 
-    private bool TryReuse(DbConnection connection)
+    /// <summary>Passes a connection on or keeps it, and returns the connection to close, if any.</summary>
+    private DbConnection? Reuse(DbConnection connection)
     {
         // A reused SQLite connection would keep writing to a file that has been deleted or replaced.
         if (target.Dialect.Kind == SqlDialect.Sqlite)
-            return false;
+            return connection;
         lock (_gate)
         {
+            if (BootClock.Instance.GetTimestamp() is var now && now >= _replaceAt[connection])
+            {
+                if (_replaceAt.Values.Max() > now)
+                    return connection;
+                if (_replacing.IsCompleted)
+                    _replacing = IsolatedTask.Start(() => OpenForAsync(null));
+            }
+
             if (_waiters.Exists(waiter => waiter.TrySetResult(connection)))
-                return true;
-            var canKeep = !_isDisposed && target.MaxPoolSize is null or >= MinPoolSizeToKeepOne;
-            return canKeep && (_kept ??= connection) == connection;
+                return null;
+            if (_isDisposed || target.MaxPoolSize == 1 ||
+                (_kept is not null && _replaceAt[_kept] > _replaceAt[connection]))
+                return connection;
+            (var older, _kept) = (_kept, connection);
+            return older;
         }
     }
 }

@@ -8,10 +8,18 @@ namespace AspireElection.Stores.Sql;
 /// <param name="Dialect">The kind of database.</param>
 /// <param name="Description">The server and database, for messages.</param>
 /// <param name="Identity">A key that is equal for equal connections.</param>
-/// <param name="MaxPoolSize">The pool size in the connection string, or null.</param>
 internal sealed record SqlTarget(
-    Func<DbConnection> CreateConnection, Dialect Dialect, string Description, object Identity, int? MaxPoolSize)
+    Func<DbConnection> CreateConnection, Dialect Dialect, string Description, object Identity)
 {
+    /// <summary>The pool size in the connection string, or null.</summary>
+    public int? MaxPoolSize { get; init; }
+
+    /// <summary>The time after which the driver closes a connection that returns to the pool, or null.</summary>
+    public TimeSpan? ConnectionLifetime { get; init; }
+
+    /// <inheritdoc cref="Drivers.IsMySqlData"/>
+    public bool IsMySqlData { get; init; }
+
     /// <exception cref="ArgumentException">The connections are unusable. The message has no secret.</exception>
     public static SqlTarget Inspect(Func<DbConnection> createConnection, SqlDialect? specified)
     {
@@ -47,11 +55,18 @@ internal sealed record SqlTarget(
             createConnection,
             dialect,
             UntrustedText.Line($"{dialect.Kind} at {description}"),
-            (dialect.Kind, new ConnectionStringKey(connection.ConnectionString)),
-            int.TryParse(Find(settings, "MaxPoolSize", "MaximumPoolSize"), CultureInfo.InvariantCulture, out var size)
-                ? size
-                : null);
+            (dialect.Kind, new ConnectionStringKey(connection.ConnectionString)))
+        {
+            MaxPoolSize = FindPositive(settings, "MaxPoolSize", "MaximumPoolSize"),
+            ConnectionLifetime = FindPositive(settings, "ConnectionLifetime", "LoadBalanceTimeout") is { } seconds
+                ? TimeSpan.FromSeconds(seconds)
+                : null,
+            IsMySqlData = Drivers.IsMySqlData(connection),
+        };
     }
+
+    private static int? FindPositive(DbConnectionStringBuilder settings, params string[] synonyms) =>
+        int.TryParse(Find(settings, synonyms), CultureInfo.InvariantCulture, out var value) && value > 0 ? value : null;
 
     /// <summary>An in-memory database ends with each connection, so every node would elect itself.</summary>
     private static string DescribeFile(DbConnectionStringBuilder settings) =>

@@ -5,21 +5,30 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Sql;
 
 /// <summary>Runs the store's statements, and ends each at its timeout whatever the driver does.</summary>
-[SuppressMessage("Design", "CA2213", Justification = "The semaphore has no wait handle to free.")]
+[SuppressMessage("Design", "CA2213", Justification = "The semaphores have no wait handles to free.")]
 internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, SqlErrors errors) : IAsyncDisposable
 {
     /// <summary>Forty nodes then fit in the default connection limit of MySQL and MariaDB.</summary>
     private const int MaxConcurrency = 3;
 
+    /// <summary>The limit that includes abandoned statements, which some drivers keep running.</summary>
+    private const int MaxUnfinished = 8;
+
     // SQLite has one writer, so concurrent statements would only wait for each other's file locks.
     private readonly SemaphoreSlim _slots = new(target.Dialect.Kind == SqlDialect.Sqlite ? 1 : MaxConcurrency);
+    private readonly SemaphoreSlim _unfinished =
+        new(Math.Clamp(target.MaxPoolSize / 2 ?? MaxUnfinished, 2, MaxUnfinished));
+
     private readonly SqlConnections _connections = new(target);
+
+    private DemotedSessions Demoted =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(target.Dialect, _connections));
 
     /// <exception cref="StoreUnavailableException">The statement failed or timed out.</exception>
     public async Task<T> RunAsync<T>(
         Func<DbConnection, CancellationToken, Task<T>> statement, CancellationToken timeout)
     {
-        var (hasSlot, connection) = (false, (DbConnection?)null);
+        var (hasSlot, isCounted, connection) = (false, false, (DbConnection?)null);
         // Drivers cancel a statement by contacting the server synchronously, which must not delay the timeout. They
         // get a separate token, whose source has no timer and need not be disposed.
         var abort = new CancellationTokenSource();
@@ -27,13 +36,15 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
         {
             await _slots.WaitAsync(timeout);
             hasSlot = true;
+            await _unfinished.WaitAsync(timeout);
+            isCounted = true;
             connection = await _connections.RentAsync(timeout);
             return await IsolatedTask.Start(() => RunAsync(connection, statement, abort.Token)).AbandonOn(timeout);
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
             _ = abort.CancelAsync().ContinueWith(static canceling => canceling.Exception, TaskScheduler.Default);
-            throw errors.TimedOut(isOpening: hasSlot ? connection is null : _connections.HasWaiters);
+            throw errors.TimedOut(isOpening: isCounted ? connection is null : _connections.HasWaiters);
         }
         catch (Exception exception) when (exception is not StoreUnavailableException)
         {
@@ -43,6 +54,8 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
         {
             if (hasSlot)
                 _slots.Release();
+            if (isCounted && connection is null)
+                _unfinished.Release();
         }
     }
 
@@ -51,21 +64,31 @@ internal sealed class StatementRunner(SqlTarget target, SessionCheck sessions, S
     private async Task<T> RunAsync<T>(
         DbConnection connection, Func<DbConnection, CancellationToken, Task<T>> statement, CancellationToken abort)
     {
-        T result;
         try
         {
-            await sessions.EnsureSuitableAsync(connection, abort);
-            result = await statement(connection, abort);
-            // The driver's cancellation may still be on its way, and would hit the connection's next statement.
-            abort.ThrowIfCancellationRequested();
-        }
-        catch
-        {
-            await _connections.CloseAsync(connection);
-            throw;
-        }
+            T result;
+            try
+            {
+                await sessions.EnsureSuitableAsync(connection, abort);
+                result = await statement(connection, abort);
+                // The driver's cancellation may still be on its way, and would hit the connection's next statement.
+                abort.ThrowIfCancellationRequested();
+            }
+            catch (Exception exception)
+            {
+                if (exception is DbException error && target.Dialect.Classify(error) == SqlFailure.ReadOnly)
+                    await Demoted.EndAsync(connection, abort);
+                else
+                    await _connections.CloseAsync(connection);
+                throw;
+            }
 
-        await _connections.ReturnAsync(connection);
-        return result;
+            await _connections.ReturnAsync(connection);
+            return result;
+        }
+        finally
+        {
+            _unfinished.Release();
+        }
     }
 }

@@ -73,7 +73,7 @@ internal abstract class Dialect
 
     /// <summary>Takes the key, version, content and expected version.</summary>
     public virtual string UpdateRecord(TableName table) =>
-        $"UPDATE {table} SET version = @p1, content = @p2 WHERE record_key = @p0 AND version = @p3";
+        $"UPDATE {table} SET version = @p1, content = {Content("@p2")} WHERE record_key = @p0 AND version = @p3";
 
     /// <summary>Takes one new version, and then the key, content and expected version of each record.</summary>
     public virtual string UpdateRecords(TableName table, int count) => UpdateRecords(table.Qualified, count);
@@ -138,6 +138,20 @@ internal abstract class Dialect
     public virtual Task OpenAsync(DbConnection connection, CancellationToken cancellationToken) =>
         connection.OpenAsync(cancellationToken);
 
+    /// <summary>Keeps the pool from lending the connection's session again.</summary>
+    public virtual Task EndSessionAsync(DbConnection connection, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
+
+    /// <summary>
+    /// Returns a query for whether a session is read-only and was opened before now. Null if
+    /// <see cref="EndSessionAsync"/> clears the whole pool.
+    /// </summary>
+    public virtual Task<string?> FindDemotedSessionsAsync(
+        DbConnection connection, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+
+    /// <summary>Converts the content of a record to the parameter that <see cref="Content"/> reads.</summary>
+    public virtual string EncodeContent(string content) => content;
+
     /// <summary>Runs a conditional write, and returns whether it affected a row.</summary>
     public async Task<bool> TryWriteAsync(DbCommand write, CancellationToken cancellationToken) =>
         await CountWrittenAsync(write, cancellationToken) > 0;
@@ -189,19 +203,30 @@ internal abstract class Dialect
         exception.GetType().GetProperty("Number")?.GetValue(exception) ?? exception.Data[dataKey],
         CultureInfo.InvariantCulture);
 
-    protected static void ChangeSetting(DbConnection connection, string keyword, object value)
+    /// <summary>Runs a statement that ends its own session, which the server reports as an error.</summary>
+    protected async Task RunFatalAsync(DbConnection connection, string sql, CancellationToken cancellationToken)
     {
-        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
-        settings[keyword] = value;
-        connection.ConnectionString = settings.ConnectionString;
+        await using var end = CreateCommand(connection, sql, []);
+        try
+        {
+            await end.ExecuteNonQueryAsync(cancellationToken);
+        }
+        catch (DbException)
+        {
+            // The session has ended.
+        }
     }
 
+    /// <summary>Returns the expression that restores the result of <see cref="EncodeContent"/>.</summary>
+    protected virtual string Content(string encoded) => encoded;
+
     /// <summary>The list of keys makes the server read and lock only these rows.</summary>
-    protected static string UpdateRecords(string target, int count)
+    protected string UpdateRecords(string target, int count, Func<string, string>? selectKeys = null)
     {
         var keys = Enumerable.Range(0, count).Select(row => 1 + (3 * row)).ToList();
-        return $"UPDATE {target} SET version = @p0, content = {ByKey(offset: 1)} " +
-            $"WHERE record_key IN ({string.Join(", ", keys.Select(ParameterName))}) AND version = {ByKey(offset: 2)}";
+        var list = string.Join(", ", keys.Select(ParameterName));
+        return $"UPDATE {target} SET version = @p0, content = {Content(ByKey(offset: 1))} " +
+            $"WHERE record_key IN ({selectKeys?.Invoke(list) ?? list}) AND version = {ByKey(offset: 2)}";
 
         string ByKey(int offset) => "CASE record_key " +
             $"{string.Concat(keys.Select(key => $"WHEN {ParameterName(key)} THEN {ParameterName(key + offset)} "))}END";

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Text;
 
 namespace AspireElection.Stores.Sql;
 
@@ -57,7 +58,13 @@ internal sealed class MySqlDialect : Dialect
 
     /// <summary><c>INSERT IGNORE</c> would also hide errors other than a duplicate key.</summary>
     public override string InsertRecord(TableName table) =>
-        $"INSERT INTO {table} (record_key, version, content) VALUES (@p0, @p1, @p2)";
+        $"INSERT INTO {table} (record_key, version, content) VALUES (@p0, @p1, {Content("@p2")})";
+
+    /// <summary>
+    /// Drivers put parameters into the statement's text, and corrupt their backslashes unless they know whether the
+    /// session has the SQL mode <c>NO_BACKSLASH_ESCAPES</c>.
+    /// </summary>
+    public override string EncodeContent(string content) => Convert.ToBase64String(Encoding.UTF8.GetBytes(content));
 
     /// <summary>The optimizer would scan a small table, and so lock the rows of all nodes.</summary>
     public override string UpdateRecords(TableName table, int count) =>
@@ -89,6 +96,22 @@ internal sealed class MySqlDialect : Dialect
     public override string LimitIdleTime(TimeSpan limit) =>
         string.Create(CultureInfo.InvariantCulture, $"SET SESSION wait_timeout = {Math.Ceiling(limit.TotalSeconds)}");
 
+    /// <summary>MySqlConnector's <c>ClearPool</c> ignores a data source, so the sessions end one by one.</summary>
+    public override Task EndSessionAsync(DbConnection connection, CancellationToken cancellationToken) =>
+        RunFatalAsync(connection, "KILL CONNECTION_ID()", cancellationToken);
+
+    /// <summary>The server numbers its sessions by counting them.</summary>
+    public override async Task<string?> FindDemotedSessionsAsync(
+        DbConnection connection, CancellationToken cancellationToken)
+    {
+        await using var command = CreateCommand(connection, "SHOW GLOBAL STATUS LIKE 'Connections'", []);
+        await using var rows = await command.ExecuteReaderAsync(cancellationToken);
+        return await rows.ReadAsync(cancellationToken) &&
+            long.TryParse(rows.GetString(1), CultureInfo.InvariantCulture, out var newest)
+            ? FormattableString.Invariant($"SELECT CONNECTION_ID() <= {newest} AND (@@read_only OR @@innodb_read_only)")
+            : null;
+    }
+
     public override SqlFailure Classify(DbException exception) => NumberOf(exception, "Server Error Code") switch
     {
         1020 or 1050 or 1062 or 1213 or 3101 => SqlFailure.Conflict,
@@ -101,6 +124,8 @@ internal sealed class MySqlDialect : Dialect
         1205 => SqlFailure.Locked,
         _ => SqlFailure.Other,
     };
+
+    protected override string Content(string encoded) => $"FROM_BASE64({encoded})";
 
     protected override string Quote(string name) => $"`{name}`";
 

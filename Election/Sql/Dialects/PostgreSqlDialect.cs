@@ -11,6 +11,13 @@ internal sealed class PostgreSqlDialect : Dialect
         " RETURNING CASE WHEN current_setting('synchronous_commit') = 'off' " +
         "THEN set_config('synchronous_commit', 'local', true) END";
 
+    /// <summary>The migration that would create the schema on the search path has to wait for the election.</summary>
+    private const string CreateCurrentSchema =
+        "IF current_schema() IS NULL THEN EXECUTE coalesce((SELECT format('CREATE SCHEMA %I', " +
+        "CASE WHEN s LIKE '\"%' THEN btrim(s, '\"') ELSE lower(s) END) " +
+        "FROM regexp_split_to_table(current_setting('search_path'), ' *, *') s " +
+        "WHERE btrim(s, '\"') NOT IN ('$user', '') LIMIT 1), ''); END IF; ";
+
     public override SqlDialect Kind => SqlDialect.PostgreSql;
 
     public override string SelectTime => "SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint";
@@ -31,8 +38,12 @@ internal sealed class PostgreSqlDialect : Dialect
 
     public override string UpdateRecord(TableName table) => base.UpdateRecord(table) + CommitDurably;
 
-    public override string UpdateRecords(TableName table, int count) =>
-        base.UpdateRecords(table, count) + CommitDurably;
+    /// <summary>Locking the rows in order keeps the statements of two nodes from deadlocking.</summary>
+    public override string UpdateRecords(TableName table, int count) => UpdateRecords(
+        table.Qualified,
+        count,
+        keys => $"SELECT record_key FROM {table} WHERE record_key IN ({keys}) ORDER BY record_key FOR UPDATE") +
+        CommitDurably;
 
     public override string CreateRecordsTable(TableName table) =>
         CreateTable(table, "records", "record_key text PRIMARY KEY, version text NOT NULL, content text NOT NULL");
@@ -48,6 +59,13 @@ internal sealed class PostgreSqlDialect : Dialect
     public override string LimitIdleTime(TimeSpan limit) => string.Create(
         CultureInfo.InvariantCulture,
         $"SET LOCAL idle_in_transaction_session_timeout = {Math.Ceiling(limit.TotalMilliseconds)}");
+
+    /// <summary>
+    /// Npgsql clears its pool when the server ends a session, whereas <c>ClearPool</c> ignores a data source. This also
+    /// reaches the session behind a pooler.
+    /// </summary>
+    public override Task EndSessionAsync(DbConnection connection, CancellationToken cancellationToken) =>
+        RunFatalAsync(connection, "SELECT pg_terminate_backend(pg_backend_pid())", cancellationToken);
 
     public override SqlFailure Classify(DbException exception) => exception.SqlState switch
     {
@@ -70,6 +88,6 @@ internal sealed class PostgreSqlDialect : Dialect
         $"DO $$ BEGIN PERFORM pg_advisory_xact_lock(hashtextextended('AspireElection {lockName}', 0)); " +
         (table.Schema is { } schema
             ? $"IF to_regnamespace('\"{schema}\"') IS NULL THEN CREATE SCHEMA \"{schema}\"; END IF; "
-            : string.Empty) +
+            : CreateCurrentSchema) +
         $"CREATE TABLE IF NOT EXISTS {table} ({columns}); END $$";
 }

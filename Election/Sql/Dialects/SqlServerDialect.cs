@@ -86,13 +86,25 @@ internal sealed class SqlServerDialect : Dialect
 
     /// <summary>
     /// The driver would retry errors such as a missing database after 10 s, so only a timeout would ever be reported.
+    /// Its pool would also repeat a failed login's error for up to a minute, without contacting the server.
     /// </summary>
-    public override Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
+    public override async Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
     {
-        // A wrapper may not allow its connection string to be changed.
-        if (connection.GetType().Name == ConnectionType)
-            ChangeSetting(connection, "ConnectRetryCount", 0);
-        return connection.OpenAsync(cancellationToken);
+        try
+        {
+            await Drivers.OpenWithoutRetryAsync(connection, cancellationToken);
+        }
+        catch (DbException)
+        {
+            Drivers.ClearSqlClientPool(connection);
+            throw;
+        }
+    }
+
+    public override Task EndSessionAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        Drivers.ClearSqlClientPool(connection);
+        return Task.CompletedTask;
     }
 
     public override SqlFailure Classify(DbException exception) => NumberOf(exception, "HelpLink.EvtID") switch

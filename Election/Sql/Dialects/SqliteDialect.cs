@@ -30,7 +30,9 @@ internal sealed class SqliteDialect : Dialect
     /// <summary>A pooled connection would keep using a file that has been deleted or replaced.</summary>
     public override async Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
     {
-        ChangeSetting(connection, "Pooling", false);
+        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
+        settings["Pooling"] = false;
+        connection.ConnectionString = settings.ConnectionString;
         await connection.OpenAsync(cancellationToken);
         await using var command = CreateCommand(connection, WaitForLocks, []);
         await command.ExecuteNonQueryAsync(cancellationToken);

@@ -18,6 +18,7 @@ internal static class Catalog
         new KilledLeaderOfMany(),
         new RecordStoreFailovers(),
         new SqlStatements(),
+        new JobRunBytes(),
         new PartitionMoves("partitions", 110, Subject.OnBothStores(NodeKind.OwnRemote, Subject.Few)),
         new PartitionMoves("partitions-many", 130, Subject.OnBothStores(NodeKind.OwnRemote, Subject.Many)),
         new PartitionMoves("partitions-locks", 80, Subject.OnBothStores(NodeKind.Locks, Subject.Few)),

@@ -72,6 +72,8 @@ internal static class FiguresPage
               [costs and a weaker guarantee](how-it-works.md#failover-on-disconnect).
             - **Requests** are round trips to the server, including the client library's connection maintenance.
               Kubernetes requests are counted over HTTP/1.1.
+            - **Bytes of binary log** are the mean of 100 runs with row-based logging, which records each row before and
+              after a change. All jobs have full histories.
             - **Statements** are MariaDB's `Questions` counter over two lease durations, which includes what the
               driver adds. Each election has an hourly job. The nodes are hosts in one process, each with a separate
               store and connection pool.

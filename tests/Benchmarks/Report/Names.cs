@@ -42,6 +42,7 @@ internal static class Names
     public const string StatementsPerNodeOfTen = "statements per second per node, 10 nodes";
     public const string StatementsPerNodeOfHundred = "statements per second per node, 100 nodes";
     public const string StatementsGrowth = "statements per node, ratio of 100 nodes to 10";
+    public const string BytesPerRun = "bytes of binary log per job run, beside 20 other jobs";
     public const string IsLeader = "reading IsLeader";
 
     /// <summary>

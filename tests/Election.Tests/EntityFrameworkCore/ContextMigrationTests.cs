@@ -36,6 +36,14 @@ public sealed class ContextMigrationTests : IDisposable
     }
 
     [Fact]
+    public async Task Synchronous_seeding_runs_too()
+    {
+        var seeded = 0;
+        await MigrateAsync(options => options.UseSeeding((_, _) => seeded++));
+        Assert.Equal(1, seeded);
+    }
+
+    [Fact]
     public async Task Migrations_run_with_another_store_in_order_with_a_function_and_keep_WAL()
     {
         var orders = -1;

@@ -12,7 +12,7 @@ internal static class RecordMutants
     private const string Entry = Folder + "Leases/RecordQueueEntry.cs";
     private const string Schedule = Folder + "Leases/PollSchedule.cs";
     private const string Record = Folder + "Requests/SharedRecord.cs";
-    private const string Ledger = Folder + "RecordLedger.cs";
+    private const string Ledger = Folder + "Ledgers/LedgerContent.cs";
 
     /// <summary>The mutants that a checker of the simulation must detect.</summary>
     public static IReadOnlyList<Mutant> Simulated { get; } =
@@ -209,6 +209,13 @@ internal static class RecordMutants
                     "if (!isWritten) (isWritten, view) = await TryWriteAsync(view, content, timeout);")),
             typeof(RecordLedgerTests),
             nameof(RecordLedgerTests.A_write_that_a_newer_term_overtakes_is_refused)),
+        new(
+            new(
+                "a new term does not fence the separate entries",
+                "a former leader changes a job's state after its successor has read it",
+                new Edit(Folder + "Ledgers/RecordLedger.cs", "Token == term.Token ? []", "Token >= 0 ? []")),
+            typeof(SeparateEntryTests),
+            nameof(SeparateEntryTests.A_write_in_flight_is_refused_once_a_newer_term_has_written_another_key)),
         new(
             new(
                 "the queue is in order of arrival",

@@ -137,6 +137,44 @@ public abstract class MySqlFamilyErrorTests(ServerDatabase database) : SqlTestBa
         await Until(async () => await TryRenewAsync(store, term) == RenewAnswer.Renewed, "the lease is renewed again");
     }
 
+    [Theory]
+    [InlineData("NO_BACKSLASH_ESCAPES", false)]
+    [InlineData("", true)]
+    public async Task Backslashes_survive_if_the_server_and_the_driver_disagree_about_them(string mode, bool driver)
+    {
+        await Database.QueryAsync($"SET GLOBAL sql_mode = '{mode}'");
+        try
+        {
+            var records = OpenAdapter($"Pooling=false;No Backslash Escapes={driver}");
+            var first = await records.WriteAsync("a", @"\u0022", null, default);
+            var second = await records.WriteAsync("b", "x", null, default);
+            Assert.Equal(@"\u0022", (await records.ReadAsync("a", default))?.Value);
+
+            await records.WriteManyAsync([new("a", @"'\", first!), new("b", @"\\", second!)], default);
+            Assert.Equal(@"'\", (await records.ReadAsync("a", default))?.Value);
+        }
+        finally
+        {
+            await Database.QueryAsync("SET GLOBAL sql_mode = DEFAULT");
+        }
+    }
+
+    [Fact]
+    public async Task The_kept_connection_is_replaced_within_the_drivers_connection_lifetime()
+    {
+        await Acquire(Open(), CreateCandidacy("node-0", election: "other"));
+        await CreateUserAsync();
+        var store = Open($"{Login};Connection Lifetime=1");
+        var term = (await Acquire(store, CreateCandidacy("node-1"))).Term;
+        var oldest = $"SELECT MIN(id) FROM information_schema.processlist WHERE user = '{User}'";
+        var first = await Database.QueryAsync(oldest);
+
+        await Until(
+            async () => await TryRenewAsync(store, term) is not null &&
+                !first!.Equals(await Database.QueryAsync(oldest)),
+            "the first session has ended");
+    }
+
     private Task<object?> CreateUserAsync() => Database.QueryAsync(
         $"CREATE USER '{User}'@'%' IDENTIFIED BY 's3cret'; GRANT SELECT, INSERT, UPDATE ON election.* TO '{User}'@'%'");
 }

@@ -35,6 +35,46 @@ public sealed class PostgreSqlTests(PooledPostgresDatabase database) : SqlTestBa
         await Acquire(store, CreateCandidacy("node-1"));
     }
 
+    [Theory]
+    [InlineData("New_{0}", "new_{0}")]
+    [InlineData("'\"$user\",\"New-{0}\",other'", "\"New-{0}\"")]
+    public async Task A_missing_schema_on_the_search_path_is_created(string searchPath, string schema)
+    {
+        await Acquire(Open($"{Direct};Search Path={Named(searchPath)}"), CreateCandidacy("node-1"));
+
+        Assert.Equal(1, await Database.CountAsync($"{Named(schema)}.{Table}"));
+
+        string Named(string pattern) => pattern.Replace("{0}", Table, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Statements_that_outlast_their_timeout_occupy_at_most_half_of_the_pool()
+    {
+        var target = SqlTarget.Inspect(() => Database.CreateConnection($"{Direct};Maximum Pool Size=6"), null);
+        var table = target.Dialect.Name(null, Table);
+        var errors = new SqlErrors(target, table);
+        await using var runner = new StatementRunner(target, new SessionCheck(target.Dialect, table, errors), errors);
+        var unblocked = new TaskCompletionSource<bool>();
+        for (var abandoned = 0; abandoned < 3; abandoned++)
+        {
+            using var timeout = new CancellationTokenSource();
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => runner.RunAsync(
+                (_, _) =>
+                {
+                    timeout.Cancel();
+                    return unblocked.Task;
+                },
+                timeout.Token));
+        }
+
+        using var shortTimeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(500));
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => RunAsync(shortTimeout.Token));
+        unblocked.SetResult(true);
+        Assert.True(await RunAsync(TestCancellation));
+
+        Task<bool> RunAsync(CancellationToken limit) => runner.RunAsync((_, _) => Task.FromResult(true), limit);
+    }
+
     [Fact]
     public async Task A_standby_is_refused_with_the_reason()
     {

@@ -4,12 +4,12 @@ namespace AspireElection.Stores.Tests.Sql;
 public abstract class SharedPoolStoreTests(SqlDatabase database) : SqlStoreTests(database)
 {
     [Fact]
-    public async Task A_small_pool_that_the_application_exhausts_is_named_in_the_error()
+    public async Task A_pool_of_one_that_the_application_exhausts_is_named_in_the_error()
     {
-        var pool = PoolOf(2);
+        var pool = PoolOf(1);
         var adapter = OpenAdapter(pool);
         var version = await adapter.WriteAsync("key", "first", null, default);
-        await HoldConnectionsAsync(pool, 2);
+        await HoldConnectionsAsync(pool, 1);
         using var timeout = new CancellationTokenSource();
 
         var write = adapter.WriteAsync("key", "second", version, timeout.Token).AsTask();
@@ -19,14 +19,16 @@ public abstract class SharedPoolStoreTests(SqlDatabase database) : SqlStoreTests
         Assert.Contains("exhausted its connection pool", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Leaders_renew_concurrently_while_the_application_exhausts_a_normal_pool()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    public async Task Leaders_renew_concurrently_while_the_application_exhausts_the_pool(int size)
     {
-        var pool = PoolOf(10);
+        var pool = PoolOf(size);
         var store = Open(pool);
         var terms = await AcquireManyAsync(store);
-        // The store keeps the tenth connection.
-        await HoldConnectionsAsync(pool, 9);
+        // The store keeps the last connection.
+        await HoldConnectionsAsync(pool, size - 1);
 
         var answers = await Task.WhenAll(terms.Select(term => store.RenewAsync(term, LongLease, default).AsTask()));
 

@@ -13,7 +13,9 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
 {
     public override string Promise => store.Promise;
 
-    internal override StoreCapabilities Capabilities => StoreCapabilities.Of(store);
+    /// <summary>Separate writes would bypass the injected faults.</summary>
+    internal override StoreCapabilities Capabilities =>
+        field ??= StoreCapabilities.Of(store) with { WriteSeparatelyAsync = null };
 
     /// <summary>
     /// Registers an election's <see cref="Drill"/>, and wraps its store if <paramref name="isEnabled"/> returns true

@@ -29,7 +29,11 @@ internal sealed class JobJournal
     {
         (_term, _isService, _wasRead) = (term, work.Schedule is null, record is not null);
         _isSparse = _isService && term.Partition is not null;
-        (_record, History) = (record ?? JobRecord.None).Recover(work.Schedule?.Version);
+        (_record, var history) = (record ?? JobRecord.None).Recover(work.Schedule?.Version);
+        // After an outage, the previous lease has to expire before this term can begin.
+        var node = term.Context.Main;
+        var followsOutage = node.Health.FailedAt > node.Clock.After(node.Times.LeaseDuration * -3);
+        History = history with { FollowsOutage = followsOutage };
         _state = _stateBeforeRun = _record.State ?? new JobState { Job = work.Name, Schedule = work.ScheduleText };
         _plan = History.Plan;
         _writer = new RecordWriter(work.Name, term, stored, _gate, GetEntries);
@@ -176,17 +180,19 @@ internal sealed class JobJournal
         Plan = _plan,
     };
 
-    private IEnumerable<(string Suffix, string Value)> GetEntries()
+    private IEnumerable<RecordEntry> GetEntries()
     {
-        yield return ("", Compose().ToJson());
+        // Earlier releases must see immediately that a run-once job has succeeded, and a partition has its own ledger.
+        var isFrequent = _plan.Version is null && _term.Partition is null;
+        yield return new("", Compose().ToJson(), isFrequent);
         if (_isSparse)
             yield break;
         if (_record.Runs.Count > 0)
-            yield return (PastRun.KeySuffix, PastRun.ToJson(_record.Runs));
+            yield return new(PastRun.KeySuffix, PastRun.ToJson(_record.Runs), isFrequent);
         // The state has one succeeded version, so the list is needed only if there are more.
         if (_plan.Version is not null && Versions.Count > 1)
-            yield return (JobRecord.VersionsSuffix, JobRecord.ToJson(Versions));
+            yield return new(JobRecord.VersionsSuffix, JobRecord.ToJson(Versions));
         if (_plan.Control != JobControlRecord.None)
-            yield return (JobControlRecord.KeySuffix, _plan.Control.ToJson());
+            yield return new(JobControlRecord.KeySuffix, _plan.Control.ToJson());
     }
 }

@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -14,7 +15,7 @@ internal sealed class RecordWriter(
     WorkTerm term,
     IReadOnlyDictionary<string, string>? stored,
     Lock gate,
-    Func<IEnumerable<(string Suffix, string Value)>> getEntries)
+    Func<IEnumerable<RecordEntry>> getEntries)
 {
     // The value is null after a write whose outcome is unknown.
     private readonly Dictionary<string, string?> _sent = [];
@@ -51,24 +52,26 @@ internal sealed class RecordWriter(
         // The writes start under the lock, so that they apply in the order of the changes. Some stores batch them.
         lock (gate)
         {
-            foreach (var (suffix, value) in getEntries())
+            foreach (var (suffix, value, isFrequent) in getEntries())
             {
                 var key = JobState.KeyPrefix + job + suffix;
                 if (value == _sent.GetValueOrDefault(key, stored?.GetValueOrDefault(key)))
                     continue;
                 _sent[key] = value;
-                writes.Add(WriteEntryAsync(key, value));
+                writes.Add(WriteEntryAsync(key, value, isFrequent));
             }
         }
 
         return (await Task.WhenAll(writes)).OfType<Exception>().FirstOrDefault();
     }
 
-    private async Task<Exception?> WriteEntryAsync(string key, string value)
+    private async Task<Exception?> WriteEntryAsync(string key, string value, bool isFrequent)
     {
         try
         {
-            await term.Context.Ledger.WriteAsync(Leadership.Term, key, value, Leadership.Lost);
+            var ledger = term.Context.Ledger;
+            var write = (isFrequent ? StoreCapabilities.Of(ledger).WriteSeparatelyAsync : null) ?? ledger.WriteAsync;
+            await write(Leadership.Term, key, value, Leadership.Lost);
             return null;
         }
         catch (Exception exception)
@@ -88,3 +91,9 @@ internal sealed class RecordWriter(
         Leadership.Term.Election,
         error is OperationCanceledException && !Leadership.IsTrusted ? null : error);
 }
+
+/// <summary>One ledger entry of a job.</summary>
+/// <param name="Suffix">What follows the job's name in the key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="IsFrequent">See <see cref="StoreCapabilities.WriteSeparatelyAsync"/>.</param>
+internal readonly record struct RecordEntry(string Suffix, string Value, bool IsFrequent = false);

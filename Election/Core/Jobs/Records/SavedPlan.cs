@@ -51,4 +51,11 @@ internal sealed record SavedPlan
 /// <param name="WasInterrupted">Whether the last run crashed or was stopped.</param>
 /// <param name="Versions">The versions of a run-once job that have succeeded.</param>
 internal sealed record JobHistory(
-    SavedPlan Plan, DateTimeOffset? LastRun, bool HasCrashed, bool WasInterrupted, IReadOnlyList<string> Versions);
+    SavedPlan Plan, DateTimeOffset? LastRun, bool HasCrashed, bool WasInterrupted, IReadOnlyList<string> Versions)
+{
+    /// <summary>Whether the store has just been unavailable, which explains a run without a result.</summary>
+    public bool FollowsOutage { get; init; }
+
+    /// <summary>Whether the last run may have made its node fail.</summary>
+    public bool CountsAsCrash => HasCrashed && !FollowsOutage;
+}

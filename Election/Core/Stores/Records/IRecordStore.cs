@@ -54,8 +54,8 @@ public interface IRecordStore
     }
 
     /// <summary>
-    /// Updates several existing records, each on its own condition as in <see cref="WriteAsync"/>. It renews and
-    /// releases the leases of partitions. Implement this if the server can update them in one request. The default
+    /// Updates several existing records, each on its own condition as in <see cref="WriteAsync"/>. It writes the
+    /// leases of partitions. Implement this if the server can update them in one request. The default
     /// writes them concurrently.
     /// </summary>
     /// <param name="updates">Between 2 and 200 updates with distinct keys.</param>

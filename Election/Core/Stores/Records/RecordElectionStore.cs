@@ -21,6 +21,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     private readonly FirstReadFence _fence;
     private readonly TimeSpan _pollPeriod;
     private readonly int _maxPartitions;
+    private readonly bool _separatesEntries;
     private int _isDisposed;
 
     /// <summary>Creates a store. No request is sent until it is first used.</summary>
@@ -44,7 +45,8 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
             throw new ArgumentException(problem, nameof(options));
         (_records, _pollPeriod, _maxPartitions) = (records, options.PollPeriod, options.MaxPartitions);
         _client = new RecordClient(records, options, clock, nextRandom);
-        _fence = new FirstReadFence(term => WriteLedgerAsync(term, static _ => { }, CancellationToken.None));
+        _separatesEntries = options.SeparatesEntries;
+        _fence = new FirstReadFence(term => WriteLedgerAsync(term, c => c.With(term, static _ => { }), default));
         _observations = new Observations(
             Kind, observed => new RecordLeaseWatch(GetRecords(observed.Election).Lease, clock, observed));
     }
@@ -64,6 +66,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
             Clock = _client.Clock,
             IsHeldAsync = IsHeldAsync,
             MaxPartitions = _maxPartitions,
+            WriteSeparatelyAsync = _separatesEntries ? WriteSeparatelyAsync : null,
         };
 
     /// <inheritdoc/>
@@ -93,7 +96,11 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         _fence.Forget(term);
-        await GetRecords(term.Election).Lease.ReleaseAsync(term, cancellationToken).AbandonOn(cancellationToken);
+        var records = GetRecords(term.Election);
+        // A slow ledger must not use up the time for the release.
+        await records.Ledger.TryRefreshCopiesAsync()
+            .CompletesWithinAsync(records.Lease.Timeout / 3, _client.Clock, cancellationToken);
+        await records.Lease.ReleaseAsync(term, cancellationToken).AbandonOn(cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -110,6 +117,8 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         await records.Lease.ThrowIfUnreadableAsync(cancellationToken);
         var members = await records.Members.HeartbeatAsync(self, cancellationToken).AbandonOn(cancellationToken);
         await records.Lease.ThrowIfUnreadableAsync(cancellationToken);
+        if (!records.Members.AllReadEntries)
+            _ = records.Ledger.TryRefreshCopiesAsync();
         return members;
     }
 
@@ -145,7 +154,8 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         string election, string prefix, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return (await ReadLedgerAsync(election, cancellationToken)).Read(prefix);
+        await _fence.BeforeReadAsync(election, cancellationToken);
+        return await GetRecords(election).Ledger.ReadAsync(prefix).AbandonOn(cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -154,7 +164,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(value);
-        await WriteLedgerAsync(term, ledger => ledger.Values[key] = value, cancellationToken);
+        await WriteLedgerAsync(term, content => content.With(term, key, value, isSeparate: false), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -165,7 +175,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         ArgumentNullException.ThrowIfNull(log);
         ArgumentNullException.ThrowIfNull(entry);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        await WriteLedgerAsync(term, ledger => ledger.Append(log, entry, keep), cancellationToken);
+        await WriteLedgerAsync(term, c => c.With(term, ledger => ledger.Append(log, entry, keep)), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -173,7 +183,8 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         string election, string log, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        return (await ReadLedgerAsync(election, cancellationToken)).ReadLog(log);
+        await _fence.BeforeReadAsync(election, cancellationToken);
+        return await GetRecords(election).Ledger.ReadLogAsync(log).AbandonOn(cancellationToken);
     }
 
     /// <summary>Disposes the adapter. Leases that are still held are left to expire.</summary>
@@ -203,13 +214,20 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     private async Task<bool> IsHeldAsync(Term term) =>
         (await GetRecords(term.Election).Lease.ReadAsync(RequestTimeout.Max)).Lease.IsHeldUnder(term);
 
-    private async Task<LedgerDocument> ReadLedgerAsync(string election, CancellationToken cancellationToken)
+    private async ValueTask WriteSeparatelyAsync(
+        Term term, string key, string value, CancellationToken cancellationToken)
     {
-        await _fence.BeforeReadAsync(election, cancellationToken);
-        return await GetRecords(election).Ledger.ReadAsync().AbandonOn(cancellationToken);
+        using var detached = CallerContext.Leave();
+        var records = GetRecords(term.Election);
+        if (!records.Members.AllReadEntries)
+            await WriteAsync(term, key, value, cancellationToken);
+        else if (!await records.Ledger.TryWriteSeparatelyAsync(term, key, value, cancellationToken)
+            .AbandonOn(cancellationToken))
+            throw new StaleTermException(term);
     }
 
-    private async Task WriteLedgerAsync(Term term, Action<LedgerDocument> change, CancellationToken cancellationToken)
+    private async Task WriteLedgerAsync(
+        Term term, Func<LedgerContent, LedgerContent> change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(term);
         if (!await GetRecords(term.Election).Ledger.TryWriteAsync(term, change, cancellationToken)
@@ -225,7 +243,8 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
 
     private ElectionRecords CreateRecords(string election) =>
         ElectionOptionsValidator.IsName(election)
-            ? new(new(_client, election, _pollPeriod), new(_client, election), new(_client, election))
+            ? new(
+                new(_client, election, _pollPeriod), new(_client, election, _separatesEntries), new(_client, election))
             : throw new ArgumentException(
                 "An election's name must have 1 to 128 characters from A-Z a-z 0-9 . _ -", nameof(election));
 

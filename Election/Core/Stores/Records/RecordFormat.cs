@@ -30,7 +30,7 @@ internal interface IRecordContent<TSelf>
 /// versions cannot.
 /// </param>
 /// <param name="WriteId">A random ID, by which a writer that got no response recognizes its write.</param>
-/// <param name="Content">The lease, the members or the ledger.</param>
+/// <param name="Content">The lease, the members, the ledger or one of its entries.</param>
 internal sealed record Envelope<T>(int Format, long Sequence, string WriteId, T Content);
 
 /// <summary>Converts records to and from JSON.</summary>
@@ -76,4 +76,5 @@ internal sealed record FormatHeader(int Format);
 [JsonSerializable(typeof(Envelope<LeaseContent>))]
 [JsonSerializable(typeof(Envelope<MembersContent>))]
 [JsonSerializable(typeof(Envelope<LedgerContent>))]
+[JsonSerializable(typeof(Envelope<EntryContent>))]
 internal sealed partial class RecordJson : JsonSerializerContext;

@@ -17,19 +17,28 @@ internal sealed class RecordMembers
     private readonly SharedRecord<MembersContent> _record;
     private readonly HeartbeatTracker<DateTimeOffset> _heartbeats;
     private readonly WriteQueue _writes = new();
+    private readonly bool _readsEntries;
 
-    public RecordMembers(RecordClient client, string election)
+    /// <param name="client">Sends the requests.</param>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="readsEntries">See <see cref="MemberEntry.ReadsEntries"/>.</param>
+    public RecordMembers(RecordClient client, string election, bool readsEntries)
     {
-        (_client, _election) = (client, election);
+        (_client, _election, _readsEntries) = (client, election, readsEntries);
         _heartbeats = new(client.Clock);
         _record = new(client, election, view => _heartbeats.Update(view.Content.Members.Select(member =>
             (member.Id.ToString(), member.LastHeartbeat, (TimeSpan?)(client.Time.Now - member.LastHeartbeat)))));
     }
 
+    /// <summary>Whether the last heartbeat of this process found no node of an earlier release.</summary>
+    public bool AllReadEntries { get; private set; }
+
     public async Task<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)
     {
         await _client.SynchronizeTimeAsync();
-        var result = await UpdateAsync(content => content.With(self, _client.Time.Now), cancellationToken);
+        var result =
+            await UpdateAsync(content => content.With(self, _client.Time.Now, _readsEntries), cancellationToken);
+        AllReadEntries = result.View.Content.Members.All(member => member.ReadsEntries);
         return result.IsWritten
             ? ToMembers(result.View)
             : throw _client.CreateException(
@@ -81,6 +90,13 @@ internal sealed record MemberEntry(
 {
     [JsonIgnore]
     public CandidateId Id => new(NodeId, Incarnation);
+
+    /// <summary>
+    /// Whether the node reads <see cref="SeparateEntries"/>. A write by an earlier release clears this for all nodes,
+    /// until their next heartbeats.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReadsEntries { get; init; }
 }
 
 internal sealed record MembersContent(IReadOnlyList<MemberEntry> Members) : IRecordContent<MembersContent>
@@ -104,7 +120,7 @@ internal sealed record MembersContent(IReadOnlyList<MemberEntry> Members) : IRec
         Members.All(member => member is not null) && Members.DistinctBy(m => m.Id.ToString()).Count() == Members.Count;
 
     /// <summary>Adds or refreshes a member. Returns null if the list is full.</summary>
-    public MembersContent? With(Member self, DateTimeOffset now)
+    public MembersContent? With(Member self, DateTimeOffset now, bool readsEntries = false)
     {
         var previous = Members.FirstOrDefault(member => member.Id == self.Id);
         var isFull = previous is null && Members.Count >= RecordMembers.MaxEntries;
@@ -115,7 +131,10 @@ internal sealed record MembersContent(IReadOnlyList<MemberEntry> Members) : IRec
         var (nodeId, incarnation) = self.Id;
         return new([
             .. others,
-            new(nodeId, incarnation, self.Role, self.Priority, self.Address, self.Term, previous?.Joined ?? now, now),
+            new(nodeId, incarnation, self.Role, self.Priority, self.Address, self.Term, previous?.Joined ?? now, now)
+            {
+                ReadsEntries = readsEntries,
+            },
         ]);
     }
 

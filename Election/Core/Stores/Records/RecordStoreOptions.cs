@@ -29,6 +29,12 @@ public sealed class RecordStoreOptions
     /// <summary>A timeout below the default would abort every attempt to connect to a remote server.</summary>
     internal TimeSpan MinRequestTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>
+    /// Whether often written entries get <see cref="SeparateEntries"/>. That pays off if the server logs whole rows,
+    /// but not if it charges for each read.
+    /// </summary>
+    internal bool SeparatesEntries { get; init; }
+
     internal static IEnumerable<string> ValidatePollPeriod(TimeSpan period)
     {
         if (period < MinPollPeriod || period > MaxPollPeriod)

@@ -7,6 +7,15 @@ internal sealed class MemoryRecordStore : IRecordStore
 {
     private readonly Dictionary<string, StoredRecord> _records = [];
 
+    public IReadOnlyList<string> Keys
+    {
+        get
+        {
+            lock (_records)
+                return [.. _records.Keys];
+        }
+    }
+
     public string? this[string key]
     {
         get

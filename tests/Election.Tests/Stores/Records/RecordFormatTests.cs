@@ -70,6 +70,14 @@ public sealed class RecordFormatTests
     }
 
     [Fact]
+    public void A_separate_entry_has_its_term_and_a_compressed_value() => Assert.Equal(
+        new EntryContent(2, "a", "1", """{"job":"import"}"""),
+        RecordFormat.Parse<EntryContent>("""
+            {"format":1,"sequence":2,"writeId":"00000000000000aa","content":{"token":2,"nodeId":"a","incarnation":"1",
+            "value":"iweAeyJqb2IiOiJpbXBvcnQifQM="}}
+            """)?.Content);
+
+    [Fact]
     public void A_property_that_a_later_release_adds_is_ignored() =>
         Assert.NotNull(RecordFormat.Parse<LeaseContent>(HeldLease.Insert(1, "\"added\":[1],")));
 

@@ -30,10 +30,11 @@ internal sealed class RecordWorld(SimulatedWorld world)
 
     public Task DelayAsync(double seconds) => world.DelayAsync(TimeSpan.FromSeconds(seconds));
 
-    public RecordProcess Start(string nodeId)
+    public RecordProcess Start(string nodeId, bool separatesEntries = false)
     {
         var adapter = new InterceptedRecordStore(Records);
-        return new(new(nodeId, "1"), adapter, new RecordElectionStore(adapter, new(), world.Clock, Random.NextInt64));
+        var options = new RecordStoreOptions { SeparatesEntries = separatesEntries };
+        return new(new(nodeId, "1"), adapter, new RecordElectionStore(adapter, options, world.Clock, Random.NextInt64));
     }
 }
 

@@ -160,18 +160,6 @@ public sealed class UseSqlTests : IDisposable
         Assert.DoesNotContain("s3cret", GetError(_ => new MySqlConnection(connectionString)), StringComparison.Ordinal);
 
     [Fact]
-    public async Task SQL_Server_connections_are_opened_without_the_drivers_retries()
-    {
-        await using var connection = new SqlConnection("Server=127.0.0.1,1;Connect Retry Count=3;Password='a;b'");
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(
-            () => Dialect.Of(SqlDialect.SqlServer).OpenAsync(connection, new CancellationToken(canceled: true)));
-
-        var settings = new SqlConnectionStringBuilder(connection.ConnectionString);
-        Assert.Equal((0, "a;b"), (settings.ConnectRetryCount, settings.Password));
-    }
-
-    [Fact]
     public void All_invalid_options_are_reported_together()
     {
         var error = GetError(

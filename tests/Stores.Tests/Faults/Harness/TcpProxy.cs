@@ -72,6 +72,9 @@ internal class TcpProxy : IAsyncDisposable
         Cut();
     }
 
+    /// <summary>Directs new connections to another server, as after a planned switchover.</summary>
+    public void RedirectNewConnections(int target) => _target = target;
+
     /// <summary>Resets every connection. New connections are still accepted.</summary>
     public void Cut()
     {

@@ -72,9 +72,9 @@ internal sealed class RecordLease
         return receivedAt + ticks - (IsPartition ? receivedAt % ticks : 0);
     }
 
-    /// <inheritdoc cref="RecordClient.EnterWriteQueueAsync"/>
-    public ValueTask<IDisposable?> EnterWriteQueueAsync(CancellationToken cancellationToken) =>
-        _record.EnterWriteQueueAsync(cancellationToken);
+    /// <inheritdoc cref="SharedRecord{T}.EnterWriteQueueAsync"/>
+    public ValueTask<IDisposable?> EnterWriteQueueAsync(LeaseState seen, CancellationToken cancellationToken) =>
+        _record.EnterWriteQueueAsync(seen.View, cancellationToken);
 
     /// <summary>Reads the record unless a request of this process has returned it within the period.</summary>
     public async ValueTask PollAsync(TimeSpan period, CancellationToken cancellationToken)

@@ -56,7 +56,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
     public async ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken)
     {
         // The trust window starts after the wait for a turn.
-        using var turn = await lease.EnterWriteQueueAsync(cancellationToken);
+        using var turn = await lease.EnterWriteQueueAsync(_seen!, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         var (seen, anchor) = (_seen!, Clock.GetTimestamp());
         var previous = seen.Lease.Term;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using AspireElection.Timing;
 
@@ -20,7 +19,7 @@ internal sealed class RecordClient
     /// <summary>This many reads are sent individually, so that a single election never waits.</summary>
     private const int ReadBurst = 50;
 
-    /// <summary>Thousands of partitions may be acquired together. Renewals do not queue behind those writes.</summary>
+    /// <summary>Thousands of partitions may start together. Renewals do not queue behind those writes.</summary>
     private const int MaxQueuedWrites = 2;
 
     /// <summary>How long an adapter has to report why a request timed out, which it knows better.</summary>
@@ -32,6 +31,7 @@ internal sealed class RecordClient
     private readonly RequestBatcher<string, StoredRecord> _reads;
     private readonly RequestBatcher<string, StoredRecord> _partitionReads;
     private readonly RequestBatcher<RecordUpdate, string> _renewals;
+    private readonly RequestBatcher<RecordUpdate, string> _campaigns;
     private readonly Turnstile _writeQueue = new(MaxQueuedWrites);
     private int _waitingPartitions;
     private readonly SharedCall<DateTimeOffset?> _timeRequest = new();
@@ -43,7 +43,7 @@ internal sealed class RecordClient
         (Kind, _minTimeout) = (options.Kind, options.MinRequestTimeout);
         Time = new ServerTime(clock);
         (_reads, _partitionReads) = (new(clock, ReadBurst, SendReadAsync), new(clock, 0, SendReadAsync));
-        _renewals = new(clock, 0, SendUpdatesAsync);
+        (_renewals, _campaigns) = (new(clock, 0, SendUpdatesAsync), new(clock, 0, SendUpdatesAsync));
     }
 
     public string Kind { get; }
@@ -73,11 +73,11 @@ internal sealed class RecordClient
         ? _partitionReads.SendAsync(key, key, timeout)
         : WaitAsync(_reads.SendAsync(key, key, timeout), timeout + BatchInterval + ErrorGrace);
 
-    /// <summary>Writes a lease that this process holds, together with others.</summary>
-    public Task<string?> UpdateAsync(RecordUpdate update, TimeSpan timeout) =>
-        _renewals.SendAsync(update.Key, update, timeout);
+    /// <summary>Writes a partition's lease together with others. Renewals do not wait for campaigns.</summary>
+    public Task<string?> UpdateAsync(RecordUpdate update, bool isOwner, TimeSpan timeout) =>
+        (isOwner ? _renewals : _campaigns).SendAsync(update.Key, update, timeout);
 
-    /// <summary>Waits for a turn among the writes of partitions that are not renewals.</summary>
+    /// <summary>Waits for a turn among the writes of partitions that cannot be combined.</summary>
     public async Task<IDisposable> EnterWriteQueueAsync(CancellationToken cancellationToken) =>
         await _writeQueue.TryEnterAsync(cancellationToken) ?? throw new OperationCanceledException(cancellationToken);
 
@@ -97,7 +97,8 @@ internal sealed class RecordClient
     /// <summary>Refuses further requests, which ends the polling of campaigns that are still waiting.</summary>
     public void Close() => _isClosed = true;
 
-    private async Task<IReadOnlyDictionary<string, StoredRecord>> SendReadAsync(
+    /// <summary>Reads between 1 and 200 records with one request, without waiting for others.</summary>
+    public async Task<IReadOnlyDictionary<string, StoredRecord>> SendReadAsync(
         IReadOnlyList<string> keys, TimeSpan timeout)
     {
         if (keys is not [var key])
@@ -108,7 +109,8 @@ internal sealed class RecordClient
         return records;
     }
 
-    private async Task<IReadOnlyDictionary<string, string>> SendUpdatesAsync(
+    /// <summary>Updates between 1 and 200 records with one request, without waiting for others.</summary>
+    public async Task<IReadOnlyDictionary<string, string>> SendUpdatesAsync(
         IReadOnlyList<RecordUpdate> updates, TimeSpan timeout)
     {
         if (updates is not [var (key, value, expected)])
@@ -126,9 +128,8 @@ internal sealed class RecordClient
     {
         if (_isClosed)
             throw CreateException("the store has been disposed");
-        // Under a parent that is not sampled, drivers create no span for each poll, and none for a conflict.
-        Activity.Current = null;
-        using var untraced = new Activity("request").SetIdFormat(ActivityIdFormat.W3C).Start();
+        // Otherwise drivers would export a span for each poll, and a failed one for each conflict.
+        using var untraced = Untraced.Start("request");
         using var limit = new CancellationTokenSource(timeout, Clock);
         try
         {

@@ -50,18 +50,24 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
     public bool IsPartition { get; } =
         PartitionElections.IsPartitioned(election) && !PartitionElections.IsPlan(election);
 
+    /// <summary>Whether reads bypass the rate limit, because each follows another that has already waited.</summary>
+    public bool ReadsImmediately { get; init; }
+
     /// <summary>Whether the last read found the record damaged or in a newer format.</summary>
     public bool IsUnreadable => _isUnreadable;
 
     public async Task<RecordView<T>> ReadAsync(TimeSpan timeout)
     {
         var before = _latest;
-        return Cache(before, Parse(await client.ReadAsync(_key, IsPartition, timeout)));
+        var stored = ReadsImmediately
+            ? (await client.SendReadAsync([_key], timeout)).GetValueOrDefault(_key)
+            : await client.ReadAsync(_key, IsPartition, timeout);
+        return Cache(before, Parse(stored));
     }
 
-    /// <inheritdoc cref="RecordClient.EnterWriteQueueAsync"/>
-    public async ValueTask<IDisposable?> EnterWriteQueueAsync(CancellationToken cancellationToken) =>
-        IsPartition ? await client.EnterWriteQueueAsync(cancellationToken) : null;
+    /// <summary>Waits for a turn if a write that replaces this version needs a separate request.</summary>
+    public async ValueTask<IDisposable?> EnterWriteQueueAsync(RecordView<T> basis, CancellationToken cancellation) =>
+        IsPartition && !IsCombined(basis) ? await client.EnterWriteQueueAsync(cancellation) : null;
 
     /// <summary>Writes the content if the record is still at the given version.</summary>
     /// <param name="basis">The version to replace.</param>
@@ -80,8 +86,8 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
         var (value, before) = (RecordFormat.Serialize(envelope), _latest);
         try
         {
-            var write = isOwner && IsPartition && basis.Version is { } expected
-                ? client.UpdateAsync(new(_key, value, expected), timeout)
+            var write = IsCombined(basis)
+                ? client.UpdateAsync(new(_key, value, basis.Version!), isOwner, timeout)
                 : client.WriteAsync(_key, value, basis.Version, timeout);
             if (await write is { } version)
             {
@@ -121,7 +127,7 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
             if (change(view.Content) is not { } content)
                 return new(false, view);
             bool isWritten;
-            using (mode == UpdateMode.Contended ? await EnterWriteQueueAsync(cancellationToken) : null)
+            using (mode == UpdateMode.Contended ? await EnterWriteQueueAsync(view, cancellationToken) : null)
                 (isWritten, view) = await TryWriteAsync(view, content, timeout, mode == UpdateMode.Owner);
             if (isWritten)
                 return new(true, view);
@@ -136,6 +142,10 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
             $"a write to the record '{_key}' conflicted {MaxAttempts} times in a row; " +
             "check that the election has at most 100 nodes, and that reads do not go to a replica");
     }
+
+    /// <summary>Ledgers can be too large to combine, and an adapter creates records one at a time.</summary>
+    private bool IsCombined(RecordView<T> basis) =>
+        IsPartition && basis is { Content: LeaseContent, Version: not null };
 
     private async Task<RecordView<T>?> TryReadAsync(TimeSpan timeout)
     {

@@ -1,36 +1,9 @@
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace AspireElection.Stores.Records;
 
-/// <summary>
-/// Stores the ledger of an election and the term that last wrote to it in one record, so that the fence is checked
-/// atomically with each write.
-/// </summary>
-internal sealed class RecordLedger(RecordClient client, string election)
-{
-    private readonly SharedRecord<LedgerContent> _record = new(client, election);
-    private readonly WriteQueue _writes = new();
-
-    public async Task<LedgerDocument> ReadAsync()
-    {
-        var content = (await _record.ReadAsync(RequestTimeout.Max)).Content;
-        return new LedgerDocument(content.Values, content.Logs);
-    }
-
-    /// <remarks>
-    /// Each write starts with a read. A stale leader that wrote from its cache in a tight loop would change the record
-    /// between every read and write of its successor, which could then never fence it off.
-    /// </remarks>
-    /// <returns>False if the term is stale.</returns>
-    public async Task<bool> TryWriteAsync(
-        Term term, Action<LedgerDocument> change, CancellationToken cancellationToken) =>
-        (await _writes.RunAsync(() => _record.UpdateAsync(
-            content => content.Rejects(term) ? null : content.With(term, change),
-            UpdateMode.Contended,
-            RequestTimeout.Max,
-            cancellationToken))).IsWritten;
-}
-
+/// <summary>The ledger record, with the term that last wrote to it.</summary>
 internal sealed record LedgerContent(
     long Token,
     string NodeId,
@@ -47,7 +20,15 @@ internal sealed record LedgerContent(
     public static string Remedy =>
         "restore it from a backup, or delete it to start with an empty ledger, in which case completed jobs run again";
 
+    /// <summary>
+    /// The keys whose current values are in <see cref="SeparateEntries"/>. Earlier releases use the copies in
+    /// <see cref="Values"/> instead. Their first write drops this list, which makes the copies current again.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Separate { get; init; }
+
     public bool IsValid() =>
+        Separate?.All(key => key is not null) != false &&
         Token is >= 0 and <= FencingToken.Max &&
         Values.Values.All(value => value is not null) &&
         Logs.Values.All(log => log?.TrueForAll(entry => entry is not null) == true);
@@ -60,6 +41,16 @@ internal sealed record LedgerContent(
     {
         var copy = new LedgerDocument(new(Values), Logs.ToDictionary(log => log.Key, log => log.Value.ToList()));
         change(copy);
-        return new(term.Token, term.Candidate.NodeId, term.Candidate.Incarnation, copy.Values, copy.Logs);
+        return new(term.Token, term.Candidate.NodeId, term.Candidate.Incarnation, copy.Values, copy.Logs)
+        {
+            Separate = Separate,
+        };
     }
+
+    /// <summary>Sets a value, and whether later values of its key are in a separate record.</summary>
+    public LedgerContent With(Term term, string key, string value, bool isSeparate) =>
+        With(term, ledger => ledger.Values[key] = value) with
+        {
+            Separate = isSeparate ? [.. (Separate ?? []).Union([key])] : Separate?.Except([key]).ToList(),
+        };
 }

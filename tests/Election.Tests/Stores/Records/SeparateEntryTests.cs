@@ -1,0 +1,154 @@
+using AspireElection.Stores;
+using AspireElection.Stores.Records;
+
+namespace AspireElection.Tests.Stores.Records;
+
+/// <summary>Ledger values in separate records: their cost, their fence, and what earlier releases read.</summary>
+public sealed class SeparateEntryTests
+{
+    [Fact]
+    public void Only_the_first_write_of_a_key_changes_the_ledger_record() => RecordWorld.Run(async world =>
+    {
+        var a = await JoinAsync(world, "a");
+        await WriteAsync(a, 1, "first");
+        var ledger = world.Records[RecordWorld.LedgerKey];
+
+        await WriteAsync(a, 1, "second \"caf\u00E9\" \\");
+
+        Assert.Same(ledger, world.Records[RecordWorld.LedgerKey]);
+        Assert.Equal("second \"caf\u00E9\" \\", await world.Start("b").ReadAsync());
+        Assert.All(world.Records.Keys, key => Assert.True(System.Text.Ascii.IsValid(world.Records[key]!)));
+    });
+
+    [Fact]
+    public void A_write_in_flight_is_refused_once_a_newer_term_has_written_another_key() =>
+        RecordWorld.Run(async world =>
+        {
+            var (a, b) = (await JoinAsync(world, "a"), await JoinAsync(world, "b"));
+            await WriteAsync(a, 1, "first");
+            a.Adapter.NextWrite = async write =>
+            {
+                await b.Store.WriteAsync(b.TermOf(2), "other", "value", default);
+                return await write();
+            };
+
+            await Assert.ThrowsAsync<StaleTermException>(() => WriteAsync(a, 1, "stale"));
+
+            Assert.Equal("first", await b.ReadAsync());
+        });
+
+    [Fact]
+    public void An_entry_that_is_separated_while_a_newer_term_starts_is_fenced_too() => RecordWorld.Run(async world =>
+    {
+        var (a, b) = (await JoinAsync(world, "a"), await JoinAsync(world, "b"));
+        await WriteAsync(a, 1, "first", key: "other");
+        b.Adapter.NextWrite = async write =>
+        {
+            await WriteAsync(a, 1, "late");
+            return await write();
+        };
+        await b.Store.WriteAsync(b.TermOf(2), "third", "value", default);
+
+        Assert.Equal("late", await b.ReadAsync());
+        Assert.All(EntryKeys(world), key =>
+            Assert.Equal(2, RecordFormat.Parse<EntryContent>(world.Records[key]!)!.Content.Token));
+    });
+
+    [Fact]
+    public void A_new_term_keeps_more_entries_than_fit_in_one_request() => RecordWorld.Run(async world =>
+    {
+        var (a, b) = (await JoinAsync(world, "a"), await JoinAsync(world, "b"));
+        foreach (var value in (string[])["first", "second"])
+        {
+            for (var key = 0; key < 120; key++)
+                await WriteAsync(a, 1, value, $"job-{key}");
+        }
+
+        await b.WriteAsync(2, "value");
+
+        var values = await b.Store.ReadAsync(RecordWorld.Election, "job-", default);
+        Assert.Equal(120, values.Values.Count(value => value == "second"));
+    });
+
+    [Fact]
+    public void A_normal_write_replaces_a_separate_value() => RecordWorld.Run(async world =>
+    {
+        var a = await JoinAsync(world, "a");
+        await WriteAsync(a, 1, "first");
+        await a.WriteAsync(1, "normal");
+        Assert.Equal("normal", await a.ReadAsync());
+    });
+
+    [Fact]
+    public void A_damaged_entry_falls_back_to_its_copy_and_is_replaced() => RecordWorld.Run(async world =>
+    {
+        var (a, b) = (await JoinAsync(world, "a"), await JoinAsync(world, "b"));
+        await WriteAsync(a, 1, "first");
+        await WriteAsync(a, 1, "second");
+        world.Records[EntryKeys(world).Single()] = "damaged";
+
+        await b.Store.WriteAsync(b.TermOf(2), "other", "value", default);
+        Assert.Equal("first", await b.ReadAsync());
+        await WriteAsync(b, 2, "third");
+        Assert.Equal("third", await b.ReadAsync());
+    });
+
+    [Fact]
+    public void The_copies_are_current_after_a_release() => RecordWorld.Run(async world =>
+    {
+        var a = await JoinAsync(world, "a");
+        var term = await a.AcquireAsync();
+        await WriteAsync(a, term.Token, "first");
+        await WriteAsync(a, term.Token, "second");
+
+        await a.ReleaseAsync(term);
+
+        Assert.Equal("second", ReadCopy(world));
+    });
+
+    [Fact]
+    public void The_copies_stay_current_while_an_earlier_release_is_a_member() => RecordWorld.Run(async world =>
+    {
+        var a = await JoinAsync(world, "a");
+        await WriteAsync(a, 1, "first");
+        await WriteAsync(a, 1, "second");
+
+        await world.Start("earlier").HeartbeatAsync();
+        await a.HeartbeatAsync();
+        await world.DelayAsync(1);
+
+        Assert.Equal("second", ReadCopy(world));
+        await WriteAsync(a, 1, "third");
+        Assert.Equal("third", ReadCopy(world));
+    });
+
+    [Fact]
+    public void A_value_that_an_earlier_release_writes_supersedes_the_entry() => RecordWorld.Run(async world =>
+    {
+        var a = await JoinAsync(world, "a");
+        await WriteAsync(a, 1, "first");
+        world.Records[RecordWorld.LedgerKey] = """
+            {"format":1,"sequence":9,"writeId":"aa",
+            "content":{"token":2,"nodeId":"b","incarnation":"1","values":{"k":"earlier"},"logs":{}}}
+            """;
+
+        Assert.Equal("earlier", await a.ReadAsync());
+        await Assert.ThrowsAsync<StaleTermException>(() => WriteAsync(a, 1, "stale"));
+    });
+
+    private static async Task<RecordProcess> JoinAsync(RecordWorld world, string nodeId)
+    {
+        var process = world.Start(nodeId, separatesEntries: true);
+        await process.HeartbeatAsync();
+        return process;
+    }
+
+    private static async Task WriteAsync(RecordProcess process, long token, string value, string key = "k") =>
+        await StoreCapabilities.Of(process.Store).WriteSeparatelyAsync!(process.TermOf(token), key, value, default);
+
+    private static IEnumerable<string> EntryKeys(RecordWorld world) =>
+        world.Records.Keys.Where(key => key.EndsWith(".entry", StringComparison.Ordinal));
+
+    private static string ReadCopy(RecordWorld world) =>
+        RecordFormat.Parse<LedgerContent>(world.Records[RecordWorld.LedgerKey]!)!.Content.Values["k"];
+}

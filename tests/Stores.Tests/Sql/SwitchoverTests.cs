@@ -1,0 +1,92 @@
+using System.Data.Common;
+using AspireElection.Conformance;
+using AspireElection.Faults.Harness;
+using AspireElection.Stores.Sql;
+using AspireElection.Stores.Tests.Servers;
+using MySqlConnector;
+using Npgsql;
+
+namespace AspireElection.Stores.Tests.Sql;
+
+/// <summary>
+/// A planned switchover: the old primary becomes read-only and keeps its sessions, and the database's address leads to
+/// the new one. The application's pool is full of those sessions.
+/// </summary>
+public sealed class SwitchoverTests : StoreTestBase
+{
+    private const int PooledSessions = 30;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_leader_on_MariaDB_renews_on_the_new_primary_after_one_failed_write(bool usesDataSource)
+    {
+        MariaDbServer old = DisposeAfterTest(new MariaDbServer()), promoted = DisposeAfterTest(new MariaDbServer());
+        await Task.WhenAll(StartAsync(old), StartAsync(promoted));
+        var address = DisposeAfterTest(new TcpProxy(old.Port));
+        var settings = $"{old.ConnectionString};Port={address.Port};User ID=shop;Password=s3cret";
+        var source = DisposeAfterTest(new MySqlDataSource(settings));
+        var term = await LeadAsync(() => new MySqlConnection($"{settings};Pooling=false"));
+        var store =
+            await OpenAsync(term, usesDataSource ? source.CreateConnection : () => new MySqlConnection(settings));
+
+        await old.QueryAsync("SET GLOBAL read_only = 1");
+        var dialect = Dialect.Of(SqlDialect.MySql);
+        await promoted.QueryAsync(dialect.CreateRecordsTable(dialect.Name(null, "election_records")));
+        await promoted.QueryAsync((string)(await old.QueryAsync(
+            "SELECT CONCAT('INSERT INTO election_records VALUES (', QUOTE(record_key), ',', QUOTE(version), ',', " +
+            "QUOTE(content), ')') FROM election_records"))!);
+        address.RedirectNewConnections(promoted.Port);
+
+        await AssertRecoversAsync(store, term);
+
+        static async Task StartAsync(MariaDbServer server)
+        {
+            await server.StartAsync();
+            await server.QueryAsync("CREATE USER shop IDENTIFIED BY 's3cret'; GRANT ALL ON election.* TO shop");
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_leader_on_PostgreSQL_renews_on_the_new_primary_after_one_failed_write(bool usesDataSource)
+    {
+        var old = DisposeAfterTest(new PostgresServer());
+        await old.StartAsync();
+        var address = DisposeAfterTest(new TcpProxy(old.Port));
+        var settings = $"{old.ConnectionString};Port={address.Port}";
+        var source = DisposeAfterTest(NpgsqlDataSource.Create(settings));
+        var term = await LeadAsync(() => new NpgsqlConnection($"{settings};Pooling=false"));
+        var promoted = DisposeAfterTest(await PostgresServer.StandbyOfAsync(old));
+        var store =
+            await OpenAsync(term, usesDataSource ? source.CreateConnection : () => new NpgsqlConnection(settings));
+
+        await promoted.QueryAsync("SELECT pg_promote()");
+        await old.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");
+        await old.QueryAsync("SELECT pg_reload_conf()");
+        address.RedirectNewConnections(promoted.Port);
+
+        await AssertRecoversAsync(store, term);
+    }
+
+    private async Task<Term> LeadAsync(Func<DbConnection> createConnection) =>
+        (await Acquire(DisposeAfterTest(SqlStore.Create(createConnection)), CreateCandidacy("node-1"))).Term;
+
+    private async Task<IElectionStore> OpenAsync(Term term, Func<DbConnection> createConnection)
+    {
+        var connections = Enumerable.Range(0, PooledSessions).Select(_ => createConnection()).ToList();
+        foreach (var connection in connections)
+            await connection.OpenAsync();
+        connections.ForEach(connection => connection.Dispose());
+        var store = DisposeAfterTest(SqlStore.Create(createConnection));
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, default));
+        return store;
+    }
+
+    private async Task AssertRecoversAsync(IElectionStore store, Term term)
+    {
+        await Until(async () => await TryRenewAsync(store, term) is null, "the old primary refuses a renewal");
+        Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, default));
+    }
+}
