@@ -25,7 +25,8 @@ internal sealed class PartitionNode
     private TaskCompletionSource? _keyConfirmation;
     private volatile Lazy<PartitionMap> _map;
     private (PartitionPlan?, long, bool) _mappedFor;
-    private string? _reported;
+    private Member? _reported;
+    private long _reportedAt;
     private volatile bool _isLeaving;
     private volatile bool _mustReadPlan;
 
@@ -198,7 +199,7 @@ internal sealed class PartitionNode
     }
 
     /// <summary>After a failure, only the regular ticks call the store.</summary>
-    private bool NeedsEarlyTick() => IsCurrent && (_mustReadPlan || Describe().Address != _reported);
+    private bool NeedsEarlyTick() => IsCurrent && (_mustReadPlan || Describe().Address != _reported?.Address);
 
     /// <summary>Reports to the store, and reads or writes whatever is due.</summary>
     private async Task ExchangeAsync(CancellationToken limit)
@@ -210,9 +211,7 @@ internal sealed class PartitionNode
         // A node must know the stored count before it offers to take partitions.
         if (_ledger.ReadAt == long.MinValue)
             await _ledger.ReadAsync(limit);
-        var self = Describe();
-        _reported = self.Address;
-        var members = await Context.Store.HeartbeatAsync(self, limit);
+        var members = await ReportAsync(limit);
         limit.ThrowIfCancellationRequested();
         _roster.Update(members);
         if (_mustReadPlan || IntactAt == long.MinValue ||
@@ -226,6 +225,19 @@ internal sealed class PartitionNode
         if (IsPlanner)
             Commands.Register(Service.Definition.Work, _stopping.Token);
         await _planning.RunOnceAsync(limit);
+    }
+
+    /// <summary>
+    /// Returns the members. A fast tick only reads them if there is nothing new to report, because the reports of all
+    /// nodes compete for one record in some stores.
+    /// </summary>
+    private async Task<IReadOnlyList<Member>> ReportAsync(CancellationToken limit)
+    {
+        var self = Describe();
+        if (IsCurrent && self == _reported && Clock.GetElapsedTime(_reportedAt) < Times.Tick - Times.FastTick)
+            return await Context.Store.ListAsync(Service.PlanElection, limit);
+        (_reported, _reportedAt) = (self, Clock.GetTimestamp());
+        return await Context.Store.HeartbeatAsync(self, limit);
     }
 
     private Member Describe()

@@ -36,7 +36,7 @@ internal static class WorkMutants
         InRules("a handover counts as a crash", "a rolling update delays a long job",
             new Edit(
                 Rules,
-                "past.HasCrashed ? saved.Retry.AfterCrash()",
+                "past.CountsAsCrash ? saved.Retry.AfterCrash()",
                 "past.WasInterrupted ? saved.Retry.AfterCrash()")),
         InRules("the schedule overrides a crash delay", "a frequent job kills every node in turn",
             new Edit(Rules, "is { } held &&", "is { } held && !now.HasReached(plan.Scheduled) &&")),

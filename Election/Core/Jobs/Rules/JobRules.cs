@@ -29,14 +29,14 @@ internal static class JobRules
     public static JobPlan Restore(JobHistory past, JobSchedule schedule, JobRetry policy, int position, Moment now)
     {
         var saved = past.Plan;
-        var retry = past.HasCrashed ? saved.Retry.AfterCrash() : saved.Retry;
+        var retry = past.CountsAsCrash ? saved.Retry.AfterCrash() : saved.Retry;
         var repeats = policy.MaxRetries != 0 && !(retry.ExcessCrashes > policy.MaxRetries);
         var plan = new JobPlan(schedule, saved.Control)
         {
             LastRun = past.LastRun,
             Retry = retry,
             RetryAt = !past.HasCrashed ? now.At(saved.RetryAt, policy.MaxDelay) : repeats ? now.After(default) : null,
-            HeldUntil = past.HasCrashed
+            HeldUntil = past.CountsAsCrash
                 ? retry.HoldAfterCrash(policy, position, now)
                 : now.At(saved.HeldUntil, policy.MaxDelay),
             Request = Math.Max(saved.StartedRequest, saved.Control.RunRequest),

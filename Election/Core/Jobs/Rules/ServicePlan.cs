@@ -28,11 +28,11 @@ internal sealed record ServicePlan(JobControlRecord Control, RetryState Retry)
     /// <summary>Plans a term. Only crashes carry over, and a request from before the term has no effect.</summary>
     public static ServicePlan Restore(JobHistory past, Commands commands, JobRetry policy, int position, Moment now)
     {
-        var retry = (past.HasCrashed ? past.Plan.Retry.AfterCrash() : past.Plan.Retry).WithoutFailures();
+        var retry = (past.CountsAsCrash ? past.Plan.Retry.AfterCrash() : past.Plan.Retry).WithoutFailures();
         var control = past.Plan.Control.Apply(commands, now.Wall);
         return new(control with { RunRequest = Math.Max(control.RunRequest, commands.Request) }, retry)
         {
-            HeldUntil = past.HasCrashed
+            HeldUntil = past.CountsAsCrash
                 ? retry.HoldAfterCrash(policy, position, now)
                 : now.At(past.Plan.HeldUntil, policy.MaxDelay),
         };

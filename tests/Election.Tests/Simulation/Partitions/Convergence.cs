@@ -1,3 +1,5 @@
+using AspireElection.Jobs;
+
 namespace AspireElection.Tests.Simulation.Partitions;
 
 /// <summary>Checks that a cluster without faults reaches the right state, and then stays in it.</summary>
@@ -14,6 +16,9 @@ internal sealed class Convergence(Cluster cluster)
 
     private const double StepLeases = 0.1;
 
+    /// <summary>A service that has lost several leases in a row is delayed, and then stays for a minute.</summary>
+    private static readonly TimeSpan MaxSuspicion = JobRetry.Default.MaxDelay + TimeSpan.FromSeconds(90);
+
     /// <summary>
     /// Runs until every partition is running, the counts are even and nothing changes any more. Returns how many
     /// services were started meanwhile.
@@ -21,12 +26,14 @@ internal sealed class Convergence(Cluster cluster)
     public int Settle()
     {
         var (startedAt, starts) = (cluster.Now, cluster.Ownership.Starts);
-        var withoutPlannerAt = startedAt;
+        var (withoutPlannerAt, suspicionEndsAt) = (startedAt, startedAt + MaxSuspicion.Ticks);
         var (notRunning, uneven, isCalm) = (default(string), default(string), false);
         while (cluster.Now - startedAt < cluster.Ticks(MaxLeases) && !(isCalm && (notRunning ?? uneven) is null))
         {
             cluster.Run(StepLeases);
             (notRunning, uneven) = (FindNotRunning(), FindUneven());
+            if (cluster.Now < suspicionEndsAt && HasSuspect())
+                startedAt = withoutPlannerAt = cluster.Now;
             if (cluster.Planner is null)
                 withoutPlannerAt = cluster.Now;
             isCalm = cluster.Now - Math.Max(withoutPlannerAt, cluster.ActiveAt) >= cluster.Ticks(CalmLeases);
@@ -40,6 +47,9 @@ internal sealed class Convergence(Cluster cluster)
         cluster.Require(cluster.ActiveAt == activeAt, Checkers.NothingMovesAtRest, "a settled cluster changed");
         return cluster.Ownership.Starts - starts;
     }
+
+    private bool HasSuspect() => cluster.Available.SelectMany(process => process.Services).Any(service =>
+        cluster.Keys.Any(key => service.Local.Find(key) is { IsHeld: true, Worker.IsSuspect: true }));
 
     private string? FindNotRunning()
     {

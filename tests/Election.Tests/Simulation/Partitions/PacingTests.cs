@@ -67,7 +67,7 @@ public sealed class PacingTests
 
     [Fact]
     public void A_node_opens_many_leases_in_several_steps() => Seeds.Run(
-        setup => setup with { Partitions = 150 },
+        setup => setup with { Partitions = 300 },
         cluster =>
         {
             cluster.Start(0);

@@ -9,4 +9,10 @@ public sealed class PartitionHistoriesTests
         if (RandomHistory.Run(seed, Seeds.StoreOf(seed)) != RandomHistory.Run(seed, Seeds.StoreOf(seed)))
             Assert.Fail("The two runs differ.");
     });
+
+    [Theory]
+    [InlineData(421)]
+    [InlineData(451)]
+    public void A_history_of_partitions_that_once_failed_satisfies_every_invariant(int seed) =>
+        RandomHistory.Run((ulong)seed, Seeds.StoreOf((ulong)seed));
 }

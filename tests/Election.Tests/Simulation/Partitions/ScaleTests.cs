@@ -90,6 +90,22 @@ public sealed class ScaleTests
         });
 
     [Fact]
+    public void Repeated_outages_of_the_store_do_not_count_as_crashes() => Seeds.Run(
+        setup => setup with { Partitions = 4 },
+        cluster =>
+        {
+            cluster.StartSettled(2);
+            for (var outage = 0; outage < 5; outage++)
+            {
+                cluster.Schedule(Histories.FaultKind.StoreHang, 0, duration: 1.5);
+                cluster.Run(4);
+            }
+
+            var leases = cluster.Processes.SelectMany(process => cluster.Keys.Select(process.Services[0].Local.Find));
+            cluster.Require(!leases.Any(lease => lease?.Worker.IsSuspect == true), Checkers.Scenario, "a suspect");
+        });
+
+    [Fact]
     public void Forty_nodes_share_the_partitions_with_the_fewest_moves() => Seeds.Run(
         setup => setup with { MaxNodes = 41, Partitions = 120 },
         cluster =>

@@ -11,6 +11,7 @@ public sealed class WorkHistoriesTests
     public void Random_histories_of_work_satisfy_every_invariant() => Seeds.Run(30, seed => WorkHistory.Run(seed));
 
     [Theory]
+    [InlineData(307)]
     [InlineData(493)]
     [InlineData(555)]
     public void A_history_of_work_that_once_failed_satisfies_every_invariant(int seed) => WorkHistory.Run((ulong)seed);
