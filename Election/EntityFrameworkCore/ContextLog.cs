@@ -17,4 +17,11 @@ internal static partial class ContextLog
         "Election '{Election}': removed the lock that an interrupted migration of {Context} left in " +
         "__EFMigrationsLock")]
     public static partial void MigrationLockRemoved(ILogger logger, string election, string context);
+
+    [LoggerMessage(
+        58,
+        LogLevel.Warning,
+        "Election '{Election}': the SQLite database of {Context} was deleted or replaced, so its job states were " +
+        "deleted too")]
+    public static partial void JobStatesDeleted(ILogger logger, string election, string context);
 }

@@ -6,6 +6,8 @@ using AspireElection.Telemetry;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Stores.EntityFrameworkCore;
@@ -70,7 +72,11 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
         {
             if (SqliteSibling.Locate(connection) is not { } sibling)
                 return CreateInProcess();
-            SqliteMarker.Synchronize(scope.Context, sibling);
+            SynchronizeMarker(sibling);
+            // The application may create its database at any time.
+            var lifetime = services.GetService<IHostApplicationLifetime>();
+            lifetime?.ApplicationStarted.Register(() => SynchronizeMarker(sibling));
+            lifetime?.ApplicationStopping.Register(() => SynchronizeMarker(sibling));
             return SharedSqlStores.Get(services, election, sibling, options, database: null);
         }
 
@@ -84,6 +90,14 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
                 : () => new ContextConnection(CreateContext, address),
             options,
             new ContextDatabase<TContext>(CreateContext, dialect, address.Database));
+    }
+
+    private void SynchronizeMarker(Func<DbConnection> sibling)
+    {
+        var logger = CandidateFactory.CreateLogger(services);
+        using var scope = CreateContext();
+        SqliteMarker.Synchronize(
+            scope.Context, sibling, () => ContextLog.JobStatesDeleted(logger, election, ContextName));
     }
 
     private InProcessStore CreateInProcess()

@@ -225,9 +225,14 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
 
     async Task<DatabaseCreation?> IDatabaseStore.CreateIfMissingAsync(
         StoreUnavailableException failure, CancellationToken cancellationToken) =>
-        failure.InnerException is PostgresException { SqlState: PostgresErrorCodes.InvalidCatalogName }
-            ? await MissingDatabase.CreateAsync(_connections.Source, cancellationToken)
-            : null;
+        (failure.InnerException as PostgresException)?.SqlState switch
+        {
+            PostgresErrorCodes.InvalidCatalogName =>
+                await MissingDatabase.CreateAsync(_connections.Source, cancellationToken),
+            PostgresErrorCodes.InvalidSchemaName =>
+                await MissingDatabase.TryCreateSchemaAsync(_connections.Source, cancellationToken),
+            _ => null,
+        };
 
     internal static int CheckLockSessions(int lockSessions)
     {

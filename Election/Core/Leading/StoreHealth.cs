@@ -17,6 +17,7 @@ internal sealed class StoreHealth(ElectionContext context)
     private long _lastSuccessAt = context.Clock.GetTimestamp();
     private long _nextReminder;
     private long _failedAt = long.MinValue;
+    private long _longOutageAt = long.MinValue;
     private long _starvationReminder = long.MinValue;
     private string? _error;
     private volatile bool _refusesHeartbeats;
@@ -56,6 +57,13 @@ internal sealed class StoreHealth(ElectionContext context)
 
     /// <summary>The timestamp of the last store failure, or <see cref="long.MinValue"/> if there was none.</summary>
     public long FailedAt => Interlocked.Read(ref _failedAt);
+
+    /// <summary>
+    /// Whether the store has failed several requests in a row, so recently that the next term may only now be
+    /// starting. A starved thread pool does not count, because the leader's work can cause it.
+    /// </summary>
+    public bool HadOutage =>
+        Interlocked.Read(ref _longOutageAt) > context.Clock.After(context.Times.LeaseDuration * -3);
 
     /// <summary>
     /// Whether a response from the store is overdue, given that a heartbeat is sent at least once per lease duration.
@@ -113,6 +121,8 @@ internal sealed class StoreHealth(ElectionContext context)
             Interlocked.Exchange(ref _failedAt, context.Clock.GetTimestamp());
             // An outage that began before the starvation is still the store's.
             _error = isStarved && first ? StarvedPool : Describe(exception);
+            if (_error != StarvedPool && !first)
+                Interlocked.Exchange(ref _longOutageAt, context.Clock.GetTimestamp());
             if (_error == StarvedPool || (!first && context.Clock.GetTimestamp() < _nextReminder))
                 return;
             _nextReminder = context.Clock.After(ReminderInterval);

@@ -19,7 +19,10 @@ internal static class SqliteMarker
     private const int TimeoutSeconds = 2;
 
     /// <summary>Blocks, as all SQLite calls do. It never creates the application's database.</summary>
-    public static void Synchronize(DbContext context, Func<DbConnection> createSibling)
+    /// <param name="context">A context for the application's database.</param>
+    /// <param name="createSibling">Creates a connection to the election's file.</param>
+    /// <param name="onDeleted">Called if the ledgers are deleted.</param>
+    public static void Synchronize(DbContext context, Func<DbConnection> createSibling, Action onDeleted)
     {
         using var detached = CallerContext.Leave();
         try
@@ -27,7 +30,7 @@ internal static class SqliteMarker
             using var sibling = createSibling();
             sibling.ConnectionString += ";Pooling=False";
             sibling.Open();
-            Synchronize(context, sibling);
+            Synchronize(context, sibling, onDeleted);
         }
         catch (DbException)
         {
@@ -35,12 +38,16 @@ internal static class SqliteMarker
         }
     }
 
-    private static void Synchronize(DbContext context, DbConnection sibling)
+    private static void Synchronize(DbContext context, DbConnection sibling, Action onDeleted)
     {
         // Only an open connection resolves a URI or a placeholder in the path.
         var path = sibling.DataSource[..^SqliteSibling.Suffix.Length];
         if (IsOrphaned())
+        {
             DeleteLedgers(sibling, IsOrphaned);
+            onDeleted();
+        }
+
         if (WasMarked() || !Exists())
             return;
         Query(context, $"CREATE VIEW IF NOT EXISTS {View} AS SELECT 1 AS version");

@@ -94,7 +94,12 @@ internal sealed class ContextMigrationStep : IMigrationStep
         // The store could not mark a database that did not exist yet.
         if (Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is { } sibling &&
             File.Exists(database.GetDbConnection().DataSource + SqliteSibling.Suffix))
-            SqliteMarker.Synchronize(scope.Context, sibling);
+        {
+            SqliteMarker.Synchronize(
+                scope.Context,
+                sibling,
+                () => ContextLog.JobStatesDeleted(_logger, _election, scope.Context.GetType().Name));
+        }
     }
 
     /// <summary>EF Core's asynchronous methods refuse a context that has only <c>UseSeeding</c>.</summary>

@@ -42,4 +42,22 @@ internal static class MissingDatabase
                 $"create it, or grant the user CREATEDB");
         }
     }
+
+    /// <summary>Returns null if that fails, for example because another node is creating it.</summary>
+    public static async Task<DatabaseCreation?> TryCreateSchemaAsync(
+        NpgsqlDataSource source, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var connection = await source.OpenConnectionAsync(cancellationToken);
+            await using var create =
+                new NpgsqlCommand($"DO $$ BEGIN {PostgresScripts.CreateCurrentSchema}END $$", connection);
+            await create.ExecuteNonQueryAsync(cancellationToken);
+            return new DatabaseCreation(connection.Database, ByThisNode: false);
+        }
+        catch (NpgsqlException)
+        {
+            return null;
+        }
+    }
 }

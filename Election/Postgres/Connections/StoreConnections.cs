@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using AspireElection.Timing;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -16,6 +18,7 @@ internal sealed class StoreConnections : IDisposable
     private readonly PrimaryLocator _locator;
     private readonly TimeProvider _clock;
     private volatile bool _sourceLacksTypes;
+    private long _endSessionAt;
 
     public StoreConnections(NpgsqlDataSource source, PostgresErrors errors, TimeProvider clock)
     {
@@ -76,6 +79,8 @@ internal sealed class StoreConnections : IDisposable
     public async Task<T> UsePooledAsync<T>(
         Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
     {
+        // The statements of a job belong in its trace, but each heartbeat would start a new one.
+        using var untraced = Activity.Current is null ? Untraced.Start("request") : null;
         if (!HasSeveralHosts && !_sourceLacksTypes)
         {
             try
@@ -112,9 +117,37 @@ internal sealed class StoreConnections : IDisposable
         async Task<T> RunAsync(Task<NpgsqlConnection> opening)
         {
             await using var connection = await opening;
-            return await statements(connection);
+            try
+            {
+                return await statements(connection);
+            }
+            catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction)
+            {
+                await EndDemotedSessionAsync(connection, cancellationToken);
+                throw;
+            }
         }
     }
 
     public void Dispose() => _locator.Dispose();
+
+    /// <summary>
+    /// After a switchover, the pool would keep lending its sessions on the demoted primary. Npgsql clears it when the
+    /// server ends one of them, which this causes at most once a second.
+    /// </summary>
+    private async Task EndDemotedSessionAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        if (_clock.GetTimestamp() < Interlocked.Read(ref _endSessionAt))
+            return;
+        Interlocked.Exchange(ref _endSessionAt, _clock.After(TimeSpan.FromSeconds(1)));
+        try
+        {
+            await using var end = new NpgsqlCommand("SELECT pg_terminate_backend(pg_backend_pid())", connection);
+            await end.ExecuteNonQueryAsync(cancellationToken);
+        }
+        catch (NpgsqlException)
+        {
+            // The server reports the end of the session as an error.
+        }
+    }
 }

@@ -129,6 +129,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private async Task RunAsync()
     {
         await _threads.YieldAsync();
+        using var untraced = Untraced.Start("leases");
         while (!_closing.IsCancellationRequested)
         {
             try

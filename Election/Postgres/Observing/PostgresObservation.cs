@@ -66,6 +66,7 @@ internal sealed class PostgresObservation(
 
     private async Task ListenAsync()
     {
+        using var untraced = Untraced.Start("listen");
         var closing = _closing.Token;
         try
         {

@@ -11,13 +11,6 @@ internal sealed class PostgreSqlDialect : Dialect
         " RETURNING CASE WHEN current_setting('synchronous_commit') = 'off' " +
         "THEN set_config('synchronous_commit', 'local', true) END";
 
-    /// <summary>The migration that would create the schema on the search path has to wait for the election.</summary>
-    private const string CreateCurrentSchema =
-        "IF current_schema() IS NULL THEN EXECUTE coalesce((SELECT format('CREATE SCHEMA %I', " +
-        "CASE WHEN s LIKE '\"%' THEN btrim(s, '\"') ELSE lower(s) END) " +
-        "FROM regexp_split_to_table(current_setting('search_path'), ' *, *') s " +
-        "WHERE btrim(s, '\"') NOT IN ('$user', '') LIMIT 1), ''); END IF; ";
-
     public override SqlDialect Kind => SqlDialect.PostgreSql;
 
     public override string SelectTime => "SELECT (extract(epoch FROM clock_timestamp()) * 1000)::bigint";
@@ -88,6 +81,6 @@ internal sealed class PostgreSqlDialect : Dialect
         $"DO $$ BEGIN PERFORM pg_advisory_xact_lock(hashtextextended('AspireElection {lockName}', 0)); " +
         (table.Schema is { } schema
             ? $"IF to_regnamespace('\"{schema}\"') IS NULL THEN CREATE SCHEMA \"{schema}\"; END IF; "
-            : CreateCurrentSchema) +
+            : PostgresScripts.CreateCurrentSchema) +
         $"CREATE TABLE IF NOT EXISTS {table} ({columns}); END $$";
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Text;
 using System.Text.RegularExpressions;
 using AspireElection.Faults.Harness;
@@ -90,8 +91,11 @@ internal static class RecordFaults
         ProxiedConnection? writer = null;
         node.Proxy.ToServer.OnChunk = (connection, bytes) =>
         {
-            // Drivers differ in how they escape quotes, and SQL Server's sends UTF-16.
-            if (!holder.IsMatch(Encoding.Latin1.GetString(bytes.Span).Replace("\0", "", StringComparison.Ordinal)))
+            // Drivers differ in how they escape quotes, SQL Server's sends UTF-16, and MySQL's dialect sends Base64.
+            var text = Encoding.Latin1.GetString(bytes.Span).Replace("\0", "", StringComparison.Ordinal);
+            var decoded = text.Split('\'').Where(part => Base64.IsValid(part))
+                .Select(part => Encoding.Latin1.GetString(Convert.FromBase64String(part)));
+            if (!decoded.Append(text).Any(holder.IsMatch))
                 return;
             node.Proxy.ToServer.OnChunk = null;
             node.Proxy.ToNode.Drop();

@@ -70,6 +70,30 @@ public sealed class SwitchoverTests : StoreTestBase
         await AssertRecoversAsync(store, term);
     }
 
+    [Fact]
+    public async Task The_PostgreSQL_store_sends_heartbeats_to_the_new_primary()
+    {
+        var old = DisposeAfterTest(new PostgresServer());
+        await old.StartAsync();
+        var promoted = DisposeAfterTest(await PostgresServer.StandbyOfAsync(old));
+        await promoted.QueryAsync("SELECT pg_promote()");
+        var address = DisposeAfterTest(new TcpProxy(old.Port));
+        var source = DisposeAfterTest(NpgsqlDataSource.Create($"{old.ConnectionString};Port={address.Port}"));
+        var store = DisposeAfterTest(new Stores.Postgres.PostgresStore(source));
+        await HeartbeatAsync();
+
+        await old.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");
+        await old.QueryAsync("SELECT pg_reload_conf()");
+        address.RedirectNewConnections(promoted.Port);
+
+        await Until(async () => await Record.ExceptionAsync(HeartbeatAsync) is not null, "a heartbeat is refused");
+        await Until(
+            async () => await Record.ExceptionAsync(HeartbeatAsync) is null, "the new primary accepts a heartbeat");
+
+        async Task HeartbeatAsync() => await store.HeartbeatAsync(
+            new Member(Election, new("node-1", "x"), Role.Follower, 0, null, 0), TestCancellation);
+    }
+
     private async Task<Term> LeadAsync(Func<DbConnection> createConnection) =>
         (await Acquire(DisposeAfterTest(SqlStore.Create(createConnection)), CreateCandidacy("node-1"))).Term;
 

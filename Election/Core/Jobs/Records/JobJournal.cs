@@ -30,10 +30,7 @@ internal sealed class JobJournal
         (_term, _isService, _wasRead) = (term, work.Schedule is null, record is not null);
         _isSparse = _isService && term.Partition is not null;
         (_record, var history) = (record ?? JobRecord.None).Recover(work.Schedule?.Version);
-        // After an outage, the previous lease has to expire before this term can begin.
-        var node = term.Context.Main;
-        var followsOutage = node.Health.FailedAt > node.Clock.After(node.Times.LeaseDuration * -3);
-        History = history with { FollowsOutage = followsOutage };
+        History = history with { FollowsOutage = term.Context.Main.Health.HadOutage };
         _state = _stateBeforeRun = _record.State ?? new JobState { Job = work.Name, Schedule = work.ScheduleText };
         _plan = History.Plan;
         _writer = new RecordWriter(work.Name, term, stored, _gate, GetEntries);

@@ -14,6 +14,9 @@ namespace AspireElection.Stores.Records;
 /// </remarks>
 public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, IDatabaseStore
 {
+    /// <summary>A slow ledger must not use up the time for a release.</summary>
+    private static readonly TimeSpan MaxCopyTime = TimeSpan.FromMilliseconds(300);
+
     private readonly ConcurrentDictionary<string, ElectionRecords> _elections = new(StringComparer.Ordinal);
     private readonly IRecordStore _records;
     private readonly RecordClient _client;
@@ -97,9 +100,8 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
         ArgumentNullException.ThrowIfNull(term);
         _fence.Forget(term);
         var records = GetRecords(term.Election);
-        // A slow ledger must not use up the time for the release.
         await records.Ledger.TryRefreshCopiesAsync()
-            .CompletesWithinAsync(records.Lease.Timeout / 3, _client.Clock, cancellationToken);
+            .CompletesWithinAsync(MaxCopyTime, _client.Clock, cancellationToken);
         await records.Lease.ReleaseAsync(term, cancellationToken).AbandonOn(cancellationToken);
     }
 

@@ -5,7 +5,7 @@ namespace AspireElection.Tests.Jobs.Rules;
 /// <summary>What docs/jobs.md promises about when a job runs. It sees only events, and never the plan.</summary>
 internal sealed class JobContract(string name, JobSchedule schedule, JobRetry policy, DateTimeOffset start)
 {
-    private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMicroseconds(1);
 
     private DateTimeOffset? _occurrence = schedule.Expression is not null ? schedule.NextAfter(start)
         : schedule.IsManual ? null
@@ -49,7 +49,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
 
     public void OnStarted(DateTimeOffset now)
     {
-        var isScheduled = now + Tolerance >= _occurrence;
+        var isScheduled = now >= _occurrence;
         if (!_isRequested)
         {
             Require(!_isPaused, "a paused job started", now);
@@ -61,7 +61,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
             (_failures, _lastDelay) = (0, default);
         if (isScheduled)
         {
-            _occurrence = schedule.Period is not { } period ? schedule.NextAfter(now + Tolerance)
+            _occurrence = schedule.Period is not { } period ? schedule.NextAfter(now)
                 : now - _occurrence < period / 2 ? _occurrence + period
                 : now + period;
         }

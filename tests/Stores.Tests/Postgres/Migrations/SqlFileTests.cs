@@ -5,6 +5,7 @@ using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Npgsql;
 
 namespace AspireElection.Stores.Tests.Postgres.Migrations;
@@ -36,6 +37,21 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await MigrateAsync(Prices, $"{Raise} DEFAULT 'EUR'; COMMIT;");
         await MigrateAsync(Prices, $"{Raise} DEFAULT 'EUR'; COMMIT;");
         Assert.Equal(110, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Fact]
+    public async Task A_first_start_creates_the_schema_on_the_search_path()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.AddElection("shop")
+            .UsePostgres(options => options.ConnectionString = $"{ConnectionString};Search Path=shop")
+            .AddMigrations<IServiceProvider>((_, _) => Task.CompletedTask);
+        await using var host = (IAsyncDisposable)builder.Build();
+
+        await ((IHost)host).GetElection("shop").WaitForJobAsync("migrations")
+            .WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(1L, await QueryAsync("SELECT count(to_regclass('shop.election_terms'))"));
     }
 
     [Fact]

@@ -33,6 +33,7 @@ internal sealed class RecordClient
     private readonly RequestBatcher<RecordUpdate, string> _renewals;
     private readonly RequestBatcher<RecordUpdate, string> _campaigns;
     private readonly Turnstile _writeQueue = new(MaxQueuedWrites);
+    private readonly Turnstile _campaignQueue = new(1);
     private int _waitingPartitions;
     private readonly SharedCall<DateTimeOffset?> _timeRequest = new();
     private volatile bool _isClosed;
@@ -43,7 +44,12 @@ internal sealed class RecordClient
         (Kind, _minTimeout) = (options.Kind, options.MinRequestTimeout);
         Time = new ServerTime(clock);
         (_reads, _partitionReads) = (new(clock, ReadBurst, SendReadAsync), new(clock, 0, SendReadAsync));
-        (_renewals, _campaigns) = (new(clock, 0, SendUpdatesAsync), new(clock, 0, SendUpdatesAsync));
+        _renewals = new(clock, 0, SendUpdatesAsync);
+        _campaigns = new(clock, 0, async (updates, timeout) =>
+        {
+            using var turn = await _campaignQueue.TryEnterAsync(CancellationToken.None);
+            return await SendUpdatesAsync(updates, timeout);
+        });
     }
 
     public string Kind { get; }
