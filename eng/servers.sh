@@ -3,7 +3,7 @@
 # nothing, and except for Wine it installs nothing and needs no root. ./run, ./test and tests that miss a tool call it.
 # AppHost/Servers/ServerExecutable.cs and tests/Dashboard.Tests/Browsing/Chromium.cs search the same locations.
 #   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose] [wine]
-#                  [valkey-server] [garnet-server] [mariadbd] [mysqld] [azurite-blob]
+#                  [valkey-server] [garnet-server] [mariadbd] [mysqld] [azurite-blob] [prometheus]
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -26,6 +26,7 @@ is_available() {
         etcd) command -v etcd > /dev/null && command -v etcdctl > /dev/null ;;
         pgbouncer | kube-apiserver | kubectl | docker-compose) command -v "$1" > /dev/null ;;
         valkey-server | garnet-server | mariadbd | mysqld | azurite-blob) command -v "$1" > /dev/null ;;
+        prometheus) command -v prometheus > /dev/null && command -v promtool > /dev/null ;;
         wine) command -v wine > /dev/null && command -v wineserver > /dev/null ;;
         chromium) { command -v chromium || command -v chromium-browser || command -v google-chrome; } > /dev/null ;;
     esac
@@ -159,6 +160,17 @@ unpack_pgbouncer() {
     add_libraries "$tree/usr/sbin/pgbouncer" || return 1
     write_launcher pgbouncer usr/sbin/pgbouncer
     "$tree/bin/pgbouncer" --version | indent
+}
+
+unpack_prometheus() {
+    step 'Prometheus is not installed: unpacking prometheus and promtool into the cache (about 20 MB)'
+    download prometheus || return 1
+    unpack_downloads
+    # Debian 13 has a separate package.
+    [ -x "$tree/usr/bin/promtool" ] || { download promtool && unpack_downloads; } || return 1
+    write_launcher prometheus usr/bin/prometheus
+    write_launcher promtool usr/bin/promtool
+    "$tree/bin/promtool" --version 2>&1 | sed -n 1p | indent
 }
 
 unpack_mariadbd() {

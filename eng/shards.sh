@@ -52,6 +52,7 @@ tools_of() {
             faults-redis:* | faults-postgres:*) echo redis postgres ;;
             packaging-update:*) echo redis postgres mariadbd ;;
             packaging-rollbacks:*) echo redis postgres mariadbd etcd kube-apiserver ;;
+            packaging-alerts:*) echo redis prometheus ;;
             packaging-wine:*) echo wine ;;
             packaging-*) echo redis postgres etcd kube-apiserver kubectl docker-compose ;;
             *:Topology | mutants-*) echo redis postgres etcd ;;

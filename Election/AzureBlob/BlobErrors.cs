@@ -50,6 +50,7 @@ internal sealed class BlobErrors(Uri container)
         return new($"{Prefix} {action} ({response.Status} {reason}); {remedy}")
         {
             // Reads of other blobs still succeed, which must not be reported as the end of the outage.
+            IsDenied = response.Status is 401 or 403,
             IsUnsuitable = response.Status is 401 or 403 or 409 or 412,
         };
     }

@@ -180,7 +180,8 @@ public interface ILeaderElection
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
     /// <exception cref="ArgumentException">Neither this node nor the store knows a job with that name.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The job is disabled, is a paused service, or is <c>migrations</c> and this node does not migrate.
+    /// The job is disabled, is a service that is paused or already running, or is <c>migrations</c> and this node does
+    /// not migrate.
     /// </exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unavailable. The command may still have been stored.

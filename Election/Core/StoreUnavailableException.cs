@@ -35,4 +35,7 @@ public sealed class StoreUnavailableException : Exception
     /// Whether the server responds, but cannot host leases safely. Other requests to it may still succeed.
     /// </summary>
     internal bool IsUnsuitable { get; init; }
+
+    /// <summary>Whether the server has refused the credentials or a permission, which waiting does not fix.</summary>
+    internal bool IsDenied { get => field || IsPermissionDenied; init; }
 }

@@ -82,12 +82,13 @@ internal sealed record JobResponse(
     DateTimeOffset? NextRun,
     double? LastDurationMs,
     IReadOnlyList<PastRun> LastRuns,
-    bool IsPaused)
+    bool IsPaused,
+    DateTimeOffset? LastSuccess)
 {
     public static JobResponse From(JobState state) => new(
         state.Job, state.Schedule, state.State, state.LastRun, state.LastTerm, state.LastNode, state.LastError,
         state.Runs,
-        state.NextRun, state.LastDurationMs, state.LastRuns, state.IsPaused);
+        state.NextRun, state.LastDurationMs, state.LastRuns, state.IsPaused, state.LastSuccess);
 }
 
 /// <summary>

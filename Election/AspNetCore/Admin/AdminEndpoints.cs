@@ -44,7 +44,12 @@ internal static class AdminEndpoints
     /// <param name="election">A protected route group whose parameter <c>name</c> is the election's name.</param>
     public static void MapOperatorCommands(this RouteGroupBuilder election)
     {
-        election.MapPost("/resign", (HttpContext http) => WithCandidate(http, AdminCommands.Resign));
+        election.MapPost("/resign", (HttpContext http) => WithCandidate(http, candidate =>
+        {
+            if (candidate.IsLeader)
+                CommandAudit.Log(http, candidate, "resign");
+            return AdminCommands.Resign(candidate);
+        }));
         election.MapGet("/jobs", async (HttpContext http, string name) =>
         {
             http.Response.Headers.CacheControl = "no-store";
@@ -56,7 +61,7 @@ internal static class AdminEndpoints
         {
             election.MapPost($"/jobs/{{job}}/{command}", async (HttpContext http, string name, string job) =>
                 FindCandidate(http) is { } candidate
-                    ? (await AdminJobCommands.ExecuteAsync(candidate, command, job)).ToResponse()
+                    ? (await AdminJobCommands.ExecuteAsync(http, candidate, command, job)).ToResponse()
                     : AdminCommands.UnknownElection(name));
         }
     }

@@ -17,12 +17,14 @@ internal sealed record AdminJob(
     double? LastDurationMs,
     string? LastError,
     long Runs,
-    int Interrupted)
+    int Interrupted,
+    DateTimeOffset? LastSuccess,
+    IReadOnlyList<PastRun> LastRuns)
 {
     public static AdminJob From(JobState state) => new(
         state.Job, state.Schedule, state.Status.ToString().ToLowerInvariant(), state.IsPaused, state.Progress,
         state.NextRun, state.LastRun, state.LastNode, state.LastDurationMs, state.LastError, state.Runs,
-        state.Interrupted);
+        state.Interrupted, state.LastSuccess, state.LastRuns);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

@@ -11,22 +11,38 @@ internal static class AdminJobCommands
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
 
     /// <summary>Stores a command, which is <see cref="Run"/>, <see cref="Pause"/> or <see cref="Resume"/>.</summary>
-    public static async Task<CommandResult> ExecuteAsync(Candidate election, string command, string job)
+    public static async Task<CommandResult> ExecuteAsync(
+        HttpContext http, Candidate election, string command, string job)
+    {
+        var result = await ExecuteAsync(election, command, job);
+        if (result.IsAccepted)
+            CommandAudit.Log(http, election, command, job);
+        return result;
+    }
+
+    private static async Task<CommandResult> ExecuteAsync(Candidate election, string command, string job)
     {
         // A client that disconnects does not cancel its command, which would leave the outcome unknown.
         using var timeout = new CancellationTokenSource(TimeLimit);
         try
         {
-            var (stored, message) = command switch
+            if (command == Run)
             {
-                Pause => (election.PauseJobAsync(job, timeout.Token), $"paused {job}"),
-                Resume => (election.ResumeJobAsync(job, timeout.Token), $"resumed {job}"),
-                _ => (
-                    election.RunJobAsync(job, timeout.Token),
-                    election.IsLeader ? $"running {job}" : $"requested a run of {job}"),
-            };
-            await stored.WaitAsync(timeout.Token);
-            return new(StatusCodes.Status202Accepted, message);
+                await election.RunJobAsync(job, timeout.Token).WaitAsync(timeout.Token);
+                return new(
+                    StatusCodes.Status202Accepted, election.IsLeader ? $"running {job}" : $"requested a run of {job}");
+            }
+
+            // Repeating a pause or a resume is no error, because a deployment script may do that.
+            var wasPaused = await election.JobClient.Operator.SetPausedAsync(job, command == Pause, timeout.Token)
+                .WaitAsync(timeout.Token);
+            return new(StatusCodes.Status202Accepted, (command, wasPaused) switch
+            {
+                (Pause, false) => $"paused {job}",
+                (Pause, true) => $"paused {job}: no change, because it was already paused",
+                (_, true) => $"resumed {job}",
+                _ => $"resumed {job}: no change, because it was not paused",
+            });
         }
         catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
         {

@@ -24,6 +24,8 @@ internal static class WorkloadFactory
             election, [.. jobs, .. partitioned.Jobs], [.. hosted, .. partitioned.Services], services);
         if (services.GetKeyedService<EmptyServiceGroup>(election) is not null)
             JobLog.NoServicesAdded(logger, election);
+        foreach (var service in hosted.Concat(partitioned.Services).Where(service => service.IsAlsoInHost))
+            JobLog.ServiceAlsoInHost(logger, election, service.Type.Name);
 
         var clock = StoreCapabilities.Of(store).JobClock ?? candidate.Context.Clock;
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
@@ -56,7 +58,10 @@ internal static class WorkloadFactory
             context,
             migrator,
             AddLeaderWork(candidate, context, leaderWork, migrator, options, throttle),
-            partitions.Count == 0 ? null : new PartitionClient(candidate, context, partitions));
+            partitions.Count == 0 ? null : new PartitionClient(candidate, context, partitions))
+        {
+            Monitor = new JobMonitor(candidate, context),
+        };
     }
 
     /// <summary>Adds what a candidate does in each term: the history, the migrations, the jobs and services.</summary>

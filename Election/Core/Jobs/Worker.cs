@@ -26,6 +26,12 @@ internal sealed class Worker(WorkDefinition definition)
     /// <summary>The number of runs that have started.</summary>
     public int StartedRuns { get; private set; }
 
+    /// <summary>The number of runs whose result has been written.</summary>
+    public int RecordedRuns { get; private set; }
+
+    /// <summary>A job's record in the last term, for as long as no other node is known to have taken over.</summary>
+    public JobJournal? Journal { get; set; }
+
     /// <summary>Whether a service has completed its start, and has not ended.</summary>
     public bool HasStarted { get; set; }
 
@@ -55,7 +61,11 @@ internal sealed class Worker(WorkDefinition definition)
 
     public bool TakeRunRequest() => Interlocked.Exchange(ref _isRequested, 0) == 1;
 
-    public void NotifyRunRecorded(int number, JobJournal journal) => RunRecorded?.Invoke(number, journal.State);
+    public void NotifyRunRecorded(int number, JobJournal journal)
+    {
+        RecordedRuns++;
+        RunRecorded?.Invoke(number, journal.State);
+    }
 
     /// <summary>Reports the crashes that a plan has counted, and the wait that they cause.</summary>
     public void ReportCrashes(WorkTerm term, RetryState retry, DueTime? heldUntil, Moment now)
@@ -96,13 +106,16 @@ internal sealed class Worker(WorkDefinition definition)
     /// <param name="term">The current term.</param>
     /// <param name="span">The span of the run, or null.</param>
     /// <param name="run">Returns the outcome, or null if the work was stopped.</param>
-    public async Task<JobResult> ExecuteAsync(WorkTerm term, Activity? span, Func<Task<JobOutcome?>> run)
+    /// <param name="isRoutine">Whether the run is one of so many that only a failure is worth a log line.</param>
+    public async Task<JobResult> ExecuteAsync(
+        WorkTerm term, Activity? span, Func<Task<JobOutcome?>> run, bool isRoutine = true)
     {
         var (name, telemetry, logger) = (definition.Name, term.Context.Main.Telemetry, term.Logger);
         var (election, token) = (term.Leadership.Term.Election, term.Leadership.Token);
         var startedAt = term.Clock.GetTimestamp();
         telemetry.JobStarted(name);
         (RunOutcome Outcome, string? Text) end;
+        string? errorType = null;
         try
         {
             end = await run() switch
@@ -116,13 +129,17 @@ internal sealed class Worker(WorkDefinition definition)
         {
             ElectionLog.JobFailed(logger, name, election, token, exception);
             ElectionTelemetry.Fail(span, exception);
-            end = (RunOutcome.Failed, exception.Message);
+            (end, errorType) = ((RunOutcome.Failed, ErrorText.Of(exception)), exception.GetType().FullName);
         }
 
-        var result = new JobResult(end.Outcome, term.Clock.GetElapsedTime(startedAt), end.Text);
+        var result = new JobResult(end.Outcome, term.Clock.GetElapsedTime(startedAt), end.Text)
+        {
+            ErrorType = errorType,
+            TraceId = span is { Recorded: true } ? span.TraceId.ToString() : null,
+        };
         span?.SetTag("outcome", result.OutcomeName);
         telemetry.JobEnded(name, result.OutcomeName, result.Duration);
-        if (definition.Schedule?.Version is not null)
+        if (!isRoutine)
             ElectionLog.JobEnded(logger, name, election, token, result.OutcomeName);
         else
             ElectionLog.JobEndedQuietly(logger, name, election, token, result.OutcomeName);

@@ -13,6 +13,9 @@ internal sealed record Workload(
 {
     public static Workload None { get; } = new(Context: null);
 
+    /// <summary>Null unless the candidate belongs to a host.</summary>
+    public JobMonitor? Monitor { get; init; }
+
     /// <summary>The migrations, followed by the leader's jobs and services.</summary>
     public IReadOnlyList<Worker> Workers { get; } =
         Migrator is null ? Leader?.Workers ?? [] : [Migrator.Worker, .. Leader?.Workers ?? []];

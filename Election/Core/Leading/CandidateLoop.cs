@@ -14,6 +14,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     private readonly Campaign _campaign;
     private List<Func<Leadership, Task>>? _addedWork;
     private volatile bool _isStopping;
+    private bool _allWereOnStandby;
 
     public CandidateLoop(ElectionContext context, ElectionEventPublisher events, FailoverMode failover)
     {
@@ -185,6 +186,10 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     {
         if (Node.LeaderLoop is { } term && Yielding.HasPreferredCandidate(term, Node.AdvertisedPriority))
             term.Resign(LossReason.Preempted);
+        var allOnStandby = Node.IsStandby && Heartbeat.Recent.All(member => member.Role == Role.Observer);
+        if (allOnStandby && !_allWereOnStandby)
+            ControlLog.AllOnStandby(_context.Logger, _context.Election);
+        _allWereOnStandby = allOnStandby;
     }
 
     /// <summary>Starts to lead. Returns null if the grant arrived too late.</summary>

@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
@@ -233,8 +234,29 @@ internal sealed class LeaderLoop : IClockJumpListener
     {
         var left = Leadership.TrustLeft;
         if (Leadership.End(LossReason.Lost) && left > TimeSpan.Zero)
-            ElectionLog.StoreLostLease(
-                Logger, _context.Store.Kind, Leadership.Term.Election, Leadership.Token, left.TotalMilliseconds);
+            _ = ReportLostLeaseAsync(left);
+    }
+
+    /// <summary>A session's lease is also lost when the server stops, but then no other node can lead.</summary>
+    private async Task ReportLostLeaseAsync(TimeSpan left)
+    {
+        var election = Leadership.Term.Election;
+        try
+        {
+            if (StoreCapabilities.Of(_context.Store).DisconnectFailover == DisconnectFailover.OptOut &&
+                _context.Node.Purpose != CandidatePurpose.Partition)
+            {
+                await _context.Store.ListAsync(election, CancellationToken.None)
+                    .WithTimeout(Times.MembershipTimeout, Clock);
+            }
+        }
+        catch (Exception exception)
+        {
+            _context.Health.RecordFailure(exception);
+            return;
+        }
+
+        ElectionLog.StoreLostLease(Logger, _context.Store.Kind, election, Leadership.Token, left.TotalMilliseconds);
     }
 
     private async Task ReleaseAsync()

@@ -20,6 +20,7 @@ internal sealed class StoreHealth(ElectionContext context)
     private long _longOutageAt = long.MinValue;
     private long _starvationReminder = long.MinValue;
     private string? _error;
+    private bool _hasLoggedDenial;
     private volatile bool _refusesHeartbeats;
     private volatile bool _isUnsuitable;
 
@@ -84,7 +85,7 @@ internal sealed class StoreHealth(ElectionContext context)
                     context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds);
             }
 
-            _lastSuccessAt = context.Clock.GetTimestamp();
+            (_lastSuccessAt, _hasLoggedDenial) = (context.Clock.GetTimestamp(), false);
         }
     }
 
@@ -123,10 +124,14 @@ internal sealed class StoreHealth(ElectionContext context)
             _error = isStarved && first ? StarvedPool : Describe(exception);
             if (_error != StarvedPool && !first)
                 Interlocked.Exchange(ref _longOutageAt, context.Clock.GetTimestamp());
-            if (_error == StarvedPool || (!first && context.Clock.GetTimestamp() < _nextReminder))
+            var isDenied = exception is StoreUnavailableException { IsDenied: true };
+            var isNew = first || (isDenied && !_hasLoggedDenial);
+            if (_error == StarvedPool || (!isNew && context.Clock.GetTimestamp() < _nextReminder))
                 return;
-            _nextReminder = context.Clock.After(ReminderInterval);
-            if (first)
+            (_nextReminder, _hasLoggedDenial) = (context.Clock.After(ReminderInterval), _hasLoggedDenial || isDenied);
+            if (isDenied)
+                ElectionLog.AccessDenied(context.Logger, Store, context.Election, _error);
+            else if (first)
                 ElectionLog.StoreUnavailable(context.Logger, Store, context.Election, _error);
             else
                 ElectionLog.StoreStillUnavailable(

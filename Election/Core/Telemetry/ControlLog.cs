@@ -41,4 +41,11 @@ internal static partial class ControlLog
 
     [LoggerMessage(70, LogLevel.Information, "Election '{Election}': stored the command to {Command} job '{Job}'")]
     public static partial void CommandStored(ILogger logger, string election, string command, string job);
+
+    [LoggerMessage(71, LogLevel.Information, "Election '{Election}': accepted the command '{Command}' from {User}")]
+    public static partial void CommandAccepted(ILogger logger, string election, string command, string user);
+
+    [LoggerMessage(74, LogLevel.Warning,
+        "Election '{Election}': all nodes are on standby, so there is no leader and no job runs")]
+    public static partial void AllOnStandby(ILogger logger, string election);
 }

@@ -45,6 +45,21 @@ internal static class ElectionGauges
             ObservePausedJobs,
             null,
             "1 if the job is paused, otherwise 0, reported only by the leader");
+        meter.CreateObservableGauge(
+            "election.store.outage",
+            () => Observe(t => t.Candidate.StoreOutage.TotalSeconds, outages => outages.Max()),
+            "s",
+            "Time for which this node has been unable to use the store, or 0");
+        meter.CreateObservableCounter(
+            "election.failovers",
+            () => Observe(t => t.Failovers, counts => counts.Sum()),
+            "{failover}",
+            "Number of times this node took over from a leader that had not handed over");
+        JobGauges.Create(meter, static () =>
+        {
+            lock (Instances)
+                return [.. Instances];
+        });
     }
 
     public static void Add(ElectionTelemetry telemetry)

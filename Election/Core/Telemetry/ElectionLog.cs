@@ -23,7 +23,7 @@ internal static partial class ElectionLog
     [LoggerMessage(4, LogLevel.Debug, "Election '{Election}': renewed the lease of term {Term}")]
     public static partial void Renewed(ILogger logger, string election, long term);
 
-    [LoggerMessage(5, LogLevel.Warning,
+    [LoggerMessage(5, LogLevel.Debug,
         "Election '{Election}': the lease renewal of term {Term} was not confirmed; "
         + "this node steps down in {Left:0} ms unless a retry succeeds: {Reason}")]
     public static partial void RenewalUnknown(ILogger logger, string election, long term, double left, string? reason);
@@ -166,4 +166,8 @@ internal static partial class ElectionLog
 
     [LoggerMessage(82, LogLevel.Warning, "The Aspire dashboard cannot show the role of this replica: {Reason}")]
     public static partial void AppHostSettingsInvalid(ILogger logger, string reason);
+
+    [LoggerMessage(59, LogLevel.Error,
+        "Election '{Election}': the {Store} store denies this node access: {Trouble}")]
+    public static partial void AccessDenied(ILogger logger, string store, string election, string trouble);
 }

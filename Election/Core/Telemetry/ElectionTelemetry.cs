@@ -84,6 +84,8 @@ public sealed class ElectionTelemetry
 
     internal bool TagsElectionName { get; }
 
+    internal long Failovers { get; private set; }
+
     internal void Register()
     {
         if (!_isMuted)
@@ -135,6 +137,7 @@ public sealed class ElectionTelemetry
     internal void BecameLeader(Leadership leadership, Succession succession)
     {
         Count(Transitions, CreateTags("reason", "elected"));
+        Failovers += succession is { Previous: not null, WasHandedOver: false } ? 1 : 0;
         if (succession.Leaderless is { } gap)
             Record(LeaderlessDuration, gap, Tags(TagsElectionName));
         var previousTerm = succession.Previous?.Term ?? 0;

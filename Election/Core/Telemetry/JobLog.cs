@@ -6,6 +6,7 @@ namespace AspireElection.Telemetry;
 internal static partial class JobLog
 {
     public const int HeldId = 53;
+    public const int RetriesExhaustedId = 72;
 
     [LoggerMessage(
         29,
@@ -60,4 +61,13 @@ internal static partial class JobLog
         "Election '{Election}': a function passed to AddHostedServices added no hosted service. If the service was " +
         "already registered, it runs on every node: register it only in that function")]
     public static partial void NoServicesAdded(ILogger logger, string election);
+
+    [LoggerMessage(RetriesExhaustedId, LogLevel.Warning,
+        "Election '{Election}': '{Job}' has failed {Attempts} times in a row, and is not retried again")]
+    public static partial void RetriesExhausted(ILogger logger, string election, string job, int attempts);
+
+    [LoggerMessage(73, LogLevel.Warning,
+        "Election '{Election}': {Service} is also registered with the host, whose instance runs on every replica. " +
+        "Remove that registration, or make it inside AddHostedServices")]
+    public static partial void ServiceAlsoInHost(ILogger logger, string election, string service);
 }

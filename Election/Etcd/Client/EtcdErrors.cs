@@ -26,7 +26,10 @@ internal sealed class EtcdErrors(EtcdOptions options, EtcdCertificates certifica
             message += $". The previous certificates are still in use, because {stale.Message}";
         if (last is RpcException echo && Mask(echo.Status.Detail) is var masked && masked != echo.Status.Detail)
             last = new RpcException(new Status(echo.StatusCode, masked, echo.Status.DebugException));
-        return new StoreUnavailableException(message, last);
+        return new StoreUnavailableException(message, last)
+        {
+            IsDenied = last is RpcException { Status.Detail: var detail } && EtcdMessages.IsDenial(detail),
+        };
     }
 
     private static T? Find<T>(Exception? exception)

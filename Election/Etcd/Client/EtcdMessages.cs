@@ -10,6 +10,9 @@ internal static class EtcdMessages
 
     public static bool IsPermissionDenied(string? message) => Has(message, "permission denied");
 
+    public static bool IsDenial(string? message) =>
+        IsPermissionDenied(message) || Has(message, "authentication failed") || Has(message, "user name is empty");
+
     public static bool IsTooLarge(string? message) =>
         Has(message, "request is too large") || Has(message, "larger than");
 

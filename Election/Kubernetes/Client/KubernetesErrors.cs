@@ -28,7 +28,13 @@ internal static class KubernetesErrors
     {
         if (failure is HttpOperationException httpError)
             failure = ErrorResponse.WithoutCredentials(httpError);
-        return new($"kubernetes {FormatAddress(server)} {Describe(server, namespaceName, failure, timeout)}", failure);
+        return new($"kubernetes {FormatAddress(server)} {Describe(server, namespaceName, failure, timeout)}", failure)
+        {
+            IsDenied = failure is HttpOperationException
+            {
+                Response.StatusCode: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden,
+            },
+        };
     }
 
     /// <summary>Creates the exception for an access review that denied one or more verbs.</summary>

@@ -57,7 +57,11 @@ internal sealed class PostgresErrors
             or PostgresErrorCodes.AdminShutdown;
 
     public StoreUnavailableException Unavailable(Exception exception) =>
-        new(FormatMessage(Describe(exception)), exception) { IsUnsuitable = exception is UnsuitableServerException };
+        new(FormatMessage(Describe(exception)), exception)
+        {
+            IsUnsuitable = exception is UnsuitableServerException,
+            IsDenied = IsDenial(exception),
+        };
 
     public Exception Translate(Exception exception) => IsServerError(exception) ? Unavailable(exception) : exception;
 
@@ -75,7 +79,10 @@ internal sealed class PostgresErrors
             $"the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
                 $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(schema)}; GRANT USAGE, " +
                 $"CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(_user)}"),
-        refused);
+        refused)
+    {
+        IsDenied = true,
+    };
 
     /// <summary>Reports each host's failure. The inner exception is a server's own error, if there is one.</summary>
     public StoreUnavailableException NoPrimary(IReadOnlyDictionary<string, Exception> failures)
@@ -83,8 +90,15 @@ internal sealed class PostgresErrors
         var hosts = failures.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => $"[{f.Key}] {Describe(f.Value)}");
         return new(
             FormatMessage($"no host is a usable primary. {string.Join(". ", hosts)}"),
-            failures.Values.MaxBy(f => f is PostgresException));
+            failures.Values.MaxBy(f => f is PostgresException))
+        {
+            IsDenied = failures.Values.Any(IsDenial),
+        };
     }
+
+    private static bool IsDenial(Exception exception) => (exception as PostgresException)?.SqlState
+        is PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification
+        or PostgresErrorCodes.InsufficientPrivilege;
 
     private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
 

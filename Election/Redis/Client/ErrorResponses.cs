@@ -3,17 +3,21 @@ namespace AspireElection.Stores.Redis;
 /// <summary>The meaning of the server's error responses, and how to fix each.</summary>
 internal static class ErrorResponses
 {
+    private const string NeedsPassword = "requires a password";
+    private const string WrongPassword = "refused the password";
+    private const string Denied = "denied a command to this user";
+
     private static readonly (string[] Markers, string Problem, string Advice)[] Known =
     [
         (["READONLY"], "is a read-only replica", "connect to its primary, or promote it"),
-        (["NOAUTH"], "requires a password", "set it in the connection string"),
-        (["WRONGPASS", "invalid password"], "refused the password",
+        (["NOAUTH"], NeedsPassword, "set it in the connection string"),
+        (["WRONGPASS", "invalid password"], WrongPassword,
             "correct the user and password in the connection string"),
         (["without any password configured", "but no password is set"], "has no password",
             "remove it from the connection string"),
         // Inside a script, each Redis version words a denied command differently.
         (["NOPERM", "ACL failure", "can't run this command", "can't access at least one of the keys"],
-            "denied a command to this user",
+            Denied,
             "grant these permissions, with your key and channel prefixes if you use any: "
             + $"ACL SETUSER <user> {RedisErrors.Permissions}"),
         (["Lua scripting support disabled"], "is a Garnet server without Lua",
@@ -33,6 +37,10 @@ internal static class ErrorResponses
         (["BUSY"], "is blocked by a long-running script", "stop the script with SCRIPT KILL"),
         (["WRONGTYPE"], "holds other data under the keys election:*", "use another election name or database"),
     ];
+
+    /// <summary>Whether a description reports wrong credentials or a missing permission.</summary>
+    public static bool IsDenial(string description) => Array.Exists(
+        [NeedsPassword, WrongPassword, Denied], text => description.Contains(text, StringComparison.Ordinal));
 
     public static (string Problem, string Advice) Explain(string response)
     {

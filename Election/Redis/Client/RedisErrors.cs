@@ -28,7 +28,7 @@ internal static class RedisErrors
 
     public static StoreUnavailableException Unavailable(
         IConnectionMultiplexer connection, string problem, Exception? exception = null) =>
-        new($"redis {Servers(connection)} {problem}", exception);
+        new($"redis {Servers(connection)} {problem}", exception) { IsDenied = ErrorResponses.IsDenial(problem) };
 
     /// <summary>The error for a request that failed or did not complete within <paramref name="timeout"/>.</summary>
     public static StoreUnavailableException ForRequest(
@@ -44,7 +44,7 @@ internal static class RedisErrors
     {
         var servers = options is null ? "" : string.Join(", ", options.EndPoints.Select(Name)) + " ";
         var problem = DescribeRejection(exception, options) ?? diagnosis ?? DescribeUnreachable(exception, options);
-        return new($"redis {servers}{problem}", exception);
+        return new($"redis {servers}{problem}", exception) { IsDenied = ErrorResponses.IsDenial(problem) };
     }
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>

@@ -52,9 +52,10 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
             _ when found.Contains("pool", StringComparison.OrdinalIgnoreCase) => PoolAdvice,
             _ => "check the server, the network and the connection string",
         };
-        return Create($"{found}; {remedy}", exception);
+        return Create(
+            $"{found}; {remedy}", exception, failure is SqlFailure.LoginFailed or SqlFailure.PermissionDenied);
     }
 
-    private StoreUnavailableException Create(string problem, Exception? cause = null) =>
-        new($"{SqlStore.Kind} ({target.Description}): {problem}", cause);
+    private StoreUnavailableException Create(string problem, Exception? cause = null, bool isDenied = false) =>
+        new($"{SqlStore.Kind} ({target.Description}): {problem}", cause) { IsDenied = isDenied };
 }

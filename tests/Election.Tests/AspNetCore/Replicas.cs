@@ -55,7 +55,9 @@ internal sealed class Replicas : IAsyncDisposable
         builder.Services.AddAuthorizationBuilder().AddPolicy("admins", policy => policy.RequireRole("admin"));
         var app = builder.Build();
         app.MapGet("/sign-in/{role}", (string role) => Results.SignIn(new ClaimsPrincipal(
-            new ClaimsIdentity([new(ClaimTypes.Role, role)], CookieAuthenticationDefaults.AuthenticationScheme))));
+            new ClaimsIdentity(
+                [new(ClaimTypes.Role, role), new(ClaimTypes.Name, $"the {role}")],
+                CookieAuthenticationDefaults.AuthenticationScheme))));
         app.MapElectionDashboard("/election", "admins");
         app.MapElectionAdmin("/election", "admins");
         _apps.Add(app);

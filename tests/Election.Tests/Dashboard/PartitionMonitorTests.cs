@@ -25,8 +25,9 @@ public sealed class PartitionMonitorTests : PageTestBase
             AdvanceSeconds(60);
             Assert.Empty(_reads);
 
+            var read = monitor.RequestReadAsync();
             viewers.RecordView();
-            await monitor.FirstRead;
+            await read;
             AdvanceSeconds(120);
 
             Assert.InRange(_reads.Count, 1, 7);

@@ -90,7 +90,8 @@ public sealed class SuspendedWorkTests : SimulatedHostTests
         await Poll.UntilAsync(
             async () =>
             {
-                await replica.Node.RunJobAsync("flaky");
+                if (_journal.Count("flaky started") == 0)
+                    await replica.Node.RunJobAsync("flaky");
                 return _journal.Count("flaky started") > 0;
             },
             "the service has started");

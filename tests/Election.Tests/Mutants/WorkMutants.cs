@@ -31,7 +31,7 @@ internal static class WorkMutants
         InRules("a retry shifts the schedule", "a periodic job drifts with its failures",
             new Edit(
                 Rules,
-                "now.HasReached(plan.Scheduled) ? NextAfterStart",
+                "isScheduled ? NextAfterStart",
                 "plan.Scheduled != null ? NextAfterStart")),
         InRules("a handover counts as a crash", "a rolling update delays a long job",
             new Edit(

@@ -76,7 +76,7 @@ public sealed class HttpTests
         Assert.Equal(
             [
                 "job", "schedule", "state", "lastRun", "lastTerm", "lastNode", "lastError", "runs", "nextRun",
-                "lastDurationMs", "lastRuns", "isPaused",
+                "lastDurationMs", "lastRuns", "isPaused", "lastSuccess",
             ],
             PropertyNames(jobs[0]));
         Assert.Equal("skipped: no database", jobs[0].GetProperty("state").GetString());

@@ -142,7 +142,7 @@ internal static class DrillEndpoints
         var result = submission switch
         {
             { Kind.JobCommand: { } command, Job: { } job } =>
-                await AdminJobCommands.ExecuteAsync(candidate, command, job),
+                await AdminJobCommands.ExecuteAsync(http, candidate, command, job),
             _ when submission.Kind == DrillKind.Resign => await ResignAsync(submission, page),
             _ => new(StatusCodes.Status400BadRequest, "this page does not inject faults"),
         };
@@ -152,6 +152,8 @@ internal static class DrillEndpoints
                 (nameof(ErrorPage.Message), $"{submission.Kind.Title} failed: {result.Message}"),
                 (nameof(ErrorPage.ReturnUrl), PageLinks.LiveView(range)),
                 (nameof(ErrorPage.IsOutcomeUnknown), result.StatusCode == StatusCodes.Status503ServiceUnavailable));
+        if (submission.Kind == DrillKind.Resign)
+            CommandAudit.Log(http, candidate, "resign");
         var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job);
         return IsFromScript(http) ? Results.Text(receipt.Text) : new SeeOther(receipt.ToLink(range));
     }

@@ -135,6 +135,7 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
     private static string DescribeWarnings(MonitorSnapshot snapshot, DateTimeOffset now)
     {
         var failed = snapshot.Jobs.Where(j => j.State == "failed").Select(j => j.Job).ToList();
+        var overdue = snapshot.Jobs.Where(j => snapshot.GetOverdue(j, now) > TimeSpan.Zero).Select(j => j.Job).ToList();
         var unresponsive = snapshot.Members.Where(m => snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)
             // A restarted node is responsive even if its previous incarnation is still listed.
             .Except(snapshot.Members.Where(m => !snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)).ToList();
@@ -142,6 +143,7 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         string?[] warnings =
         [
             failed.Count == 0 ? null : $"the {(failed.Count == 1 ? "job" : "jobs")} {FormatNames(failed)} failed",
+            overdue.Count == 0 ? null : $"{FormatNames(overdue)} {(overdue.Count == 1 ? "is" : "are")} overdue",
             partitioned.Count == 0 ? null : $"the partitions of {FormatNames(partitioned)} need attention",
             unresponsive.Count == 0 ? null : $"{FormatNames(unresponsive)} stopped sending heartbeats",
         ];

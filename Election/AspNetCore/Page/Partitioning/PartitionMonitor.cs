@@ -17,12 +17,8 @@ internal sealed class PartitionMonitor(string election, TimeProvider clock, View
 
     private readonly TimedReader _reads = new(TimeSpan.FromSeconds(2));
     private Dictionary<string, ServiceMonitor> _services = [];
-    private volatile TaskCompletionSource _firstRead = CreateSource();
     private TaskCompletionSource? _requested;
     private long? _readAt;
-
-    /// <summary>Completes when the first read after a period without viewers has ended.</summary>
-    public Task FirstRead => _firstRead.Task;
 
     /// <summary>Makes the next regular round read the store, and completes when that round has ended.</summary>
     public Task RequestReadAsync()
@@ -38,14 +34,11 @@ internal sealed class PartitionMonitor(string election, TimeProvider clock, View
         {
             while (!stopping.IsCancellationRequested)
             {
-                if (!viewers.HasViewers && FirstRead.IsCompleted)
-                    _firstRead = CreateSource();
                 await viewers.WaitForViewerAsync(stopping);
                 var requested = Interlocked.Exchange(ref _requested, null);
                 if (StoreCapabilities.Of(store).MaxPartitions > 0 && (requested is not null || IsDue()))
                     publish(await ReadAsync(store, stopping));
                 requested?.SetResult();
-                _firstRead.TrySetResult();
                 await Task.Delay(ReadInterval, clock, stopping);
             }
         }

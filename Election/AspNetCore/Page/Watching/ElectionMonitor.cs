@@ -42,13 +42,16 @@ internal sealed class ElectionMonitor(
     private readonly ObservedHistory _history = new();
     private TaskCompletionSource _nextListRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MonitorSnapshot _snapshot = new(election, kind);
+    private volatile Task _catchingUp = Task.CompletedTask;
     private bool _leaseRead;
     private bool _listsRead;
     private bool _historyRead;
     private string? _leaseError;
     private string? _listError;
 
-    public MonitorSnapshot Snapshot => Volatile.Read(ref _snapshot);
+    public MonitorSnapshot Snapshot => _catchingUp.IsCompleted
+        ? Volatile.Read(ref _snapshot)
+        : Volatile.Read(ref _snapshot) with { IsComplete = false };
 
     /// <summary>This host's candidate, which also knows the jobs that no leader has recorded yet, or null.</summary>
     public ILeaderElection? LocalCandidate { get; init; }
@@ -63,6 +66,19 @@ internal sealed class ElectionMonitor(
         ReadAsync(store, stopping),
         ReadHistoryAsync(store, stopping),
         Partitions.RunAsync(store, ApplyPartitions, stopping));
+
+    /// <summary>
+    /// Completes when the snapshot is current. Without viewers, members and jobs are rarely read and partitions never,
+    /// so the snapshot is incomplete until all of them have been read again.
+    /// </summary>
+    public Task CatchUpAsync()
+    {
+        if (viewers.HasViewers)
+            return _catchingUp;
+        var reads = _catchingUp = Task.WhenAll(NextListRead, Partitions.RequestReadAsync());
+        reads.GetAwaiter().OnCompleted(changed.Raise);
+        return reads;
+    }
 
     /// <summary>Records the result of probing the leader of a term.</summary>
     public void RecordProbe(long term, DateTimeOffset sentAt, ProbeResult result)
@@ -140,7 +156,7 @@ internal sealed class ElectionMonitor(
                 var latest = clock.GetUtcNow() + MaxClockSkew;
                 members = WithoutOldIncarnations(
                     [.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
-                Apply(p => p with { Members = members, Jobs = jobs }, ref _listError, ref _listsRead);
+                Apply(p => p with { Members = members, Jobs = jobs, HasLists = true }, ref _listError, ref _listsRead);
             }
             catch (Exception exception)
             {
@@ -284,6 +300,9 @@ internal sealed class ElectionMonitor(
                 LastResponseAt = now,
                 Outage = isAvailable ? null : before.Outage,
             };
+            // A leader that campaigned before it listened has no address in its lease.
+            if (after.Leader is { Address: null } leader && after.Members.FirstOrDefault(after.IsLedBy) is { } member)
+                after = after with { Leader = leader with { Address = member.Address } };
             if (before.Outage is not null && isAvailable)
                 PageLog.StoreRecovered(logger, kind, election, (now - before.Outage.Since).TotalSeconds);
             isUrgent = IsUrgent(before, after);

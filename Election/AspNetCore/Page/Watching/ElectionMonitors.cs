@@ -4,7 +4,7 @@ namespace AspireElection.Dashboard.Watching;
 internal sealed class ElectionMonitors : BackgroundService
 {
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromSeconds(2);
 
     private readonly IReadOnlyList<ElectionMonitor> _monitors;
     private readonly Func<string, IElectionStore> _storeOf;
@@ -50,12 +50,12 @@ internal sealed class ElectionMonitors : BackgroundService
         _monitors.Select(w => w.Snapshot).First(p => p.Election == election);
 
     /// <summary>
-    /// Records a page view. Partitions are not read without viewers, so the first view waits briefly for them; a page
-    /// without JavaScript would otherwise not show them at all.
+    /// Records a page view. The first one waits briefly for current snapshots, because a page without JavaScript would
+    /// otherwise only say that it is loading.
     /// </summary>
     public async Task RecordViewAsync()
     {
-        var read = Task.WhenAll(_monitors.Where(w => w.Snapshot.Outage is null).Select(w => w.Partitions.FirstRead));
+        var read = Task.WhenAll(_monitors.Where(w => w.Snapshot.Outage is null).Select(w => w.CatchUpAsync()));
         Viewers.RecordView();
         if (!read.IsCompleted)
             await ChangeSignal.WaitAsync(read, FirstReadTimeout, CancellationToken.None);

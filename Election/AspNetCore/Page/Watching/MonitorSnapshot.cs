@@ -84,6 +84,13 @@ public sealed record MonitorSnapshot(string Election, string Store)
         Leader is null && Vacancy is not { PreviousLeader: not null } && Members.Count == 0 && Jobs.Count == 0 &&
         History.Count == 0;
 
+    /// <summary>Whether the members and the jobs have ever been read.</summary>
+    internal bool HasLists { get; init; }
+
+    /// <summary>Returns for how long a job's success has been missing beyond its grace period, or zero.</summary>
+    internal TimeSpan GetOverdue(JobState job, DateTimeOffset now) =>
+        job.Deadline?.GetOverdue(now, Leader?.Term) ?? TimeSpan.Zero;
+
     /// <summary>Whether a job or partitioned service has this name, so that it can receive job commands.</summary>
     public bool HasJob(string? name) => Jobs.Any(j => j.Job == name) || Partitioned.Any(s => s.Name == name);
 

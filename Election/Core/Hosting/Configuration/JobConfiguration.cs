@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Migrations;
+using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 
@@ -11,8 +12,9 @@ internal static class JobConfiguration
     public const string Enabled = "Enabled";
     public const string Schedule = "Schedule";
     public const string TimeZone = "TimeZone";
+    public const string GracePeriod = "GracePeriod";
 
-    public static IReadOnlyList<string> Keys { get; } = [Enabled, Schedule, TimeZone];
+    public static IReadOnlyList<string> Keys { get; } = [Enabled, Schedule, TimeZone, GracePeriod];
 
     /// <summary>Returns the configuration of each job by name.</summary>
     /// <param name="configuration">The host's configuration.</param>
@@ -56,7 +58,13 @@ internal static class JobConfiguration
             problems.Add(schedule.Problem($"{JobOverride.AllowedSchedules}. {invalid}"));
         if (zone is not null && ErrorOf(new(false, "0 0 * * *", zone.Text)) is { } unknown)
             problems.Add(zone.Problem($"an IANA time zone ID such as Europe/Berlin. {unknown}"));
-        return new JobOverride(!isEnabled, schedule?.Text, zone?.Text);
+        var grace = sections.Find(GracePeriod);
+        var gracePeriod = grace is null ? null : DurationText.ParseUpTo(grace.Text, JobOverride.MaxInterval);
+        if (grace is not null && job.Schedule is null)
+            problems.Add(grace.Problem("no value, because a service is never overdue"));
+        else if (grace is not null && !(gracePeriod >= TimeSpan.Zero))
+            problems.Add(grace.Problem("a duration up to 366 days such as 90s, 15m or 02:00:00"));
+        return new JobOverride(!isEnabled, schedule?.Text, zone?.Text) { GracePeriod = gracePeriod };
     }
 
     private static string? ErrorOf(JobOverride candidate)

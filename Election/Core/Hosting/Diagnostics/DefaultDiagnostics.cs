@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -33,11 +34,14 @@ internal static class DefaultDiagnostics
     private static void AddHealthChecks(HealthCheckServiceOptions checks, IServiceProvider services)
     {
         var names = checks.Registrations.Select(check => check.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var registered = services.GetService<IServiceProviderIsKeyedService>();
         foreach (var election in ElectionsWhere(services, static options => !options.DisableHealthChecks))
         {
             // An outage affects all replicas, so an unhealthy result would take all of them out of the load balancer.
             Add(StoreCheck.NameOf(election), host => new StoreCheck(host.GetElection(election), HealthStatus.Degraded));
-            if (services.GetKeyedServices<ServiceRegistration>(election).Any())
+            if (services.GetKeyedServices<ServiceRegistration>(election).Any() ||
+                services.GetKeyedServices<PartitionRegistration>(election).Any() ||
+                registered?.IsKeyedService(typeof(ILeaderJob), election) != false)
                 Add(WorkCheck.NameOf(election), host => new WorkCheck(host.GetElection(election)));
             if (services.GetKeyedServices<PartitionRegistration>(election).Any())
                 Add(PartitionCheck.NameOf(election), host => new PartitionCheck(host.GetElection(election)));

@@ -1,17 +1,20 @@
 using AspireElection.Jobs;
 using AspireElection.Stores;
+using AspireElection.Timing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.Hosting;
 
-/// <summary>A health check that is degraded while this node leads and one of its hosted services is down.</summary>
+/// <summary>
+/// A health check that is degraded while a job is overdue, or this node leads and one of its hosted services is down.
+/// </summary>
 internal sealed class WorkCheck(Candidate candidate) : IHealthCheck
 {
     private static readonly TimeSpan MaxStartTime = TimeSpan.FromMinutes(1);
 
     public static string NameOf(string election) => $"election {election} jobs";
 
-    public Task<HealthCheckResult> CheckHealthAsync(
+    public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var workers = candidate.JobClient.Workload.Leader is { IsPlanned: true } leader ? leader.Workers : [];
@@ -20,9 +23,21 @@ internal sealed class WorkCheck(Candidate candidate) : IHealthCheck
             .Where(service => service.Error is not null)
             .Select(service => $"The service '{service.Name}' is not running: {UntrustedText.Line(service.Error)}")
             .ToList();
-        return Task.FromResult(
-            problems.Count == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Degraded(string.Join(" ", problems)));
+        if (candidate.JobClient.Workload.Monitor is { } monitor)
+        {
+            await monitor.RefreshAsync()
+                .CompletesWithinAsync(JobMonitor.MaxWait, candidate.Context.Clock, cancellationToken);
+            problems.AddRange(monitor.GetStandings().Where(job => job.Overdue > TimeSpan.Zero).Select(Describe));
+        }
+
+        return problems.Count == 0
+            ? HealthCheckResult.Healthy()
+            : HealthCheckResult.Degraded(string.Join(" ", problems));
     }
+
+    private static string Describe(JobStanding job) =>
+        FormattableString.Invariant($"The job '{job.Job}' is overdue by {Math.Ceiling(job.Overdue.TotalSeconds)} s") +
+        (job.OverduePartitions is { } count ? FormattableString.Invariant($" in {count} partitions here.") : ".");
 
     private string? DescribeSlowStart(Worker worker) =>
         worker.StartingSince is { } since && candidate.Context.Clock.GetElapsedTime(since) > MaxStartTime

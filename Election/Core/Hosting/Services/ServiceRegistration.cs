@@ -35,6 +35,12 @@ internal sealed record ServiceRegistration(
     /// <inheritdoc cref="HostedServiceOptions.StartsOncePerProcess"/>
     public bool StartsOncePerProcess { get; init; }
 
+    /// <summary>Whether the host runs the same class. A factory reveals it only through its return type.</summary>
+    public bool IsAlsoInHost => !Type.IsAbstract && Registrations.Any(registration =>
+        registration.ServiceType == typeof(IHostedService) && !registration.IsKeyedService &&
+        Type == (registration.ImplementationType ?? registration.ImplementationInstance?.GetType() ??
+            registration.ImplementationFactory?.Method.ReturnType));
+
     /// <summary>Returns why the service cannot run, or null if it can.</summary>
     public string? Validate(IServiceProvider services)
     {

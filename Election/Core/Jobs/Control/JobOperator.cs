@@ -18,10 +18,14 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
         JobStateReader.ReadAllAsync(
             context.Store,
             context.Election,
-            [.. client.Prepare().Unpartitioned.Select(w => new JobState { Job = w.Name, Schedule = w.ScheduleText })],
+            [
+                .. client.Prepare().Unpartitioned
+                    .Select(work => new JobState { Job = work.Name, Schedule = work.ScheduleText, IsInitial = true }),
+            ],
             cancellationToken);
 
-    public async Task SetPausedAsync(string job, bool isPaused, CancellationToken cancellationToken)
+    /// <returns>Whether the job was paused before.</returns>
+    public async Task<bool> SetPausedAsync(string job, bool isPaused, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var (state, _) = await FindAsync(job, cancellationToken);
@@ -44,6 +48,7 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
                 return [JobCommands.ToEntry(job, new PauseCommand(isPaused, at, order))];
             },
             cancellationToken);
+        return state.IsPaused;
     }
 
     public async Task RunAsync(string job, CancellationToken cancellationToken)
@@ -64,6 +69,12 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
         if (state.IsPaused && isService)
             throw new InvalidOperationException(
                 $"The service '{job}' of election '{context.Election}' is paused. Resume it instead.");
+        // The stored state also says running while the service starts, which may be about to fail.
+        var hasStarted = Workload.Leader is { IsPlanned: true } leader ? leader.Find(job)?.HasStarted : null;
+        if (isService && state.Status == LeaderJobStatus.Running && hasStarted != false)
+            throw new InvalidOperationException(
+                $"The service '{job}' of election '{context.Election}' is already running. " +
+                "To restart it, pause and resume it.");
         var keys = !isPartitioned ? null : isService ? RunRequest.AllKeys : await ListKeysAsync(job, cancellationToken);
         // The request keeps its ID if its writes are repeated, because the first of them may have been served.
         RunRequest? request = null;

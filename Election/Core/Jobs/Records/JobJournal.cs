@@ -47,7 +47,7 @@ internal sealed class JobJournal
         get
         {
             lock (_gate)
-                return Compose() with { Plan = null, LastRuns = _record.Runs };
+                return (Compose() with { LastRuns = _record.Runs }).ForDisplay();
         }
     }
 
@@ -90,13 +90,15 @@ internal sealed class JobJournal
         return progress => RecordProgressAsync(before, progress);
     }
 
-    public void RecordEnd(JobResult result)
+    /// <param name="result">How the run ended.</param>
+    /// <param name="isRetry">Whether the run replaces the failed one that it has repeated in the history.</param>
+    public void RecordEnd(JobResult result, bool isRetry = false)
     {
         lock (_gate)
         {
             var isInterrupted = result.Outcome == RunOutcome.Stopped && !_isService;
             if (result.Outcome != RunOutcome.Skipped)
-                _record = _record.WithRun(ToPastRun(result, isInterrupted));
+                _record = _record.WithRun(ToPastRun(result, isInterrupted), isRetry);
             _state = _state with { Progress = null };
             var finished = _state.WithFinishedRun(result.Duration) with { State = "waiting" };
             _state = result.Outcome switch
@@ -105,7 +107,7 @@ internal sealed class JobJournal
                 RunOutcome.Failed => finished with
                 {
                     State = "failed",
-                    LastError = Truncate(result.Text, JobState.MaxErrorLength),
+                    LastError = ErrorText.Truncate(result.Text, JobState.MaxErrorLength),
                 },
                 RunOutcome.Done => finished with
                 {
@@ -131,16 +133,6 @@ internal sealed class JobJournal
         return _writer.WriteAsync(nextRunAt);
     }
 
-    /// <summary>Truncates an error message, which may quote its entire input, so that it fits in the ledger.</summary>
-    private static string? Truncate(string? message, int maxLength)
-    {
-        var text = message?.ReplaceLineEndings(" ");
-        if (text is null || text.Length <= maxLength)
-            return text;
-        var end = maxLength - 1;
-        return $"{text[..(char.IsHighSurrogate(text[end - 1]) ? end - 1 : end)]}…";
-    }
-
     private Task RecordProgressAsync(JobState run, double progress)
     {
         lock (_gate)
@@ -163,7 +155,9 @@ internal sealed class JobJournal
         Version = _plan.Version,
         Outcome = isInterrupted ? PastRun.Interrupted : result.OutcomeName,
         DurationMs = Math.Round(result.Duration.TotalMilliseconds, 3),
-        Error = Truncate(result.Text, PastRun.MaxErrorLength),
+        Error = ErrorText.Truncate(result.Text, PastRun.MaxErrorLength),
+        ErrorType = ErrorText.Truncate(result.ErrorType, PastRun.MaxErrorLength),
+        TraceId = result.TraceId,
     };
 
     private JobState Compose() => _state with

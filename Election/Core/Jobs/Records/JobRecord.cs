@@ -82,9 +82,11 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             new(ToPlan(State), state.LastRun, hasCrashed, state.Interrupted > 0, Versions));
     }
 
-    public JobRecord WithRun(PastRun run) => this with
+    public JobRecord WithRun(PastRun run, bool isRetry = false) => this with
     {
-        Runs = [.. Runs.Append(run).TakeLast(PastRun.Kept)],
+        Runs = isRetry && Runs is [.., { HasFailed: true } failed]
+            ? [.. Runs.SkipLast(1), run.AsRetryOf(failed)]
+            : [.. Runs.Append(run).TakeLast(PastRun.Kept)],
         Versions = run is { HasSucceeded: true, Version: { } version } ? Recent([.. Versions, version]) : Versions,
     };
 
@@ -115,6 +117,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         var plan = state.Plan ?? new()
         {
             Scheduled = isManual ? null : state.NextRun,
+            DueSince = isManual ? null : JobDeadline.InferDueSince(state with { LastRuns = Runs }),
             RetryAt = isManual ? state.NextRun : null,
             Failures = state.Status == LeaderJobStatus.Failed ? 1 : 0,
             Crashes = state.Interrupted,

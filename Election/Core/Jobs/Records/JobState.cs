@@ -94,8 +94,8 @@ public sealed record JobState
     public string? LastNode { get; init; }
 
     /// <summary>
-    /// Gets the error message of the last run, truncated to <see cref="MaxErrorLength"/> characters, or null if the run
-    /// did not fail.
+    /// Gets the error message of the last run and that of the innermost exception, truncated to
+    /// <see cref="MaxErrorLength"/> characters, or null if the run did not fail.
     /// </summary>
     public string? LastError { get; init; }
 
@@ -132,6 +132,12 @@ public sealed record JobState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal SavedPlan? Plan { get; init; }
 
+    /// <summary>When the next success is expected, or null if none is.</summary>
+    internal JobDeadline? Deadline { get; init; }
+
+    /// <summary>Whether no leader has recorded the job yet.</summary>
+    internal bool IsInitial { get; init; }
+
     /// <summary>Reads the states of all jobs of an election from the store, ordered by name.</summary>
     /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
     public static Task<IReadOnlyList<JobState>> ReadAllAsync(
@@ -155,6 +161,9 @@ public sealed record JobState
     /// <summary>Returns the state of a run-once job whose version has succeeded.</summary>
     internal JobState AsDone(string version) =>
         this with { State = "done", DoneVersion = version, LastError = null, Progress = null, Interrupted = 0 };
+
+    /// <summary>Returns a stored state with its runs as the application receives it.</summary>
+    internal JobState ForDisplay() => this with { Deadline = JobDeadline.Of(this), Plan = null };
 
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 

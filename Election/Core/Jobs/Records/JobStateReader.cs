@@ -25,16 +25,19 @@ internal static class JobStateReader
         // A job that ran in a later term shows that the job catalog is not the current leader's.
         if (JobCatalog.From(entries) is { } catalog && states.TrueForAll(state => state.LastTerm <= catalog.Term))
             states = states.ConvertAll(state =>
-                catalog.Jobs.ContainsKey(state.Job) ? state : state with { State = JobState.Removed, NextRun = null });
+                catalog.Jobs.ContainsKey(state.Job)
+                    ? state
+                    : state with { State = JobState.Removed, NextRun = null, Deadline = null });
         var commands = states.Count + initial.Count == 0
             ? JobCommands.None
             : await JobCommands.ReadOrNoneAsync(ledger, election, cancellationToken);
+        // Migrations run when a replica starts, which waits for them.
         var migrations = ForDisplay(
             MigrationJob.JobName,
             await MigrationRecord.ReadForDisplayAsync(ledger, election, entries, cancellationToken));
         return
         [
-            .. states.Append(migrations)
+            .. states.Append(migrations is null ? null : migrations with { Deadline = null })
                 .OfType<JobState>()
                 .Concat(initial)
                 .DistinctBy(state => state.Job)
@@ -48,11 +51,16 @@ internal static class JobStateReader
     /// </summary>
     public static JobState? ForDisplay(string job, JobRecord record) =>
         record.State is { } state
-            ? state with { Job = UntrustedText.Line(job), LastRuns = record.Runs, Plan = null }
+            ? (state with { Job = UntrustedText.Line(job), LastRuns = record.Runs }).ForDisplay()
             : null;
 
-    private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands) => WithControl(
-        state, PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job))?.IsPaused == true, applied.IsDisabled);
+    private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
+    {
+        var pause = PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job));
+        // No leader may have applied the resume yet.
+        var deadline = pause == applied.Pause ? state.Deadline : state.Deadline?.NotBefore(pause?.At);
+        return WithControl(state with { Deadline = deadline }, pause?.IsPaused == true, applied.IsDisabled);
+    }
 
     public static JobState WithControl(JobState state, bool isPaused, bool isDisabled)
     {
@@ -62,6 +70,7 @@ internal static class JobStateReader
         {
             IsPaused = isPaused,
             NextRun = null,
+            Deadline = null,
             State = state.Status is LeaderJobStatus.Running or LeaderJobStatus.Removed ? state.State
                 : isDisabled ? "disabled"
                 : "paused",

@@ -5,7 +5,7 @@ using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Describes a past run of a job.</summary>
+/// <summary>Describes a past run of a job, together with the failed attempts that it retried.</summary>
 public sealed record PastRun
 {
     /// <summary>The number of runs that are retained per job.</summary>
@@ -51,9 +51,31 @@ public sealed record PastRun
     public double? DurationMs { get; init; }
 
     /// <summary>
-    /// Gets the error message, truncated to <see cref="MaxErrorLength"/> characters, or null if the run did not fail.
+    /// Gets the error message and that of the innermost exception, truncated to <see cref="MaxErrorLength"/>
+    /// characters, or null if the run did not fail.
     /// </summary>
     public string? Error { get; init; }
+
+    /// <summary>Gets the full name of the exception's type, or null if the run did not fail.</summary>
+    public string? ErrorType { get; init; }
+
+    /// <summary>Gets the ID of the run's trace, or null if it was not traced.</summary>
+    public string? TraceId { get; init; }
+
+    /// <summary>
+    /// Gets the number of failed attempts before this one since the job was due or requested. The other properties
+    /// describe the last attempt.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Retries { get; init; }
+
+    /// <summary>Gets the start time of the first attempt, or null if <see cref="Retries"/> is 0.</summary>
+    public DateTimeOffset? FirstStarted { get; init; }
+
+    /// <summary>
+    /// Gets the error of the first attempt, truncated like <see cref="Error"/>, or null if <see cref="Retries"/> is 0.
+    /// </summary>
+    public string? FirstError { get; init; }
 
     internal bool HasSucceeded => Outcome == "done";
 
@@ -62,6 +84,14 @@ public sealed record PastRun
         JobState.NullIfImplausible(Started)?.AddMilliseconds(DurationMs is > 0 and < 1e12 ? DurationMs.Value : 0);
 
     internal bool HasFailed => Outcome == "failed";
+
+    /// <summary>Returns this run as the latest attempt of a failed one.</summary>
+    internal PastRun AsRetryOf(PastRun failed) => this with
+    {
+        Retries = Math.Clamp(failed.Retries, 0, int.MaxValue - 1) + 1,
+        FirstStarted = failed.FirstStarted ?? failed.Started,
+        FirstError = failed.FirstError ?? failed.Error,
+    };
 
     internal static string ToJson(IReadOnlyList<PastRun> runs) =>
         JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);
@@ -79,6 +109,10 @@ public sealed record PastRun
                 Node = UntrustedText.Line(r.Node),
                 Outcome = UntrustedText.Line(r.Outcome),
                 Error = UntrustedText.Line(r.Error, MaxErrorLength),
+                ErrorType = UntrustedText.Line(r.ErrorType, MaxErrorLength),
+                TraceId = r.TraceId is { Length: 32 } id && id.All(char.IsAsciiHexDigitLower) ? id : null,
+                FirstStarted = JobState.NullIfImplausible(r.FirstStarted),
+                FirstError = UntrustedText.Line(r.FirstError, MaxErrorLength),
             }),
         ];
     }

@@ -17,25 +17,28 @@ internal sealed class RecordWriter(
     Lock gate,
     Func<IEnumerable<RecordEntry>> getEntries)
 {
+    /// <summary>By this many failed writes in a row, the candidate has noticed an outage of the whole store.</summary>
+    private const int FailuresBeforeWarning = 4;
+
     // The value is null after a write whose outcome is unknown.
     private readonly Dictionary<string, string?> _sent = [];
+    private int _failures;
 
     private Leadership Leadership => term.Leadership;
 
     public async Task TryWriteAsync()
     {
         if (await WriteChangesAsync() is { } error)
-            LogFailure(error);
+            LogFailure(error, isFirst: true);
     }
 
     /// <summary>Writes what has changed, and retries for as long as the term lasts.</summary>
     /// <param name="nextRunAt">The timestamp of the next run, which ends the retries because it writes again.</param>
     public async Task WriteAsync(long nextRunAt)
     {
-        for (var isLogged = false; await WriteChangesAsync() is { } error; isLogged = true)
+        for (var isFirst = true; await WriteChangesAsync() is { } error; isFirst = false)
         {
-            if (!isLogged)
-                LogFailure(error);
+            LogFailure(error, isFirst);
             var runsAgain = nextRunAt != long.MaxValue && !term.Stopping.IsCancellationRequested;
             var remaining = runsAgain ? term.Clock.Until(nextRunAt) : TimeSpan.MaxValue;
             if (error is StaleTermException or ArgumentException || !Leadership.IsTrusted || remaining == TimeSpan.Zero)
@@ -62,7 +65,9 @@ internal sealed class RecordWriter(
             }
         }
 
-        return (await Task.WhenAll(writes)).OfType<Exception>().FirstOrDefault();
+        var error = (await Task.WhenAll(writes)).OfType<Exception>().FirstOrDefault();
+        _failures = error is null ? 0 : _failures + 1;
+        return error;
     }
 
     private async Task<Exception?> WriteEntryAsync(string key, string value, bool isFrequent)
@@ -84,12 +89,15 @@ internal sealed class RecordWriter(
         }
     }
 
-    /// <summary>The stack trace is omitted if the end of the term canceled the write.</summary>
-    private void LogFailure(Exception error) => ElectionLog.JobStateNotWritten(
-        term.Logger,
-        job,
-        Leadership.Term.Election,
-        error is OperationCanceledException && !Leadership.IsTrusted ? null : error);
+    /// <summary>The candidate reports an outage and the end of a term once, instead of each job.</summary>
+    private void LogFailure(Exception error, bool isFirst)
+    {
+        var isSpecific = error is StoreUnavailableException
+            ? _failures == FailuresBeforeWarning && term.Context.Main.Health.Error is null
+            : isFirst;
+        if (isSpecific && Leadership.IsTrusted)
+            ElectionLog.JobStateNotWritten(term.Logger, job, Leadership.Term.Election, error);
+    }
 }
 
 /// <summary>One ledger entry of a job.</summary>

@@ -17,6 +17,18 @@ internal sealed record SavedPlan
 
     public DateTimeOffset? HeldUntil { get; init => field = JobState.NullIfImplausible(value); }
 
+    /// <inheritdoc cref="JobPlan.DueSince"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? DueSince { get; init => field = JobState.NullIfImplausible(value); }
+
+    /// <inheritdoc cref="JobPlan.FirstAttemptUntil"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? FirstAttemptUntil { get; init; }
+
+    /// <summary>The leader's grace period, for readers that do not have the job's configuration.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimeSpan? GracePeriod { get; init => field = value >= TimeSpan.Zero ? value : null; }
+
     public int Failures { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
     public int Level { get; init => field = Math.Clamp(value, 0, MaxCount); }

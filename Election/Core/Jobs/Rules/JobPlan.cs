@@ -14,6 +14,12 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>Before this time, a job that keeps crashing its nodes runs only on request.</summary>
     public DueTime? HeldUntil { get; init; }
 
+    /// <summary>The earliest scheduled time for which a run has started, and that no success has followed.</summary>
+    public DateTimeOffset? DueSince { get; init; }
+
+    /// <summary>The next scheduled time while the first attempt for <see cref="DueSince"/> runs, or null.</summary>
+    public DateTimeOffset? FirstAttemptUntil { get; init; }
+
     public RetryState Retry { get; init; }
 
     public DateTimeOffset? LastRun { get; init; }
@@ -36,6 +42,8 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
         Scheduled = Scheduled?.Wall,
         RetryAt = RetryAt?.Wall,
         HeldUntil = HeldUntil?.Wall,
+        DueSince = DueSince,
+        FirstAttemptUntil = FirstAttemptUntil,
         Retry = Retry,
     };
 }

@@ -6,6 +6,12 @@ namespace AspireElection.Jobs;
 /// <param name="Text">The skip reason or error message.</param>
 internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration, string? Text = null)
 {
+    /// <inheritdoc cref="PastRun.ErrorType"/>
+    public string? ErrorType { get; init; }
+
+    /// <inheritdoc cref="PastRun.TraceId"/>
+    public string? TraceId { get; init; }
+
     /// <summary>The outcome as it appears in telemetry and in the ledger.</summary>
     public string OutcomeName => Outcome switch
     {

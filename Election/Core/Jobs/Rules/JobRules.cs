@@ -34,6 +34,7 @@ internal static class JobRules
         var plan = new JobPlan(schedule, saved.Control)
         {
             LastRun = past.LastRun,
+            DueSince = saved.DueSince,
             Retry = retry,
             RetryAt = !past.HasCrashed ? now.At(saved.RetryAt, policy.MaxDelay) : repeats ? now.After(default) : null,
             HeldUntil = past.CountsAsCrash
@@ -68,20 +69,31 @@ internal static class JobRules
     }
 
     /// <summary>One run serves everything that is due: the schedule, a retry and the requests.</summary>
-    public static JobPlan OnStarted(JobPlan plan, RunReason reason, Moment now) => plan with
+    public static JobPlan OnStarted(JobPlan plan, RunReason reason, Moment now)
     {
+        var isScheduled = now.HasReached(plan.Scheduled);
         // A retry or a requested run is an extra run, which does not shift the schedule.
-        Scheduled = now.HasReached(plan.Scheduled) ? NextAfterStart(plan, now) : plan.Scheduled,
-        RetryAt = null,
-        HeldUntil = null,
-        Retry = reason == RunReason.Retry ? plan.Retry : plan.Retry.WithoutFailures(),
-        LastRun = now.Wall,
-        IsRequested = false,
-        StartedRequest = plan.IsRequested ? plan.Request : plan.StartedRequest,
-    };
+        var next = isScheduled ? NextAfterStart(plan, now) : plan.Scheduled;
+        // A run that repeats an interrupted one is still the first attempt.
+        var isFirst = plan.DueSince is null || (plan.Retry is { Failures: 0, ExcessCrashes: 0 } &&
+            (!isScheduled || plan.Schedule.Version is not null));
+        return plan with
+        {
+            Scheduled = next,
+            RetryAt = null,
+            HeldUntil = null,
+            DueSince = plan.DueSince ?? (isScheduled ? plan.Scheduled?.Wall : null),
+            FirstAttemptUntil = isFirst ? next?.Wall ?? DateTimeOffset.MaxValue : null,
+            Retry = reason == RunReason.Retry ? plan.Retry : plan.Retry.WithoutFailures(),
+            LastRun = now.Wall,
+            IsRequested = false,
+            StartedRequest = plan.IsRequested ? plan.Request : plan.StartedRequest,
+        };
+    }
 
     public static JobPlan OnEnded(JobPlan plan, JobResult result, JobRetry policy, Moment now)
     {
+        plan = plan with { FirstAttemptUntil = null };
         switch (result.Outcome)
         {
             case RunOutcome.Failed:
@@ -92,7 +104,7 @@ internal static class JobRules
                 // A planned handover is neither a failure nor a crash. A request stays open for the next term.
                 return policy.MaxRetries == 0 ? MarkServed(plan) : plan with { RetryAt = now.After(default) };
             default:
-                return MarkServed(plan with { Retry = default });
+                return MarkServed(plan with { Retry = default, DueSince = null });
         }
     }
 
@@ -104,7 +116,14 @@ internal static class JobRules
     {
         // A run-once job is due in every term until it has succeeded, whatever its retry policy.
         if (plan.Schedule.Version is { } version)
-            return plan with { Scheduled = succeeded.Contains(version) ? null : now.After(default), RetryAt = null };
+        {
+            return succeeded.Contains(version)
+                ? plan with { Scheduled = null, RetryAt = null, DueSince = null }
+                : plan with { Scheduled = now.After(default), RetryAt = null, DueSince = plan.DueSince ?? now.Wall };
+        }
+
+        if (plan.Schedule.IsManual)
+            plan = plan with { DueSince = null };
         planned ??= plan.Schedule switch
         {
             { Expression: not null } => plan.Schedule.NextAfter(now.Wall),
@@ -118,12 +137,15 @@ internal static class JobRules
     /// <summary>Skips what was due before the last resume, except for a run-once job and an interrupted run.</summary>
     private static JobPlan SkipMissedRuns(JobPlan plan, Moment now)
     {
-        if (plan.Control.ResumedAt is not { } resumedAt || plan.Schedule.Version is not null)
+        if (plan.Control.ResumedAt is not { } resumedAt)
             return plan;
         // The time of a resume is limited, because it may come from a node whose clock is ahead.
         var from = resumedAt < now.Wall ? resumedAt : now.Wall;
+        if (plan.Schedule.Version is not null)
+            return plan.DueSince < from ? plan with { DueSince = from } : plan;
         return plan with
         {
+            DueSince = plan.DueSince < from ? null : plan.DueSince,
             Scheduled = plan.Scheduled?.Wall is { } missed && missed < from
                 ? ToDueTime(plan.Schedule, plan.Schedule.FirstRunFrom(missed, from), now)
                 : plan.Scheduled,

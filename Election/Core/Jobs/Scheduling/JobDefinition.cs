@@ -38,6 +38,10 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
     /// <summary>The timestamp at which to call <see cref="PollAsync"/>. A function's schedule cannot change.</summary>
     public long PollAt { get; private set; } = job is DelegateJob ? long.MaxValue : clock.After(PollInterval);
 
+    /// <summary>Returns how long a success may be missing before the job is overdue.</summary>
+    public TimeSpan GetGracePeriod(DateTimeOffset now) =>
+        Override.GracePeriod ?? JobDeadline.GetDefaultGracePeriod(Schedule, now);
+
     /// <summary>Reads the job's properties if that is due, and returns whether its schedule has changed.</summary>
     public async ValueTask<bool> PollAsync()
     {

@@ -12,9 +12,12 @@ internal sealed record JobOverride(bool IsDisabled, string? Schedule, string? Ti
 
     private const string IntervalPrefix = JobSchedule.PeriodPrefix;
 
-    private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366);
+    public static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366);
 
     public static JobOverride None { get; } = new(false, null, null);
+
+    /// <summary>How long a success may be missing before the job is overdue. Null for the default.</summary>
+    public TimeSpan? GracePeriod { get; init; }
 
     /// <summary>Returns the schedule that is in effect. A run-once job keeps its own.</summary>
     /// <exception cref="ArgumentException">The configured schedule or time zone is invalid.</exception>

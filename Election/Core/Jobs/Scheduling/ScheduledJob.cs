@@ -1,3 +1,4 @@
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -23,6 +24,7 @@ internal sealed class ScheduledJob
         if (existed is not null)
             Plan = JobRules.OnCommands(Plan, term.ExchangeCommands(_job, Plan.Control, existed.Value), now);
         worker.HasFailedEarlier = journal.State.Status == LeaderJobStatus.Failed;
+        worker.Journal = journal;
     }
 
     public Worker Worker { get; }
@@ -60,7 +62,7 @@ internal sealed class ScheduledJob
     /// <summary>Records the plan, so that a later leader catches up if there is none when the job is due.</summary>
     public Task SaveAsync(long nextRunAt)
     {
-        _journal.Update(Plan.Save());
+        UpdateJournal();
         return _journal.SaveAsync(nextRunAt);
     }
 
@@ -72,19 +74,36 @@ internal sealed class ScheduledJob
             return null;
         var now = Moment.Of(_term.Clock);
         Plan = JobRules.OnStarted(Plan, reason, now);
-        _journal.Update(Plan.Save());
+        UpdateJournal();
         var report = await _journal.RecordStartAsync(now.Wall);
         JobResult result;
         using (var span = _term.Context.Main.Telemetry.StartJob(Name, _term.Leadership.Token, _term.Partition?.Key))
-            result = await Worker.ExecuteAsync(_term, span, () => InvokeAsync(report));
+        {
+            var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
+            result = await Worker.ExecuteAsync(_term, span, () => InvokeAsync(report), isRoutine);
+        }
+
         now = Moment.Of(_term.Clock);
         Plan = JobRules.OnEnded(Plan, result, _job.Retry, now);
         (Worker.Error, Worker.HasFailedEarlier) = (result.Outcome == RunOutcome.Failed ? result.Text : null, false);
-        _journal.RecordEnd(result);
+        _journal.RecordEnd(result, isRetry: reason == RunReason.Retry);
+        if (result.Outcome == RunOutcome.Failed && Plan is { RetryAt: null, Retry.Failures: > 1 and var attempts })
+            JobLog.RetriesExhausted(_term.Logger, _term.Context.Main.Election, Name, attempts);
         var next = JobRules.Decide(Plan, now);
         await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), _term.Clock));
         Worker.NotifyRunRecorded(Worker.StartedRuns, _journal);
         return result;
+    }
+
+    private void UpdateJournal()
+    {
+        var saved = Plan.Save();
+        var isLimited = saved.FirstAttemptUntil - Plan.LastRun > _job.Retry.TimeLimit;
+        _journal.Update(saved with
+        {
+            FirstAttemptUntil = isLimited ? Plan.LastRun + _job.Retry.TimeLimit : saved.FirstAttemptUntil,
+            GracePeriod = _job.GetGracePeriod(Plan.Scheduled?.Wall ?? _term.Clock.GetUtcNow()),
+        });
     }
 
     private async Task<JobOutcome?> InvokeAsync(Func<double, Task> report)

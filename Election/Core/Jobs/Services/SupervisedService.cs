@@ -1,3 +1,4 @@
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
@@ -110,6 +111,8 @@ internal sealed class SupervisedService
             return;
         _plan = _plan.OnEnded(end, Definition.Retry, now);
         _journal.RecordEnd(end);
+        if (_plan.IsExhausted)
+            JobLog.RetriesExhausted(_term.Logger, _term.Context.Main.Election, Name, _plan.Retry.Level);
         Save(now);
         _saving = NotifyAsync(_saving, _worker.StartedRuns);
 

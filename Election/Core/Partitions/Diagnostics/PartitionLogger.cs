@@ -27,7 +27,8 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
     {
         // The other errors without an exception are those of the store, which affect all partitions alike.
         var isSpecific =
-            eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId ||
+            eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId
+                or JobLog.RetriesExhaustedId ||
             (logLevel >= LogLevel.Error && exception is not null);
         if (!isSpecific)
             return;

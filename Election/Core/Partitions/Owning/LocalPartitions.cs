@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
@@ -50,6 +51,24 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     {
         lock (_gate)
             return _leases.Values.FirstOrDefault(lease => lease.State == SlotState.Blocked)?.Error;
+    }
+
+    /// <summary>
+    /// Returns the job states of the partitions that this node holds, or was the last to hold, each with the current
+    /// term if there is one.
+    /// </summary>
+    public List<(JobState State, long? Term)> GetJobStates()
+    {
+        List<PartitionLease> leases;
+        lock (_gate)
+            leases = [.. _leases.Values.Where(lease => lease.Intent != LeaseIntent.Close)];
+        return
+        [
+            .. from lease in leases
+               let journal = lease.Worker.Journal
+               where journal is not null
+               select (journal.State, lease.Candidate.Leadership?.Token),
+        ];
     }
 
     /// <summary>Returns the state of each slot of the plan that was last applied.</summary>

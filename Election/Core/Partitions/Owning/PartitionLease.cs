@@ -115,6 +115,8 @@ internal sealed class PartitionLease
     /// <returns>True if the campaign waits for a later <paramref name="intactAt"/>.</returns>
     public bool Campaign(long intactAt)
     {
+        if (Observer.OtherLeader is not null && !IsHeld)
+            Worker.Journal = null;
         if (IsOverrunning && Intent == LeaseIntent.Campaign)
             SetIntent(LeaseIntent.Observe);
         if (Intent is LeaseIntent.Campaign or LeaseIntent.Close || IsOverrunning || Observer.Last is not { } sighting)

@@ -1,0 +1,21 @@
+using System.Security.Claims;
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+
+namespace AspireElection.AspNetCore.Admin;
+
+/// <summary>Logs which user has given a command.</summary>
+internal static class CommandAudit
+{
+    public static void Log(HttpContext http, Candidate candidate, string command, string? job = null)
+    {
+        var name = http.User.Identity is { IsAuthenticated: true } identity
+            ? identity.Name ?? (http.User.FindFirst(ClaimTypes.NameIdentifier) ?? http.User.FindFirst("sub"))?.Value
+            : null;
+        ControlLog.CommandAccepted(
+            candidate.Context.Logger,
+            candidate.Election,
+            job is null ? command : $"{command} {job}",
+            name is null ? "a client without a user name" : $"'{UntrustedText.Line(name)}'");
+    }
+}

@@ -1,0 +1,137 @@
+# Run with: promtool test rules alerts.test.yml
+rule_files: [alerts.yml]
+evaluation_interval: 15s
+tests:
+  - name: a handover with a short gap and overlap
+    interval: 15s
+    input_series:
+      - series: election_is_leader{election_name="shop",instance="a"}
+        values: 1x10 0x30
+      - series: election_is_leader{election_name="shop",instance="b"}
+        values: 0x9 1x10 0x2 1x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+
+  - name: no leader
+    interval: 15s
+    input_series:
+      - series: election_is_leader{election_name="shop",instance="a"}
+        values: 0x20
+      - series: election_is_leader{election_name="shop",instance="b"}
+        values: 0x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30s
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="ElectionHasNoLeader"}', value: 1 }
+
+  - name: two leaders
+    interval: 15s
+    input_series:
+      - series: election_is_leader{election_name="shop",instance="a"}
+        values: 1x20
+      - series: election_is_leader{election_name="shop",instance="b"}
+        values: 1x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="ElectionHasTwoLeaders"}', value: 1 }
+
+  - name: failovers
+    interval: 15s
+    input_series:
+      - series: election_failovers_total{election_name="shop",instance="a"}
+        values: 0x10 1x40 2x40
+      - series: election_failovers_total{election_name="shop",instance="b"}
+        values: 0x30 1x60
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="ElectionFailsOverOften"}', value: 1 }
+
+  - name: a partition that is overdue on one node
+    interval: 15s
+    input_series:
+      - series: election_job_overdue_seconds{election_name="shop",instance="a",election_job="report"}
+        values: 0x8 15+15x20
+      - series: election_job_overdue_seconds{election_name="shop",instance="b",election_job="report"}
+        values: 0x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="ElectionJobIsOverdue"}', value: 1 }
+
+  - name: a node that is cut off, and then all nodes
+    interval: 15s
+    input_series:
+      - series: election_job_overdue_seconds{election_name="shop",instance="a",election_job="report"}
+        values: 15+15x40
+      - series: election_store_outage_seconds{election_name="shop",instance="a"}
+        values: 60+15x40
+      - series: election_job_overdue_seconds{election_name="shop",instance="b",election_job="report"}
+        values: 0x20 15+15x20
+      - series: election_store_outage_seconds{election_name="shop",instance="b"}
+        values: 0x15 15+15x25
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="ElectionStoreIsUnavailable"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="ElectionStoreIsUnavailable"}', value: 1 }
+          - { labels: '{alertname="ElectionJobIsOverdue"}', value: 1 }
+
+  - name: unowned partitions
+    interval: 15s
+    input_series:
+      - series: election_partitions_unowned{election_name="shop",instance="a",election_job="report"}
+        values: 3x40
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="ElectionPartitionsAreUnowned"}', value: 1 }
+
+  - name: a partition that fails between retries
+    interval: 15s
+    input_series:
+      - series: election_partitions{election_name="shop",instance="a",election_job="report",status="failed"}
+        values: 1x3 0 1x10 0 1x20 0 1x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="ElectionPartitionsAreFailing"}', value: 1 }
+
+  - name: the first stale write
+    interval: 15s
+    input_series:
+      - series: election_stale_writes_refused_total{election_name="shop",instance="a"}
+        values: _x60 1x100
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - { labels: '{alertname="ElectionRefusedStaleWrites"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 35m

@@ -1,0 +1,44 @@
+using AspireElection.Jobs;
+
+namespace AspireElection.Tests.Jobs.Monitoring;
+
+public sealed class JobDeadlineTests
+{
+    private static readonly DateTimeOffset Due = new(2026, 3, 3, 2, 0, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData("* * * * * *", 1)]
+    [InlineData("*/5 * * * *", 5)]
+    [InlineData("0 2 * * *", 15)]
+    [InlineData("0 0 30 2 *", 15)]
+    public void The_default_grace_period_follows_the_schedule(string cron, int minutes) => Assert.Equal(
+        TimeSpan.FromMinutes(minutes), JobDeadline.GetDefaultGracePeriod(JobSchedule.Cron(cron), Due));
+
+    [Fact]
+    public void A_failed_job_of_an_earlier_release_is_due_since_its_first_failure()
+    {
+        var state = new JobState
+        {
+            Job = "report",
+            Schedule = "0 2 * * * UTC",
+            State = "failed",
+            LastRun = Due.AddHours(1),
+            NextRun = Due.AddHours(2),
+            LastRuns = [Run(Due.AddDays(-1), "done"), Run(Due, "failed"), Run(Due.AddHours(1), "failed")],
+        };
+
+        Assert.Equal(TimeSpan.FromMinutes(45), JobDeadline.Of(state)!.GetOverdue(Due.AddHours(1), 1));
+
+        static PastRun Run(DateTimeOffset started, string outcome) =>
+            new() { Started = started, Node = "a", Term = 1, Outcome = outcome };
+    }
+
+    [Theory]
+    [InlineData(7L, 0)]
+    [InlineData(8L, 45)]
+    [InlineData(null, 45)]
+    public void A_first_attempt_excuses_a_job_only_while_its_term_lasts(long? term, int minutes) => Assert.Equal(
+        TimeSpan.FromMinutes(minutes),
+        new JobDeadline(Due, TimeSpan.FromMinutes(15)) { FirstAttempt = (7, Due.AddDays(1)) }
+            .GetOverdue(Due.AddHours(1), term));
+}
