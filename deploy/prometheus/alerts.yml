@@ -32,12 +32,14 @@ groups:
           runbook_url: docs/runbook.md#frequent-failovers
 
       # A node that cannot read the store sees no new successes, so it counts only if all nodes agree.
+      # The delay covers a handover during a long run.
       - alert: ElectionJobIsOverdue
         expr: |
           max by (election_name, election_job) (
             election_job_overdue_seconds unless on (instance, election_name) election_store_outage_seconds > 0
           ) > 0
           or min by (election_name, election_job) (election_job_overdue_seconds) > 0
+        for: 1m
         labels:
           severity: warning
         annotations:

@@ -23,6 +23,9 @@ internal sealed class JobClient(Candidate candidate) : ICandidateWorkload
     /// <summary>Tracks the host's startup. Null if the candidate does not belong to a host.</summary>
     public HostStartup? Startup { get; private set; }
 
+    /// <summary>The term of the leader that this node knows, or null.</summary>
+    public long? LeaderTerm => candidate.Leadership?.Token ?? candidate.Leader?.Term;
+
     private Migrator? Migrator => Workload.Migrator;
 
     private JobAdmission? Admission => Workload.Context?.Admission;

@@ -237,7 +237,7 @@ internal sealed class LeaderLoop : IClockJumpListener
             _ = ReportLostLeaseAsync(left);
     }
 
-    /// <summary>A session's lease is also lost when the server stops, but then no other node can lead.</summary>
+    /// <summary>A session's lease is also lost when the server stops, which is reported as an outage.</summary>
     private async Task ReportLostLeaseAsync(TimeSpan left)
     {
         var election = Leadership.Term.Election;

@@ -168,6 +168,6 @@ internal static partial class ElectionLog
     public static partial void AppHostSettingsInvalid(ILogger logger, string reason);
 
     [LoggerMessage(59, LogLevel.Error,
-        "Election '{Election}': the {Store} store denies this node access: {Trouble}")]
-    public static partial void AccessDenied(ILogger logger, string store, string election, string trouble);
+        "Election '{Election}': the {Store} store denies this node access: {Reason}")]
+    public static partial void AccessDenied(ILogger logger, string store, string election, string reason);
 }

@@ -94,7 +94,8 @@ public sealed class OptionsConfigurationTests
     [InlineData("Jobs:claenup:Enabled=false", "Jobs:claenup", "Did you mean 'cleanup'?")]
     [InlineData("shop:Jobs:cleanup:Enable=false", "shop:Jobs:cleanup:Enable", "Did you mean 'Enabled'?")]
     [InlineData(
-        "Jobs:cleanup:Password=secret", "Jobs:cleanup:Password", "Known here: Enabled, Schedule, TimeZone, GracePeriod.")]
+        "Jobs:cleanup:Password=secret", "Jobs:cleanup:Password",
+        "Known here: Enabled, Schedule, TimeZone, GracePeriod.")]
     [InlineData(
         "Jobs:cleanup=false",
         "Jobs:cleanup",

@@ -12,6 +12,9 @@ internal sealed class WorkCheck(Candidate candidate) : IHealthCheck
 {
     private static readonly TimeSpan MaxStartTime = TimeSpan.FromMinutes(1);
 
+    /// <summary>Kubernetes gives a probe one second by default, and a slow store must not fail it.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
+
     public static string NameOf(string election) => $"election {election} jobs";
 
     public async Task<HealthCheckResult> CheckHealthAsync(
@@ -25,8 +28,7 @@ internal sealed class WorkCheck(Candidate candidate) : IHealthCheck
             .ToList();
         if (candidate.JobClient.Workload.Monitor is { } monitor)
         {
-            await monitor.RefreshAsync()
-                .CompletesWithinAsync(JobMonitor.MaxWait, candidate.Context.Clock, cancellationToken);
+            await monitor.RefreshAsync().CompletesWithinAsync(MaxWait, candidate.Context.Clock, cancellationToken);
             problems.AddRange(monitor.GetStandings().Where(job => job.Overdue > TimeSpan.Zero).Select(Describe));
         }
 

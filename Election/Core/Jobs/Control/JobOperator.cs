@@ -70,8 +70,10 @@ internal sealed class JobOperator(ElectionContext context, JobClient client)
             throw new InvalidOperationException(
                 $"The service '{job}' of election '{context.Election}' is paused. Resume it instead.");
         // The stored state also says running while the service starts, which may be about to fail.
-        var hasStarted = Workload.Leader is { IsPlanned: true } leader ? leader.Find(job)?.HasStarted : null;
-        if (isService && state.Status == LeaderJobStatus.Running && hasStarted != false)
+        var hasStarted = Workload.Leader is { IsPlanned: true } leader
+            ? leader.Find(job)?.HasStarted == true
+            : state.LastTerm == client.LeaderTerm;
+        if (isService && state.Status == LeaderJobStatus.Running && hasStarted)
             throw new InvalidOperationException(
                 $"The service '{job}' of election '{context.Election}' is already running. " +
                 "To restart it, pause and resume it.");

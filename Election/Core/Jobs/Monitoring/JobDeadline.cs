@@ -19,7 +19,7 @@ internal sealed record JobDeadline(DateTimeOffset DueAt, TimeSpan GracePeriod)
     {
         if (state.Schedule == JobState.ServiceSchedule || state.Schedule == JobSchedule.Manual.ToString())
             return null;
-        var dueAt = state.Plan is { } plan ? plan.DueSince ?? plan.Scheduled : InferDueSince(state) ?? state.NextRun;
+        var dueAt = GetDueSince(state) ?? (state.Plan is { } plan ? plan.Scheduled : state.NextRun);
         var until = state.Plan is null ? state.NextRun ?? DateTimeOffset.MaxValue : state.Plan.FirstAttemptUntil;
         var isFirst = state.Status == LeaderJobStatus.Running && (state.Plan is not null || dueAt == state.LastRun);
         return dueAt is null ? null : new(dueAt.Value, state.Plan?.GracePeriod ?? MaxGracePeriod)
@@ -35,12 +35,21 @@ internal sealed record JobDeadline(DateTimeOffset DueAt, TimeSpan GracePeriod)
             ? new(dueAt, job.GetGracePeriod(since))
             : null;
 
-    /// <summary>Earlier releases do not record since when a success is missing, but their runs show it.</summary>
-    public static DateTimeOffset? InferDueSince(JobState state) =>
-        state.Status is LeaderJobStatus.Failed or LeaderJobStatus.Running
-            ? JobState.NullIfImplausible(
-                state.LastRuns.Reverse().TakeWhile(run => !run.HasSucceeded).LastOrDefault()?.Started) ?? state.LastRun
+    /// <summary>
+    /// Returns since when a success is missing, or null. Earlier releases record that only in their runs, and the runs
+    /// also show a success if the write of its state was lost.
+    /// </summary>
+    public static DateTimeOffset? GetDueSince(JobState state)
+    {
+        var unsuccessful = state.LastRuns.Reverse().TakeWhile(run => !run.HasSucceeded);
+        var since = state.Plan is { } plan ? plan.DueSince
+            : state.Status is LeaderJobStatus.Failed or LeaderJobStatus.Running
+                ? JobState.NullIfImplausible(unsuccessful.LastOrDefault()?.Started) ?? state.LastRun
             : null;
+        var isHidden = state.Status == LeaderJobStatus.Running &&
+            state.LastRuns is [.., { HasSucceeded: true } last] && last.Started == state.LastRun;
+        return isHidden ? null : since;
+    }
 
     /// <summary>Returns the time between two runs, but at least a minute and at most 15 minutes.</summary>
     public static TimeSpan GetDefaultGracePeriod(JobSchedule schedule, DateTimeOffset now)

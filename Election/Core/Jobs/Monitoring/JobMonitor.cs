@@ -15,7 +15,7 @@ internal sealed record JobStanding(string Job, DateTimeOffset? LastSuccess, Time
 /// </summary>
 internal sealed class JobMonitor(Candidate candidate, WorkContext context)
 {
-    /// <summary>How long a health check or a collection of metrics waits for the store.</summary>
+    /// <summary>How long after the start of a read its callers may still wait for it.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     private readonly DateTimeOffset _startedAt = context.Clock.GetUtcNow();
@@ -28,7 +28,7 @@ internal sealed class JobMonitor(Candidate candidate, WorkContext context)
 
     private IEnumerable<Worker> Workers => Workload.Leader?.Workers.Where(w => w.Definition is JobDefinition) ?? [];
 
-    private long? CurrentTerm => candidate.Leadership?.Token ?? candidate.Snapshot().Leader?.Term;
+    private long? CurrentTerm => candidate.JobClient.LeaderTerm;
 
     /// <summary>
     /// Reads the states unless they are younger than half a lease duration, and this node has seen no change since. It
@@ -51,7 +51,9 @@ internal sealed class JobMonitor(Candidate candidate, WorkContext context)
                 _reading = DetachedTask.Start(() => context.Main.Threads.Start(() => ReadAsync(now)));
             }
 
-            return context.Main.Health.Error is null ? _reading : Task.CompletedTask;
+            var isLate = context.Main.Health.Error is not null ||
+                clock.GetElapsedTime(_attempt!.Value.Timestamp) >= MaxWait;
+            return isLate ? Task.CompletedTask : _reading;
         }
     }
 

@@ -117,7 +117,6 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         var plan = state.Plan ?? new()
         {
             Scheduled = isManual ? null : state.NextRun,
-            DueSince = isManual ? null : JobDeadline.InferDueSince(state with { LastRuns = Runs }),
             RetryAt = isManual ? state.NextRun : null,
             Failures = state.Status == LeaderJobStatus.Failed ? 1 : 0,
             Crashes = state.Interrupted,
@@ -127,6 +126,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         return plan with
         {
             Scheduled = isSkipped ? null : plan.Scheduled,
+            DueSince = JobDeadline.GetDueSince(state with { LastRuns = Runs }),
             Schedule = state.Schedule,
             Control = Control,
             StartedRequest = state.RunRequest,

@@ -135,7 +135,7 @@ public sealed record JobState
     /// <summary>When the next success is expected, or null if none is.</summary>
     internal JobDeadline? Deadline { get; init; }
 
-    /// <summary>Whether no leader has recorded the job yet.</summary>
+    /// <summary>Whether a leader is expected to record the job, and none has yet.</summary>
     internal bool IsInitial { get; init; }
 
     /// <summary>Reads the states of all jobs of an election from the store, ordered by name.</summary>

@@ -24,10 +24,15 @@ internal static class JobStateReader
             .ToList();
         // A job that ran in a later term shows that the job catalog is not the current leader's.
         if (JobCatalog.From(entries) is { } catalog && states.TrueForAll(state => state.LastTerm <= catalog.Term))
+        {
+            // No run is expected of a job that only a later build has.
+            initial = [.. initial.Select(state => state with { IsInitial = catalog.Jobs.ContainsKey(state.Job) })];
             states = states.ConvertAll(state =>
                 catalog.Jobs.ContainsKey(state.Job)
                     ? state
                     : state with { State = JobState.Removed, NextRun = null, Deadline = null });
+        }
+
         var commands = states.Count + initial.Count == 0
             ? JobCommands.None
             : await JobCommands.ReadOrNoneAsync(ledger, election, cancellationToken);

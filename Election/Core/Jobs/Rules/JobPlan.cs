@@ -17,7 +17,7 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>The earliest scheduled time for which a run has started, and that no success has followed.</summary>
     public DateTimeOffset? DueSince { get; init; }
 
-    /// <summary>The next scheduled time while the first attempt for <see cref="DueSince"/> runs, or null.</summary>
+    /// <summary>The scheduled time after <see cref="DueSince"/>, or null once an attempt has failed.</summary>
     public DateTimeOffset? FirstAttemptUntil { get; init; }
 
     public RetryState Retry { get; init; }

@@ -35,6 +35,7 @@ internal static class JobRules
         {
             LastRun = past.LastRun,
             DueSince = saved.DueSince,
+            FirstAttemptUntil = saved.FirstAttemptUntil,
             Retry = retry,
             RetryAt = !past.HasCrashed ? now.At(saved.RetryAt, policy.MaxDelay) : repeats ? now.After(default) : null,
             HeldUntil = past.CountsAsCrash
@@ -74,16 +75,14 @@ internal static class JobRules
         var isScheduled = now.HasReached(plan.Scheduled);
         // A retry or a requested run is an extra run, which does not shift the schedule.
         var next = isScheduled ? NextAfterStart(plan, now) : plan.Scheduled;
-        // A run that repeats an interrupted one is still the first attempt.
-        var isFirst = plan.DueSince is null || (plan.Retry is { Failures: 0, ExcessCrashes: 0 } &&
-            (!isScheduled || plan.Schedule.Version is not null));
         return plan with
         {
             Scheduled = next,
             RetryAt = null,
             HeldUntil = null,
             DueSince = plan.DueSince ?? (isScheduled ? plan.Scheduled?.Wall : null),
-            FirstAttemptUntil = isFirst ? next?.Wall ?? DateTimeOffset.MaxValue : null,
+            FirstAttemptUntil =
+                plan.DueSince is null && isScheduled ? next?.Wall ?? DateTimeOffset.MaxValue : plan.FirstAttemptUntil,
             Retry = reason == RunReason.Retry ? plan.Retry : plan.Retry.WithoutFailures(),
             LastRun = now.Wall,
             IsRequested = false,
@@ -93,7 +92,8 @@ internal static class JobRules
 
     public static JobPlan OnEnded(JobPlan plan, JobResult result, JobRetry policy, Moment now)
     {
-        plan = plan with { FirstAttemptUntil = null };
+        // A run that repeats an interrupted one is still the first attempt.
+        plan = result.Outcome == RunOutcome.Stopped ? plan : plan with { FirstAttemptUntil = null };
         switch (result.Outcome)
         {
             case RunOutcome.Failed:
@@ -117,9 +117,11 @@ internal static class JobRules
         // A run-once job is due in every term until it has succeeded, whatever its retry policy.
         if (plan.Schedule.Version is { } version)
         {
-            return succeeded.Contains(version)
-                ? plan with { Scheduled = null, RetryAt = null, DueSince = null }
-                : plan with { Scheduled = now.After(default), RetryAt = null, DueSince = plan.DueSince ?? now.Wall };
+            if (succeeded.Contains(version))
+                return plan with { Scheduled = null, RetryAt = null, DueSince = null };
+            if (plan.DueSince is null)
+                plan = plan with { DueSince = now.Wall, FirstAttemptUntil = DateTimeOffset.MaxValue };
+            return plan with { Scheduled = now.After(default), RetryAt = null };
         }
 
         if (plan.Schedule.IsManual)

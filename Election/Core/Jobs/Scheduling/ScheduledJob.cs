@@ -98,7 +98,7 @@ internal sealed class ScheduledJob
     private void UpdateJournal()
     {
         var saved = Plan.Save();
-        var isLimited = saved.FirstAttemptUntil - Plan.LastRun > _job.Retry.TimeLimit;
+        var isLimited = Plan.LastRun >= Plan.DueSince && saved.FirstAttemptUntil - Plan.LastRun > _job.Retry.TimeLimit;
         _journal.Update(saved with
         {
             FirstAttemptUntil = isLimited ? Plan.LastRun + _job.Retry.TimeLimit : saved.FirstAttemptUntil,

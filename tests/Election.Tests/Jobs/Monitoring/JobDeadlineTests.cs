@@ -41,4 +41,32 @@ public sealed class JobDeadlineTests
         TimeSpan.FromMinutes(minutes),
         new JobDeadline(Due, TimeSpan.FromMinutes(15)) { FirstAttempt = (7, Due.AddDays(1)) }
             .GetOverdue(Due.AddHours(1), term));
+
+    [Fact]
+    public void A_success_whose_state_was_not_written_is_not_missing() => Assert.Null(JobDeadline.GetDueSince(new()
+    {
+        Job = "report",
+        Schedule = "0 2 * * * UTC",
+        State = "running",
+        LastRun = Due,
+        Plan = new() { DueSince = Due },
+        LastRuns = [new() { Started = Due, Node = "a", Term = 1, Outcome = "done" }],
+    }));
+
+    [Fact]
+    public void An_interrupted_run_is_a_first_attempt_only_if_none_has_failed_before_it()
+    {
+        var (policy, schedule) = (JobRetry.Never, JobSchedule.Cron("0 2 * * *"));
+        var (monday, tuesday) = (new Moment(Due, default), new Moment(Due.AddDays(1), TimeSpan.FromDays(1)));
+        var plan = new JobPlan(schedule, JobControlRecord.None) { Scheduled = new DueTime(Due) };
+        plan = JobRules.OnStarted(plan, RunReason.Schedule, monday);
+        Assert.Equal(tuesday.Wall, Repeat(plan, monday).FirstAttemptUntil);
+
+        plan = JobRules.OnEnded(plan, new(RunOutcome.Failed, default), policy, monday);
+
+        Assert.Null(Repeat(JobRules.OnStarted(plan, RunReason.Schedule, tuesday), tuesday).FirstAttemptUntil);
+
+        JobPlan Repeat(JobPlan running, Moment now) => JobRules.OnStarted(
+            JobRules.OnEnded(running, new(RunOutcome.Stopped, default), policy, now), RunReason.Retry, now);
+    }
 }
