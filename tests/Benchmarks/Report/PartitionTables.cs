@@ -23,7 +23,9 @@ internal sealed class PartitionTables(Findings findings)
           duration after 8 s. Both include background JIT compilation, which is expensive in the first
           minute, and the spinning of idle thread pool threads. Memory is the whole live heap.
         - The **40 nodes** are hosts in one process, each with a separate client. **Recovery** starts when four nodes
-          resume after a freeze of 12 s, in which all leases have expired.
+          resume after a freeze of 12 s, in which all leases have expired. Instances that stop again include the moves
+          that even out the counts afterwards. Each node then gets about 4.5 % of a core, which is not much more than
+          it needs when idle, so it can lose its leases a second time.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
