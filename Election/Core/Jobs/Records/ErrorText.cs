@@ -10,8 +10,10 @@ internal static class ErrorText
         while (cause.InnerException is { } inner)
             cause = inner;
         var message = exception.Message;
+        // A wrapper that quotes its cause may omit the error code in front, and the details on further lines.
+        var gist = cause.Message.Split('\n', 2)[0].Split(": ", 2)[^1].Trim();
         // The outer message is shortened, so that the cause fits in the history.
-        return cause is OperationCanceledException || message.Contains(cause.Message, StringComparison.Ordinal)
+        return cause is OperationCanceledException || message.Contains(gist, StringComparison.Ordinal)
             ? message
             : $"{Truncate(message, PastRun.MaxErrorLength / 3)} Cause: {cause.GetType().Name}: {cause.Message}";
     }
