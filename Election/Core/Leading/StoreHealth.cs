@@ -60,10 +60,10 @@ internal sealed class StoreHealth(ElectionContext context)
     public long FailedAt => Interlocked.Read(ref _failedAt);
 
     /// <summary>
-    /// Whether the store has failed several requests in a row, so recently that the next term may only now be
+    /// Whether the store has hung or failed several requests in a row, so recently that the next term may only now be
     /// starting. A starved thread pool does not count, because the leader's work can cause it.
     /// </summary>
-    public bool HadOutage =>
+    public bool HadOutage => (IsOverdue && !WasPoolStarved) ||
         Interlocked.Read(ref _longOutageAt) > context.Clock.After(context.Times.LeaseDuration * -3);
 
     /// <summary>
@@ -85,6 +85,8 @@ internal sealed class StoreHealth(ElectionContext context)
                     context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds);
             }
 
+            if (IsOverdue && !WasPoolStarved)
+                Interlocked.Exchange(ref _longOutageAt, context.Clock.GetTimestamp());
             (_lastSuccessAt, _hasLoggedDenial) = (context.Clock.GetTimestamp(), false);
         }
     }

@@ -20,6 +20,9 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
 
     public TimeSpan? SettlingTime { get; init; }
 
+    /// <summary>Whether the lease duration is the default, instead of one that depends on the seed.</summary>
+    public bool HasDefaultLease { get; init; }
+
     /// <summary>How long a service takes to start, in lease durations.</summary>
     public double StartTime { get; init; }
 
@@ -36,7 +39,7 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
     {
         const long Millisecond = TimeSpan.TicksPerMillisecond;
         var random = new SeededRandom(Seed).Fork((ulong)Store + 200);
-        var leaseDuration = JobRetry is null
+        var leaseDuration = JobRetry is null && !HasDefaultLease
             ? TimeSpan.FromSeconds(random.Pick(2, 10, 10))
             : new ElectionOptions().LeaseDuration;
         var wallClocksAgree = random.NextBool(0.5) || SynchronizesClocks;

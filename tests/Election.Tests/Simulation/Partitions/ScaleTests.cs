@@ -105,9 +105,10 @@ public sealed class ScaleTests
             cluster.Require(!leases.Any(lease => lease?.Worker.IsSuspect == true), Checkers.Scenario, "a suspect");
         });
 
+    /// <summary>With a lease of 2 s, their reports would exceed what one record of the SQL store can take.</summary>
     [Fact]
     public void Forty_nodes_share_the_partitions_with_the_fewest_moves() => Seeds.Run(
-        setup => setup with { MaxNodes = 41, Partitions = 120 },
+        setup => setup with { MaxNodes = 41, Partitions = 120, HasDefaultLease = true },
         cluster =>
         {
             cluster.StartSettled(40);
