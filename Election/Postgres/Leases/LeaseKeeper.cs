@@ -4,9 +4,9 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
-/// Runs the single loop that manages all leases of a process that have the same lease duration. The loop owns their
-/// session and their queues, and other threads post changes to it. As a result, no state changes between a request to
-/// the server and its response.
+/// Runs the single loop that manages a group of leases with the same lease duration. The loop owns their session and
+/// their queues, and other threads post changes to it. As a result, no state changes between a request to the server
+/// and its response.
 /// </summary>
 internal sealed class LeaseKeeper : IAsyncDisposable
 {

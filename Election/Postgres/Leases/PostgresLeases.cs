@@ -3,11 +3,15 @@ using AspireElection.Timing;
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>Manages the leases of one store. Elections with the same lease duration share their sessions.</summary>
+/// <remarks>
+/// Partitions, migrations and job commands have a separate session. A session that holds a lease never waits inside the
+/// server, and only the session that has waited can overtake the followers of earlier releases.
+/// </remarks>
 internal sealed class PostgresLeases(
     ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<TimeSpan, LeaseKeeper> _keepers = [];
+    private readonly Dictionary<(TimeSpan LeaseDuration, bool IsSideElection), LeaseKeeper> _keepers = [];
     private bool _closed;
 
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -17,9 +21,9 @@ internal sealed class PostgresLeases(
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_closed, typeof(PostgresStore));
-            if (!_keepers.TryGetValue(candidacy.LeaseDuration, out keeper))
-                _keepers.Add(
-                    candidacy.LeaseDuration, keeper = new LeaseKeeper(candidacy, server, errors, clock, threads));
+            var group = (candidacy.LeaseDuration, candidacy.IsForSideElection);
+            if (!_keepers.TryGetValue(group, out keeper))
+                _keepers.Add(group, keeper = new LeaseKeeper(candidacy, server, errors, clock, threads));
         }
 
         return await keeper.AcquireAsync(candidacy, cancellationToken);

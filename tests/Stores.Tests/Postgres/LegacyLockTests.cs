@@ -40,10 +40,19 @@ public sealed class LegacyLockTests(PostgresServer server) : PostgresFacts(serve
         await follower.WaitAsync(WaitTimeout);
     }
 
-    [Fact]
-    public async Task A_queued_candidate_acquires_the_lease_before_an_old_version_follower_and_blocks_it()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_queued_candidate_acquires_the_lease_before_an_old_version_follower_and_blocks_it(
+        bool ownsPartition)
     {
         var (leader, store) = (await StartOldLeaderAsync(), CreateStore());
+        if (ownsPartition)
+        {
+            var node = CreateCandidacy("new", election: $"{Election}..relay..0");
+            await Acquire(store, new(node.Election, node.Id, node.LeaseDuration) { IsForSideElection = true });
+        }
+
         var campaign = Acquire(store, CreateCandidacy("new"));
         var follower = Task.CompletedTask;
         // The legacy lock is reserved for the candidate for 250 ms. On a busy machine the candidate may miss that
