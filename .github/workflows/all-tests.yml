@@ -7,16 +7,16 @@ permissions:
   contents: read
 jobs:
   all:
-    runs-on: ubuntu-latest
-    timeout-minutes: 150
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The rolling-update tests build earlier releases from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up-integration
       - run: ./test all
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: test-results

@@ -12,21 +12,21 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, windows-latest, macos-latest]
+        os: [ubuntu-24.04, windows-2025, macos-15]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - run: dotnet test
 
   integration:
-    runs-on: ubuntu-latest
-    timeout-minutes: ${{ startsWith(github.ref, 'refs/tags/') && 90 || 30 }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ startsWith(github.ref, 'refs/tags/') && 150 || 30 }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The rolling-update tests build earlier releases from the history.
           fetch-depth: 0
@@ -38,23 +38,31 @@ jobs:
         if: startsWith(github.ref, 'refs/tags/')
 
   sql-server:
-    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        # Azure SQL Database has this option on by default, and SQL Server has it off.
+        read-committed-snapshot: ["ON", "OFF"]
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - name: Start SQL Server and create a database
+        env:
+          SNAPSHOT: ${{ matrix.read-committed-snapshot }}
         run: |
           MSSQL_SA_PASSWORD="Aa1-$(openssl rand -hex 16)"
           export MSSQL_SA_PASSWORD SQLCMDPASSWORD=$MSSQL_SA_PASSWORD
           echo "::add-mask::$MSSQL_SA_PASSWORD"
           docker run --detach --name sql-server --publish 127.0.0.1:1433:1433 --env ACCEPT_EULA=Y \
             --env MSSQL_SA_PASSWORD mcr.microsoft.com/mssql/server:2022-latest
+          sql() { docker exec --env SQLCMDPASSWORD sql-server /opt/mssql-tools18/bin/sqlcmd -C -b -U sa -Q "$1"; }
           for _ in $(seq 60); do
-            if docker exec --env SQLCMDPASSWORD sql-server /opt/mssql-tools18/bin/sqlcmd -C -b -U sa \
-              -Q 'CREATE DATABASE election'; then
+            if sql 'CREATE DATABASE election'; then
+              sql "ALTER DATABASE election SET READ_COMMITTED_SNAPSHOT $SNAPSHOT"
               login="User ID=sa;Password=$MSSQL_SA_PASSWORD;TrustServerCertificate=True"
               echo "ELECTION_TEST_SQLSERVER=Server=127.0.0.1,1433;Database=election;$login" >> "$GITHUB_ENV"
               exit 0

@@ -10,17 +10,17 @@ jobs:
       contents: read
 
   pack:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # MinVer reads the version from the tags.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - run: dotnet pack AspireElection.sln --configuration Release --output packages -p:ContinuousIntegrationBuild=true
@@ -33,27 +33,33 @@ jobs:
               exit 1
             fi
           done
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: packages
           path: packages
           if-no-files-found: error
 
-  # Only this job has the key, and it runs no code from the repository.
+  # Only this job can obtain a key, and it runs no code from the repository.
   publish:
     needs: [test, pack]
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
+    permissions:
+      id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: packages
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
+      # The key expires after an hour, so it is requested last.
+      - uses: NuGet/login@v1
+        id: login
+        with:
+          user: ${{ vars.NUGET_USER }}
       # Symbol packages are pushed with their packages. Skipping duplicates lets a rerun complete a partial release.
-      - run: dotnet nuget push "*.nupkg" --source "$NUGET_SOURCE" --api-key "$NUGET_API_KEY" --skip-duplicate
+      - run: dotnet nuget push "*.nupkg" --source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate
         env:
-          NUGET_SOURCE: ${{ vars.NUGET_SOURCE || 'https://api.nuget.org/v3/index.json' }}
-          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
+          KEY: ${{ steps.login.outputs.NUGET_API_KEY }}

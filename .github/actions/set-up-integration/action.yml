@@ -3,10 +3,10 @@ description: Installs the tools that the tests cannot fetch without root or with
 runs:
   using: composite
   steps:
-    - uses: actions/setup-dotnet@v4
+    - uses: actions/setup-dotnet@v5
       with:
         global-json-file: global.json
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends wine wine64
       shell: bash
     # A tool that cannot be fetched fails the job here, before any test runs.

@@ -33,14 +33,13 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public void Only_the_publishing_job_gets_the_key_and_no_job_can_write_to_the_repository()
+    public void Only_the_publishing_job_can_obtain_a_key_and_no_job_can_write_to_the_repository()
     {
         var jobs = (YamlMappingNode)s_release["jobs"];
         Assert.Empty(Keys(s_release["permissions"]));
-        Assert.DoesNotContain("write", Scalars(jobs));
-        Assert.Equal(
-            ["publish"],
-            Keys(jobs).Where(job => Scalars(jobs[job]).Any(s => s.Contains("secrets", StringComparison.Ordinal))));
+        Assert.Equal(["publish"], Keys(jobs).Where(job => Scalars(jobs[job]).Contains("write")));
+        Assert.Equal(["id-token"], Keys(jobs["publish"]["permissions"]));
+        Assert.DoesNotContain(Scalars(jobs), s => s.Contains("secrets", StringComparison.Ordinal));
         Assert.DoesNotContain(Scalars(jobs["publish"]), s => s.Contains("checkout", StringComparison.Ordinal));
     }
 
