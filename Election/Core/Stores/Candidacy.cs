@@ -79,7 +79,7 @@ public sealed class Candidacy
     /// </summary>
     internal bool WaitsForExpiry { get; init; }
 
-    /// <summary>Whether this is a request for the lease of a partition or of a <see cref="SideElection"/>.</summary>
+    /// <summary>Whether this is a request for the lease of a partition or of another side election.</summary>
     internal bool IsForSideElection { get; init; }
 
     /// <summary>Gets the highest fencing token that this candidate has seen, or 0 if it has seen none.</summary>
