@@ -8,7 +8,7 @@ internal static class Folders
     /// <summary>The benchmark results under version control, which a <c>--quick</c> run is compared with.</summary>
     public static string CommittedFile => Path.Combine(Root, "tests", "Benchmarks", "committed.json");
 
-    public static string CommittedPage => Path.Combine(Root, "docs", "benchmarks.md");
+    public static string CommittedPage => Path.Combine(Root, "docs", "reference", "benchmarks.md");
 
     /// <summary>
     /// The path, without a file extension, of the last full benchmark run's results. A partial run does not replace

@@ -5,7 +5,7 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>
 /// The statement that acquires leases. It never blocks. An election's row describes its last term, and the lease's
 /// advisory lock guarantees that only one term is active, even if the tables were truncated. See
-/// <c>docs/postgres.md</c> for the full design.
+/// <c>docs/internals/postgres.md</c> for the full design.
 /// </summary>
 internal sealed class AcquireStatement(
     NpgsqlConnection connection, int backend, AdvisoryLockKeys keys, string serverStart, TimeSpan leaseDuration)

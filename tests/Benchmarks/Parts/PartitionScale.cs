@@ -6,7 +6,18 @@ namespace AspireElection.Benchmarks.Parts;
 /// <summary>Repeats a measurement of many partitions or nodes for up to three rounds.</summary>
 internal sealed class PartitionScale(string name, int secondsPerRound, Func<Run, Task> measure) : IPart
 {
-    public static Subject[] SqlSubjects { get; } = [.. Subject.OnSql(512), .. Subject.OnSql(4_096)];
+    // The subjects of a group run concurrently. Both peers need PostgreSQL.
+    private static readonly Subject[][] s_sqlGroups =
+    [
+        [
+            .. Subject.OnSql(512),
+            new(Names.Postgres, NodeKind.Wolverine, 512),
+            new(Names.Postgres, NodeKind.Locks, 512),
+        ],
+        Subject.OnSql(4_096),
+    ];
+
+    public static Subject[] SqlSubjects { get; } = [.. s_sqlGroups.SelectMany(group => group)];
 
     public static Subject[] NodeSubjects { get; } =
         [.. ((string[])[Names.Redis, Names.Postgres, Names.MariaDb]).Select(s => new Subject(s, NodeKind.Own, 2_000))];
@@ -15,7 +26,7 @@ internal sealed class PartitionScale(string name, int secondsPerRound, Func<Run,
 
     public static async Task MeasureSqlAsync(Run run)
     {
-        foreach (var subjects in SqlSubjects.Chunk(2))
+        foreach (var subjects in s_sqlGroups)
             await IdlePartitions.MeasureAsync(run, subjects);
     }
 

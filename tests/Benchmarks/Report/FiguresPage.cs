@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Generates <c>docs/benchmarks.md</c>, which compares this library with the alternatives.</summary>
+/// <summary>Generates <c>docs/reference/benchmarks.md</c>, which compares this library with the alternatives.</summary>
 internal static class FiguresPage
 {
     private static readonly (string Library, string Settings)[] s_settings =
@@ -68,8 +68,8 @@ internal static class FiguresPage
             - **Failover** is the time from a SIGKILL of the leader's process until the next leader starts.
               Followers behave as if that process ran on another machine, except in the row for the same machine
               and with the file store. PostgreSQL sees the connection close; if a whole machine is lost, it also
-              has to wait for the lease to expire. `FailoverOnDisconnect` on Redis has
-              [costs and a weaker guarantee](how-it-works.md#failover-on-disconnect).
+              has to wait for the lease to expire. Failover on disconnect has
+              [costs and a weaker guarantee](guarantees.md#failover-on-disconnect).
             - **Requests** are round trips to the server, including the client library's connection maintenance.
               Kubernetes requests are counted over HTTP/1.1.
             - **Bytes of binary log** are the mean of 100 runs with row-based logging, which records each row before and
@@ -113,7 +113,7 @@ internal static class FiguresPage
 
             | command | effect |
             |---|---|
-            | `./run bench` | Measures everything, in about 40 minutes. |
+            | `./run bench` | Measures everything, in about {findings.Seconds / 60:0} minutes. |
             | `./run bench --only PART` | Measures one part. |
             | `./run bench --quick` | Takes under two minutes, and fails if the library has become slower. |
             | `./run bench --commit-table` | Regenerates this page from the last full run. |

@@ -23,7 +23,7 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
 
         The SQL store on MariaDB, and the Azure Blob store on Azurite, which is an emulator:
 
-        {TextTable.Of(["measurement", $"{Names.Own}:", "target:", $"{Names.GetLock}:"], Target.All.Select(WithTarget))}
+        {TextTable.Of(["measurement", $"{Names.Own}:", $"{Names.GetLock}:"], Target.All.Select(OnRecordStore))}
 
         Reading `IsLeader` takes {Cell(rows.GetValueOrDefault(Names.IsLeader))} on every store.
         """;
@@ -65,7 +65,7 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
     private string[] OnOtherStores(string measurement) =>
         [measurement, .. s_otherStores.Select(store => Cell(Find(store, Names.Own, measurement)))];
 
-    private string[] WithTarget(Target target)
+    private string[] OnRecordStore(Target target)
     {
         var (own, bare) =
             (Find(target.Store, Names.Own, target.Measurement), Find(target.Store, Names.GetLock, target.Measurement));
@@ -73,7 +73,6 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
         [
             target.Title,
             own is null ? Cell(own) : Cell(target.GetValue(own), own.Unit),
-            own is not null && target.Limit is { } limit ? $"≤ {Cell(limit, own.Unit)}" : string.Empty,
             bare is null ? string.Empty : Cell(target.GetValue(bare), bare.Unit),
         ];
     }

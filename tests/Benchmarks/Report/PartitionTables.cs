@@ -24,8 +24,8 @@ internal sealed class PartitionTables(Findings findings)
           minute, and the spinning of idle thread pool threads. Memory is the whole live heap.
         - The **40 nodes** are hosts in one process, each with a separate client. **Recovery** starts when four nodes
           resume after a freeze of 12 s, in which all leases have expired. Instances that stop again include the moves
-          that even out the counts afterwards. Each node then gets about 4.5 % of a core, which is not much more than
-          it needs when idle, so it can lose its leases a second time.
+          that even out the counts afterwards. Each node then gets little more CPU time than it needs when idle, so it
+          can lose its leases a second time.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
@@ -35,22 +35,10 @@ internal sealed class PartitionTables(Findings findings)
           concurrently. Both send commands through PostgreSQL; its documentation expects a broker to be faster.
         """;
 
-    private static readonly (string Measurement, string Target)[] s_rows =
+    private static readonly string[] s_rows =
     [
-        (JoinTime, "≤ 10 s"),
-        (Busiest, "64"),
-        (JoinGap, ""),
-        (StopGap, "≤ 250 ms"),
-        (CrashGap, "≤ next row + 250 ms"),
-        (PlainGap, ""),
-        (JoinMoves, "≤ 1.1 ×"),
-        (StopMoves, "≤ 1.1 ×"),
-        (CrashMoves, "≤ 1.1 ×"),
-        (UpdateMoves, "≤ 2"),
-        (UpdateGap, ""),
-        (IdleCpu, "≤ 1 % of a core"),
-        (Memory, ""),
-        (Overlaps, "0"),
+        JoinTime, Busiest, JoinGap, StopGap, CrashGap, PlainGap, JoinMoves, StopMoves, CrashMoves, UpdateMoves,
+        UpdateGap, IdleCpu, Memory, Overlaps,
     ];
 
     private static readonly string[] s_limitStores =
@@ -83,21 +71,16 @@ internal sealed class PartitionTables(Findings findings)
     {
         var subjects = kinds.Select(kind => new Subject(store, kind, Subject.Few)).ToList();
         return !subjects.Any(HasFigures) ? null : TextTable.Of(
-            [$"{Subject.Few} partitions on {store}", "target:", .. subjects.Select(s => $"{s.Library}:")],
-            s_rows.Select(row => (string[])
-                [row.Measurement, row.Target, .. subjects.Select(s => Cell(s, row.Measurement))]));
+            [$"{Subject.Few} partitions on {store}", .. subjects.Select(s => $"{s.Library}:")],
+            s_rows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
     }
 
     private string? CompareCounts()
     {
         var subjects = Subject.OnBothStores(NodeKind.Own, Subject.Many);
         return !subjects.Any(HasFigures) ? null : TextTable.Of(
-            [
-                $"{Numbers.Text(Subject.Many)} partitions (target: time and memory ≤ 10 ×)",
-                .. subjects.SelectMany(s => (string[])[$"{s.Store}:", $"relative to {Subject.Few}:"]),
-            ],
-            s_rows.Select(row => row.Measurement).Select(measurement => (string[])
-                [measurement, .. subjects.SelectMany(s => (string[])[Cell(s, measurement), Ratio(s, measurement)])]));
+            [$"{Numbers.Text(Subject.Many)} partitions", .. subjects.Select(s => $"{s.Store}:")],
+            s_rows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
     }
 
     private string? ListLimits()
@@ -110,10 +93,15 @@ internal sealed class PartitionTables(Findings findings)
 
     private string? List(string title, Subject[] subjects, string[] rows) =>
         subjects.All(subject => Find(subject, rows[0]) is null) ? null : TextTable.Of(
-            [title, .. subjects.Select(s => $"{s.Store}, {Numbers.Text(s.Count)} partitions:")],
-            rows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
+            [title, "partitions:", .. rows.Select(row => $"{row}:")],
+            subjects.Select(s => (string[])
+            [
+                s.IsOwn ? s.Store : $"{s.Library} on {s.Store}",
+                Numbers.Text(s.Count),
+                .. rows.Select(row => Cell(s, row)),
+            ]));
 
-    private bool HasFigures(Subject subject) => s_rows.Any(row => Find(subject, row.Measurement) is not null);
+    private bool HasFigures(Subject subject) => s_rows.Any(row => Find(subject, row) is not null);
 
     private Row? Find(Subject subject, string measurement) =>
         findings.Rows.FirstOrDefault(row => row.Figure == subject.FigureName(measurement));
@@ -123,10 +111,4 @@ internal sealed class PartitionTables(Findings findings)
             ? FiguresTable.Cell(row.Worst, row.Unit)
             : findings.NotMeasured.FirstOrDefault(n => n.Name == subject.FigureName(measurement))?.Why.Split(';')[0]
                 ?? "–";
-
-    private string Ratio(Subject subject, string measurement) =>
-        Find(subject, measurement) is { Unit: not ("" or "×") } many &&
-        Find(subject with { Count = Subject.Few }, measurement) is { Worst: > 0 } few
-            ? $"{Numbers.Text(many.Worst / few.Worst)} ×"
-            : string.Empty;
 }

@@ -14,15 +14,7 @@ namespace AspireElection.Tests.Library;
 /// </summary>
 public sealed partial class DocumentTests
 {
-    public static TheoryData<string> Pages =>
-    [
-        "README.md",
-        "CONTRIBUTING.md",
-        "SECURITY.md",
-        .. Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "docs"), "*.md")
-            .Select(f => Path.GetRelativePath(SourceFolder.Root, f))
-            .Order(StringComparer.Ordinal),
-    ];
+    public static TheoryData<string> Pages => ["CONTRIBUTING.md", "SECURITY.md", .. Manual.Pages];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -58,13 +50,45 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void The_readme_has_at_most_120_lines() =>
-        Assert.InRange(File.ReadLines(Path.Combine(SourceFolder.Root, "README.md")).Count(), 1, 120);
+    public void Every_page_that_a_package_or_an_alert_names_exists()
+    {
+        var named = Manual.In("Election").Append("deploy/prometheus/alerts.yml")
+            .SelectMany(file => PagePath().Matches(Manual.Read(file))).Select(match => match.Value).ToHashSet();
+        Assert.NotEmpty(named);
+        Assert.Subset(Manual.Pages.ToHashSet(), named);
+    }
+
+    [Fact]
+    public void The_index_links_to_every_page()
+    {
+        var index = Manual.Read("docs/README.md");
+        Assert.All(
+            Manual.In("docs").Except(["docs/README.md"]),
+            page => Assert.Contains($"]({page["docs/".Length..]})", index, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_manual_stays_within_its_word_limits()
+    {
+        string[] firstGuides = ["getting-started", "hosted-services", "jobs", "migrations", "partitions", "fencing"];
+        Assert.InRange(Manual.CountWords("README.md"), 1, 800);
+        Assert.All(Manual.In("docs/guides"), guide => Assert.InRange(Manual.CountWords(guide), 1, 1_000));
+        Assert.InRange(Manual.CountWords(["README.md", .. firstGuides.Select(g => $"docs/guides/{g}.md")]), 1, 5_500);
+        Assert.InRange(Manual.CountWords(Manual.Pages), 1, 38_000);
+    }
+
+    [Fact]
+    public void Every_store_page_has_the_same_headings() =>
+        Assert.All(
+            Manual.In("docs/reference/stores").Except(["docs/reference/stores/README.md"]),
+            page => Assert.Equal(
+                ["## Connect", "## Requirements", "## Faults", "## Limits"],
+                Manual.Read(page).Split('\n').Where(line => line.StartsWith("## ", StringComparison.Ordinal))));
 
     [Fact]
     public void The_demo_documentation_has_a_table_row_for_every_worker_setting()
     {
-        var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
+        var lines = Manual.Read("docs/reference/demo.md").Split('\n');
         Assert.All(SettingsTable.All, setting => Assert.Contains(
             lines,
             l =>
@@ -78,7 +102,7 @@ public sealed partial class DocumentTests
     [Fact]
     public void The_demo_documentation_names_every_setting_of_the_election_page()
     {
-        var settings = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "demo.md"));
+        var settings = Manual.Read("docs/reference/demo.md");
         var page = Section(settings, "The election page");
         var helpLines = Setting().Matches(DashboardSettings.Help).ToList();
         Assert.True(helpLines.Count > 10, DashboardSettings.Help);
@@ -90,7 +114,7 @@ public sealed partial class DocumentTests
     [Fact]
     public void The_configuration_documentation_has_a_table_row_for_every_visible_settable_option()
     {
-        var configuration = File.ReadAllText(Path.Combine(SourceFolder.Root, "docs", "configuration.md"));
+        var configuration = Manual.Read("docs/reference/configuration.md");
         var types = LibraryAssemblies.All.SelectMany(assembly => assembly.GetExportedTypes())
             .Where(type => type.Name.EndsWith("Options", StringComparison.Ordinal) && IsVisible(type))
             .Concat([typeof(ElectionCallbacks), typeof(JobRetry)])
@@ -98,7 +122,9 @@ public sealed partial class DocumentTests
         Assert.Contains(typeof(ElectionOptions), types);
         Assert.All(types, type =>
         {
-            var section = Section(configuration, type.Name);
+            // An immutable form, such as EtcdOptions, shares the section of EtcdStoreOptions.
+            var mutableName = type.Name.Replace("Options", "StoreOptions", StringComparison.Ordinal);
+            var section = Section(configuration, types.Any(t => t.Name == mutableName) ? mutableName : type.Name);
             Assert.All(
                 type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
                     .Where(property => property.SetMethod is { IsPublic: true } && IsVisible(property)),
@@ -124,6 +150,9 @@ public sealed partial class DocumentTests
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"docs/[\w/-]+\.md")]
+    private static partial Regex PagePath();
 
     [GeneratedRegex(@"[^\w\- ]")]
     private static partial Regex NonAnchorCharacter();

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Mutants;
 using AspireElection.Tests.Simulation;
 using AspireElection.Workers;
 using Microsoft.CodeAnalysis;
@@ -42,8 +41,7 @@ public sealed class ReadmeTests
         ]);
 
     public static IEnumerable<object[]> All =>
-        from page in Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "docs"), "*.md")
-            .Select(file => $"docs/{Path.GetFileName(file)}").Order(StringComparer.Ordinal).Prepend("README.md")
+        from page in Manual.Pages
         from number in Enumerable.Range(0, Programs(page).Count)
         select new object[] { page, number };
 
@@ -75,8 +73,8 @@ public sealed class ReadmeTests
     [Fact]
     public Task The_documented_example_without_a_host_becomes_leader_and_resigns() =>
         RunAsync(
-            "docs/getting-started.md",
-            Programs("docs/getting-started.md")
+            "docs/guides/getting-started.md",
+            Programs("docs/guides/getting-started.md")
                 .FindIndex(files => files[0].Contains("new Candidate(", StringComparison.Ordinal)),
             async running =>
             {

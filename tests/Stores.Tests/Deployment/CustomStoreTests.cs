@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Tests.Deployment;
 [Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
 public sealed class CustomStoreTests(PackageFeed feed)
 {
-    private const string Page = "docs/custom-stores.md";
+    private const string Page = "docs/guides/custom-stores.md";
     private const string Adapter = "RedisRecordStore.cs";
     private const string Tests = "RedisRecordStoreTests.cs";
 

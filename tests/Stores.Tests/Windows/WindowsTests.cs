@@ -92,7 +92,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     {
         await wine.RequireAsync();
         var folder = Wine.WindowsPath(Path.Combine(wine.Scratch, "partitions"));
-        var program = await BuildExampleAsync("docs/partitions.md", "FeedShop", $".UseFile(@\"{folder}\")");
+        var program = await BuildExampleAsync("docs/guides/partitions.md", "FeedShop", $".UseFile(@\"{folder}\")");
         using var first = wine.Start(program, []);
         await UntilStartedAsync(first, 8);
 

@@ -2,7 +2,7 @@ using AspireElection.Jobs;
 
 namespace AspireElection.Tests.Jobs.Rules;
 
-/// <summary>What docs/jobs.md promises about when a job runs. It sees only events, and never the plan.</summary>
+/// <summary>What the docs promise about when a job runs. It sees only events, and never the plan.</summary>
 internal sealed class JobContract(string name, JobSchedule schedule, JobRetry policy, DateTimeOffset start)
 {
     private static readonly TimeSpan Tolerance = TimeSpan.FromMicroseconds(1);

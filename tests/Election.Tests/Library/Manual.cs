@@ -1,0 +1,21 @@
+using AspireElection.Tests.Mutants;
+
+namespace AspireElection.Tests.Library;
+
+/// <summary>Reads the README and the pages in <c>docs/</c>, by their paths from the repository's root.</summary>
+internal static class Manual
+{
+    public static IEnumerable<string> Pages => In("docs").Prepend("README.md");
+
+    public static IEnumerable<string> In(string folder) =>
+        Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, folder), "*.md", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(SourceFolder.Root, file).Replace('\\', '/'))
+            .Order(StringComparer.Ordinal);
+
+    public static string Read(string page) =>
+        File.ReadAllText(Path.Combine(SourceFolder.Root, page)).ReplaceLineEndings("\n");
+
+    /// <summary>Counts words as <c>wc -w</c> does.</summary>
+    public static int CountWords(params IEnumerable<string> pages) =>
+        pages.Sum(page => Read(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length);
+}
