@@ -1,4 +1,3 @@
-using System.Globalization;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using Microsoft.Extensions.Configuration;
@@ -49,21 +48,14 @@ internal static class ShopCommand
 
     private sealed class Journal(string node, string path)
     {
+        // An append reads the file's length and then writes there, so concurrent ones overwrite each other. The
+        // leader's job and service start at the same moment.
+        private readonly Lock _gate = new();
+
         public void Write(string entry)
         {
-            while (true)
-            {
-                try
-                {
-                    File.AppendAllText(path, string.Create(CultureInfo.InvariantCulture, $"{node} {entry}\n"));
-                    return;
-                }
-                catch (IOException)
-                {
-                    // Another process is writing to the file.
-                    Thread.Sleep(1);
-                }
-            }
+            lock (_gate)
+                File.AppendAllText(path, $"{node} {entry}\n");
         }
     }
 
