@@ -12,6 +12,8 @@ internal sealed class ObservedLease(Observations observations, string election)
 
     public bool IsObserved => _observers.Length > 0;
 
+    public bool HasSeveralObservers => _observers.Length > 1;
+
     /// <summary>Called by the lease watch when it has a newer state of the lease.</summary>
     public void Publish() => observations.Publish(this);
 

@@ -28,10 +28,14 @@ internal sealed class PostgresObservation(
     /// Reports to observers a lease that a waiting candidate's session has read. That session reads the lease again
     /// soon, so the next poll is skipped.
     /// </summary>
+    /// <remarks>
+    /// A read every 10 s is enough only for that candidate. To another observer, such as the election page, it would
+    /// look like missed renewals.
+    /// </remarks>
     public void Report(LeaseSnapshot snapshot)
     {
         if (snapshot.Sighting.Leader is null || snapshot.LeaseDuration < MaxPollInterval ||
-            !_watches.TryGetValue(snapshot.Election, out var watch))
+            !_watches.TryGetValue(snapshot.Election, out var watch) || watch.Lease.HasSeveralObservers)
             return;
         watch.SkipPollUntil = clock.After(MaxPollInterval * 1.2);
         watch.Update(snapshot.Sighting);

@@ -1,0 +1,71 @@
+using System.Threading.Channels;
+using AspireElection.Stores.Postgres;
+using AspireElection.Timing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace AspireElection.Tests.Stores;
+
+public sealed class PostgresObservationTests
+{
+    private static readonly TimeSpan LeaseDuration = new ElectionOptions().LeaseDuration;
+
+    private readonly FakeTimeProvider _clock = new();
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    public async Task A_waiting_candidate_saves_the_poll_only_if_it_is_the_only_observer(int observers, int polls)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        await using var session = new SteppedSession(ReadLease, timeout.Token);
+        await using var observation = new PostgresObservation(
+            () => session, new PostgresErrors("Host=stepped"), _clock, ElectionThreads.Default);
+        var leases = new Observations("postgres", observation.CreateWatch);
+        for (var observer = 0; observer < observers; observer++)
+            Assert.True(await leases.ObserveAsync("shop", timeout.Token).GetAsyncEnumerator().MoveNextAsync());
+        await session.WaitUntilIdleAsync();
+
+        observation.Report(ReadLease());
+        _clock.Advance(LeaseDuration / 2);
+        session.WakeUp();
+        await session.WaitUntilIdleAsync();
+
+        Assert.Equal(1 + polls, session.Reads);
+        await timeout.CancelAsync();
+    }
+
+    private LeaseSnapshot ReadLease() =>
+        new("shop", new Sighting(new Leader("a", "1", null, 1, default), _clock.After(LeaseDuration)), LeaseDuration);
+
+    /// <summary>A listening session that stays idle until the test wakes it.</summary>
+    private sealed class SteppedSession(Func<LeaseSnapshot> read, CancellationToken timeout) : IListeningSession
+    {
+        private readonly Channel<bool> _idle = Channel.CreateUnbounded<bool>();
+        private readonly Channel<bool> _wakeUps = Channel.CreateUnbounded<bool>();
+
+        public int Reads { get; private set; }
+
+        public async Task WaitUntilIdleAsync() => await _idle.Reader.ReadAsync(timeout);
+
+        public void WakeUp() => _wakeUps.Writer.TryWrite(true);
+
+        public Task OpenAsync(
+            Action<string> onChanged, Action<string> onReleased, CancellationToken cancellationToken) =>
+            Task.CompletedTask;
+
+        public Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken)
+        {
+            Reads++;
+            return Task.FromResult<List<LeaseSnapshot>>([read()]);
+        }
+
+        public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
+        {
+            _idle.Writer.TryWrite(true);
+            await _wakeUps.Reader.ReadAsync(timeout);
+            return null;
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+}
