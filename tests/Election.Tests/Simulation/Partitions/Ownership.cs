@@ -75,11 +75,14 @@ internal sealed class Ownership(Cluster cluster)
         var store = process.Store;
         if (store.ObservedSince.GetValueOrDefault(election, long.MaxValue) <= lostAt)
         {
-            // A term that is observed only after the loss may arrive while the request for the lease is in flight.
-            var (seenAt, endsAt) = store.KnownTerms.GetValueOrDefault((election, lost.Leadership.Token));
-            return endsAt > run.Leadership.StartedAt && (seenAt <= lostAt ||
-                cluster.History.KnownLiveTerms.GetValueOrDefault(run.Leadership.Token)?.Contains(lost.Leadership.Token)
-                    == true);
+            // A term or a renewal that is observed only after the loss may arrive while the request for the lease is in
+            // flight, as when a frozen process resumes.
+            var token = lost.Leadership.Token;
+            var seen = store.Sightings.FindAll(sighting => (sighting.Election, sighting.Token) == (election, token));
+            var knownAtRequest = cluster.History.KnownLiveTerms.GetValueOrDefault(run.Leadership.Token) ?? [];
+            return seen.Exists(
+                sighting => sighting.EndsAt > run.Leadership.StartedAt &&
+                    (sighting.SeenAt <= lostAt || knownAtRequest.Contains(token)));
         }
 
         var planElection = process.Services[run.Service].Service.PlanElection;

@@ -23,8 +23,8 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
     /// <summary>When the process began each observation that is still active.</summary>
     public Dictionary<string, long> ObservedSince { get; } = [];
 
-    /// <summary>When the process first observed each term, and until when it lasts by the process's clock.</summary>
-    public Dictionary<(string Election, long Token), (long SeenAt, long EndsAt)> KnownTerms { get; } = [];
+    /// <summary>Each observation of a term: when it arrived, and the term's end by the process's clock.</summary>
+    public List<(string Election, long Token, long SeenAt, long EndsAt)> Sightings { get; } = [];
 
     /// <summary>When the trust window of each of the process's terms began.</summary>
     public Dictionary<Term, long> TrustedSince { get; } = [];
@@ -60,12 +60,7 @@ internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore 
             await foreach (var sighting in store.ObserveAsync(election, cancellationToken))
             {
                 if (sighting.Leader is { } leader)
-                {
-                    var term = (election, leader.Term);
-                    var seenAt = KnownTerms.TryGetValue(term, out var known) ? known.SeenAt : cluster.Now;
-                    KnownTerms[term] = (seenAt, sighting.EndsAt);
-                }
-
+                    Sightings.Add((election, leader.Term, cluster.Now, sighting.EndsAt));
                 yield return sighting;
             }
         }
