@@ -141,15 +141,17 @@ internal static class ConnectionFaults
             // A client that loses an earlier reply reconnects and may never send the acquire. The proxy therefore
             // checks the lease before it forwards each reply. The lease is then orphaned, and only that follower can
             // reclaim it.
-            deaf.Proxy.ToNode.OnChunk = (_, _) =>
+            ProxiedConnection? granted = null;
+            deaf.Proxy.ToNode.OnChunk = (connection, _) =>
             {
                 if (!redis.IsLeaseHeldBy(deaf.NodeId))
                     return;
+                granted = connection;
                 deaf.Proxy.ToNode.OnChunk = null;
                 deaf.Proxy.ToNode.Drop();
             };
             injection.Leader.Process.Kill();
-            await RunClock.UntilAsync(() => deaf.Proxy.ToNode.IsDropping, TimingBounds.Generous * 2, () =>
+            await RunClock.UntilAsync(() => granted is { LostBytes: true }, TimingBounds.Generous * 2, () =>
                 $"{deaf.Label} to acquire the lease: {injection.Cluster.Describe()}");
         }
         else

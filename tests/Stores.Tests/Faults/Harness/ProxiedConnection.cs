@@ -6,7 +6,11 @@ using System.Threading.Channels;
 namespace AspireElection.Faults.Harness;
 
 /// <summary>A connection from a node and the corresponding connection to the server.</summary>
-internal sealed class ProxiedConnection(Socket node, Direction toServer, Direction toNode) : IDisposable
+/// <param name="node">The socket that the proxy accepted.</param>
+/// <param name="toServer">The faults applied to traffic from the node.</param>
+/// <param name="toNode">The faults applied to traffic from the server.</param>
+/// <param name="healing">Held by <see cref="TcpProxy.Heal"/>, during which no data may be discarded.</param>
+internal sealed class ProxiedConnection(Socket node, Direction toServer, Direction toNode, Lock healing) : IDisposable
 {
     private const int ChunkSize = 16 * 1024;
 
@@ -125,9 +129,7 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
             while (await from.ReceiveAsync(buffer, stop) is > 0 and var count)
             {
                 direction.OnChunk?.Invoke(this, buffer.AsMemory(0, count));
-                if (direction.IsDropping || fromIsHalfOpen())
-                    LostBytes = true;
-                else
+                if (!Discards(direction, fromIsHalfOpen))
                     await chunks.Writer.WriteAsync((buffer[..count], Stopwatch.GetTimestamp()), stop);
             }
         }
@@ -144,6 +146,16 @@ internal sealed class ProxiedConnection(Socket node, Direction toServer, Directi
             await Task.Delay(Timeout.Infinite, stop);
         else
             to.Shutdown(SocketShutdown.Send);
+    }
+
+    private bool Discards(Direction direction, Func<bool> isGone)
+    {
+        lock (healing)
+        {
+            var discards = direction.IsDropping || isGone();
+            LostBytes |= discards;
+            return discards;
+        }
     }
 
     private static async Task DeliverAsync(

@@ -10,6 +10,7 @@ namespace AspireElection.Faults.Harness;
 internal class TcpProxy : IAsyncDisposable
 {
     private readonly HashSet<ProxiedConnection> _connections = [];
+    private readonly Lock _healing = new();
     private readonly CancellationTokenSource _stopping = new();
     private volatile int _target;
     private TcpListener _listener;
@@ -54,10 +55,16 @@ internal class TcpProxy : IAsyncDisposable
     /// </summary>
     public void Heal()
     {
-        foreach (var connection in All().Where(c => c.LostBytes))
-            connection.Reset();
-        ToServer.Restore();
-        ToNode.Restore();
+        // A node reconnects as soon as it is reset. Without the lock, its new connection could lose a reply and stay
+        // open, and the client would match every later reply to the wrong request.
+        lock (_healing)
+        {
+            foreach (var connection in All().Where(c => c.LostBytes))
+                connection.Reset();
+            ToServer.Restore();
+            ToNode.Restore();
+        }
+
         if (_listener.Server.IsBound)
             return;
         _listener = new TcpListener(IPAddress.Loopback, Port);
@@ -131,7 +138,7 @@ internal class TcpProxy : IAsyncDisposable
 
     private async Task ServeAsync(Socket node)
     {
-        using var connection = new ProxiedConnection(node, ToServer, ToNode);
+        using var connection = new ProxiedConnection(node, ToServer, ToNode, _healing);
         lock (_connections)
             _connections.Add(connection);
         try
