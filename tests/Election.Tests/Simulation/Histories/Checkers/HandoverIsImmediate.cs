@@ -9,6 +9,7 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
     private static readonly long s_slack = TimeSpan.FromMilliseconds(60).Ticks;
 
     private readonly List<Node> _ready = [];
+    private readonly HashSet<int> _joining = [];
     private long _releasedAt = -1;
     private long _acquireDeadline;
     private Node? _releasedBy;
@@ -52,8 +53,11 @@ internal sealed class HandoverIsImmediate(History history) : Checker(history)
 
     public override void OnRequestServed(int node, string operation)
     {
-        if (_releasedAt >= 0 && node != _releasedBy?.Index && operation == "acquire" && ++_acquireRequests > 2 &&
-            History.FaultFreeSince <= StableCutoff)
+        // A candidate subscribes and then joins the queue with an acquire request, which no release has caused.
+        if (operation == "subscribe")
+            _joining.Add(node);
+        if (operation == "acquire" && !_joining.Remove(node) && _releasedAt >= 0 && node != _releasedBy?.Index &&
+            ++_acquireRequests > 2 && History.FaultFreeSince <= StableCutoff)
             Fail($"one release caused {_acquireRequests} acquire requests");
         // The file store first claims the term number and then writes the lease record. A node that is hit by a fault
         // between the two steps blocks the election for a lease duration without having been granted the lease (seed

@@ -77,7 +77,7 @@ internal sealed class SessionClient : StoreClient, ILeaseServer
     public void OnSessionEnded(int pid)
     {
         _ended.Add(pid);
-        _open.Find(e => e.Pid == pid)?.End();
+        _open.Find(e => e.Pid == pid)?.OnEndedByServer();
     }
 
     public Task<T> RequestWithTimeoutAsync<T>(

@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>
 /// The client side of a simulated PostgreSQL session that holds leases. It reports failures as Npgsql does, and notices
-/// the end of the session immediately while it is idle.
+/// immediately that the server has ended the session, whether it is idle or waits for a response.
 /// </summary>
 internal sealed class SimulatedLeaseSession(
     SessionClient client, SessionServer server, Backend backend, TimeSpan leaseDuration) : ILeaseSession
@@ -15,6 +15,7 @@ internal sealed class SimulatedLeaseSession(
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(5);
 
     private readonly TimeSpan _commandTimeout = TimeSpan.FromSeconds(Sql.Seconds(leaseDuration));
+    private readonly CancellationTokenSource _endedByServer = new();
     private WakeSignal? _idle;
 
     public bool IsOpen { get; private set; } = true;
@@ -26,6 +27,13 @@ internal sealed class SimulatedLeaseSession(
     {
         IsOpen = false;
         _idle?.Set();
+    }
+
+    /// <summary>Also fails the pending statement, which a hanging server may not have read yet.</summary>
+    public void OnEndedByServer()
+    {
+        End();
+        _endedByServer.Cancel();
     }
 
     public Task<AcquireResult[]> AcquireAsync(IReadOnlyList<AcquireRequest> requests) => RequestAsync(
@@ -87,7 +95,11 @@ internal sealed class SimulatedLeaseSession(
                         responder.Reject(new NpgsqlException("the session has ended"));
                 },
                 timeout,
-                CancellationToken.None);
+                _endedByServer.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new NpgsqlException("the session has ended");
         }
         catch (StoreUnavailableException timeoutError)
         {
