@@ -4,7 +4,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
-    private const int Parts = 4;
+    private const int Parts = 8;
 
     private static ulong Count => HistoriesTests.FromEnvironment("HISTORIES", 100_000);
 
@@ -13,6 +13,10 @@ public sealed class LongHistoriesTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    [InlineData(7)]
     [InlineData(Parts)]
     public void Many_simulated_fault_histories_satisfy_every_invariant(int part)
     {
