@@ -36,7 +36,12 @@ internal sealed class LazyRedisStore(
         lock (_lock)
         {
             if (_store is null or { IsFaulted: true })
-                _store = Task.Run(Connect, CancellationToken.None);
+            {
+                // The client needs pool threads to connect, so the call that waits for it must not occupy one.
+                _store = Task.Factory.StartNew(
+                    Connect, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            }
+
             return _store.IsCompletedSuccessfully ? _store : _store.WaitAsync(cancellationToken);
         }
     }

@@ -35,8 +35,9 @@ internal static class FiguresPage
         ("AspireElection job", "Runs in a host with `WarmUp` off, so that it is about as cold as the others. It is " +
             "due every second, whereas theirs run once, because a `Once` job backs off after three consecutive " +
             "interruptions."),
-        ("idle worker", "The application in `Workers`, without a telemetry collector. The two web applications use " +
-            "its runtime settings: no thread pool spinning, and little recompilation."),
+        ("idle worker", "The application in `Workers`, without a telemetry collector. On Redis and files it also " +
+            "runs a service with 12 partitions. The two web applications use its runtime settings: no thread pool " +
+            "spinning, and little recompilation."),
     ];
 
     public static string Text(Findings findings)

@@ -58,6 +58,23 @@ public sealed class ConnectErrorTests(RedisServer server) : RedisTests(server)
         Assert.DoesNotContain("a-secret", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_connection_attempt_does_not_block_a_pool_thread()
+    {
+        bool? wasOnPool = null;
+        await using var store = new LazyRedisStore(Connect, connection => new RedisStore(connection), 0);
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => store.ListAsync("shop", TestCancellation).AsTask());
+
+        Assert.False(wasOnPool);
+
+        IConnectionMultiplexer Connect()
+        {
+            wasOnPool = Thread.CurrentThread.IsThreadPoolThread;
+            throw new StoreUnavailableException("The server is down.");
+        }
+    }
+
     private async Task AssertErrorAsync(bool named, string connectionString, params string[] expected)
     {
         connectionString += ",connectTimeout=1000,connectRetry=1";

@@ -48,7 +48,8 @@ internal static class NodeProtocol
     /// <summary>Creates a builder that logs only warnings and errors, and keeps them off standard output.</summary>
     public static HostApplicationBuilder CreateBuilder()
     {
-        var builder = Host.CreateApplicationBuilder();
+        // Each host would otherwise watch the whole working directory, at a cost that depends on its contents.
+        var builder = Host.CreateApplicationBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         builder.Logging.ClearProviders()
             .SetMinimumLevel(LogLevel.Warning)
             .AddConsole(options => options.LogToStandardErrorThreshold = LogLevel.Trace);
