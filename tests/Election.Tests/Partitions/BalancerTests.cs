@@ -74,6 +74,20 @@ public sealed class BalancerTests
     }
 
     [Fact]
+    public void Newcomers_get_the_partitions_that_their_owner_has_not_begun_without_a_move()
+    {
+        Reset(12);
+        Join("a");
+        _holders.AsSpan(2).Clear();
+        _maxima[new("b", "1")] = 12;
+
+        Join("c");
+
+        Assert.Equal(0, _moves);
+        Assert.Equal([4, 4, 4], Counts);
+    }
+
+    [Fact]
     public void The_remainders_of_different_services_go_to_different_nodes()
     {
         Reset(1);

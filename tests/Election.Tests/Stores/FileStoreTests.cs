@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AspireElection.Stores;
 
@@ -215,6 +216,19 @@ public sealed class FileStoreTests : FolderFixture
         var recreated = FolderWatch.Rent(Layout.Leases);
         Assert.NotSame(one, recreated);
         recreated.Return();
+    }
+
+    [Fact]
+    public void Listeners_that_have_missed_the_same_notifications_restart_the_watcher_once()
+    {
+        var (watch, clock, restarts) = (FolderWatch.Rent(Layout.Leases), new FakeTimeProvider(), 0);
+        using var listener = watch.Listen("jobs", _ => restarts++);
+
+        for (var request = 0; request < 30; request++, clock.Advance(TimeSpan.FromMilliseconds(100)))
+            watch.Restart(clock);
+        watch.Return();
+
+        Assert.Equal(2, restarts);
     }
 
     [Fact]

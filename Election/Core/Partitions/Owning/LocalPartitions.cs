@@ -15,10 +15,10 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     private const int MaxWaves = 24;
 
     /// <summary>
-    /// A tick waits for the store, so a busy node opens leases more slowly. Thousands of concurrent campaigns would
-    /// delay its renewals until they time out.
+    /// Thousands of concurrent campaigns would delay the renewals until they time out, and the partitions that have
+    /// been acquired would start only after all of them.
     /// </summary>
-    private const int MaxOpenedPerTick = 128;
+    private const int MaxStarting = 128;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, PartitionLease> _leases = new(StringComparer.Ordinal);
@@ -193,15 +193,16 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         onChanged();
     }
 
-    /// <summary>Each new lease causes another tick when it is first observed, which opens the next ones.</summary>
+    /// <summary>A lease causes another tick when it has started, which opens the next ones.</summary>
     private void OpenLeases(PartitionPlan plan)
     {
-        for (var (slot, opened) = (0, 0); slot < plan.Keys.Count && opened < MaxOpenedPerTick; slot++)
+        var starting = _leases.Values.Count(lease => lease.IsStarting);
+        for (var slot = 0; slot < plan.Keys.Count && starting < MaxStarting; slot++)
         {
             if (!NamesThisNode(plan.Assignments[slot]) || plan.Keys[slot] is not { } key || _leases.ContainsKey(key))
                 continue;
             _leases[key] = new PartitionLease(service, this, key);
-            opened++;
+            starting++;
         }
     }
 

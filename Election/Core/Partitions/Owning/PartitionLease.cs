@@ -29,10 +29,12 @@ internal sealed class PartitionLease
 {
     private readonly PartitionService _service;
     private readonly LocalPartitions _local;
+    private readonly long _openedAt;
     private IDisposable? _suspension;
     private Task _closing = Task.CompletedTask;
     private long? _seenFreeAt;
     private (long StartedAt, long YieldsUntil) _handover;
+    private volatile bool _isNew = true;
     private volatile Leadership? _admitted;
     private volatile Leadership? _unused;
     private volatile Exception? _error;
@@ -40,9 +42,18 @@ internal sealed class PartitionLease
     public PartitionLease(PartitionService service, LocalPartitions local, string key)
     {
         (_service, _local, Key) = (service, local, key);
+        _openedAt = Clock.GetTimestamp();
         Candidate = service.CreateCandidate(key);
         var context = service.Work with { Election = Candidate.Context, Ledger = Candidate.Context.Store };
-        Runner = new WorkRunner(context, [service.Definition.Work]) { OnServiceChanged = local.OnChanged };
+        Runner = new WorkRunner(context, [service.Definition.Work])
+        {
+            OnPlanned = _ =>
+            {
+                _isNew = false;
+                local.OnChanged();
+            },
+            OnServiceChanged = local.OnChanged,
+        };
         Worker.RunRecorded += (_, _) => (Worker.IsYielding ? local.OnChanged : null)?.Invoke();
         Candidate.Context.OnLeaseChanged = local.OnChanged;
         Candidate.Context.OnCampaignEnded = error => _error = error;
@@ -65,6 +76,14 @@ internal sealed class PartitionLease
     public bool IsFinished => IsClosed && !Worker.IsBusy;
 
     public bool IsHeld => Candidate.IsLeader;
+
+    /// <summary>
+    /// Whether a new lease is still being read, created or prepared for its work. One that waits for its turn, fails
+    /// or takes longer than a lease duration must not hold up the others.
+    /// </summary>
+    public bool IsStarting =>
+        _isNew && Clock.GetElapsedTime(_openedAt) < _service.Times.LeaseDuration && Intent != LeaseIntent.Close &&
+        Error is null && (IsHeld || Observer is { OtherLeader: null, Last: not { Released: true } });
 
     /// <summary>Whether the term is to end, because it is being handed over or runs no work.</summary>
     public bool IsLeaving => Candidate.Leadership is { } held && (held == _unused || held.StopReason is not null);
@@ -128,6 +147,9 @@ internal sealed class PartitionLease
         }
         else if (Observer.HighestTerm == 0 && !sighting.Released && intactAt <= (_seenFreeAt ??= Clock.GetTimestamp()))
         {
+            // After a loss of data, this wait is long.
+            if (intactAt == long.MinValue)
+                _isNew = false;
             return true;
         }
 

@@ -136,11 +136,16 @@ internal sealed class Balancer
         }
     }
 
-    /// <summary>Moves partitions from the fullest node to the emptiest, which takes the fewest moves.</summary>
+    /// <summary>
+    /// Moves partitions from the fullest node to the emptiest, which takes the fewest moves. One for which its owner
+    /// does not campaign yet only gets another owner.
+    /// </summary>
     private void EvenOut(Func<CandidateId, bool> isSettled)
     {
         var settled = _nodes.FindAll(node => isSettled(node.Id));
-        var movable = _slots.Where(slot => slot is { IsHeld: true, IsMoving: false }).ToLookup(slot => slot.Owner!);
+        var movable = _slots
+            .Where(slot => !slot.IsMoving && (slot.IsHeld || slot.Owner?.Report.StateOf(slot.Index) == SlotState.None))
+            .ToLookup(slot => slot.Owner!);
         var left = settled.ToDictionary(node => node, node => movable[node].Count());
         OrderedDictionary<(Node From, Node To), int> transfers = [];
         while (settled.Where(node => left[node] > 0).Reverse().MaxBy(node => node.Load) is { } from &&
@@ -153,16 +158,19 @@ internal sealed class Balancer
 
         foreach (var ((from, to), count) in transfers)
         {
+            // A node that has yet to hand over partitions may have no room to start others.
+            var isGiving = _slots.Exists(slot => slot.IsMoving && slot.Owner == to);
             // A failing partition must not return to the node that it has just left. A move waits for a running job,
             // and a successor that is in the queue saves a step.
-            var chosen = movable[from].Where(slot => !slot.IsMoving)
-                .OrderBy(slot => from.Report.StateOf(slot.Index).HasFailed())
+            var chosen = movable[from].Where(slot => !slot.IsMoving && slot.Owner == from && (slot.IsHeld || !isGiving))
+                .OrderBy(slot => slot.IsHeld)
+                .ThenBy(slot => from.Report.StateOf(slot.Index).HasFailed())
                 .ThenBy(slot => from.Report.StateOf(slot.Index) == SlotState.Running)
                 .ThenBy(slot => slot.Successor != to)
                 .ThenByDescending(slot => slot.Index)
                 .Take(count);
             foreach (var slot in chosen.ToList())
-                (slot.Successor, slot.IsMoving) = (to, true);
+                (slot.Owner, slot.Successor, slot.IsMoving) = slot.IsHeld ? (from, to, true) : (to, null, false);
         }
     }
 

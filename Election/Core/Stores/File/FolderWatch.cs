@@ -1,3 +1,5 @@
+using AspireElection.Timing;
+
 namespace AspireElection.Stores.Files;
 
 /// <summary>
@@ -7,6 +9,12 @@ namespace AspireElection.Stores.Files;
 /// <remarks>Notifications are only hints and can be lost, so listeners must also poll.</remarks>
 internal sealed class FolderWatch
 {
+    /// <summary>
+    /// Listeners poll about this often, so those that ask for a restart within this time have missed the same
+    /// notifications. A restart visits the subfolder of every election.
+    /// </summary>
+    private static readonly TimeSpan RestartInterval = TimeSpan.FromSeconds(2);
+
     private static readonly Lock Gate = new();
     private static readonly Dictionary<string, FolderWatch> Shared = new(StringComparer.Ordinal);
 
@@ -14,6 +22,7 @@ internal sealed class FolderWatch
     private readonly Dictionary<string, List<Action<string>>> _listeners = new(StringComparer.Ordinal);
     private FileSystemWatcher? _watcher;
     private int _referenceCount;
+    private long _nextRestartAt = long.MinValue;
 
     private FolderWatch(string path) => _path = path;
 
@@ -64,8 +73,12 @@ internal sealed class FolderWatch
     }
 
     /// <summary>Re-creates the watcher after a poll found a change that it did not report.</summary>
-    public void Restart()
+    public void Restart(TimeProvider clock)
     {
+        var due = Interlocked.Read(ref _nextRestartAt);
+        if (clock.GetTimestamp() < due ||
+            Interlocked.CompareExchange(ref _nextRestartAt, clock.After(RestartInterval), due) != due)
+            return;
         FileSystemWatcher? stale;
         lock (Gate)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using AspireElection.Timing;
 
 namespace AspireElection.Stores.Files;
 
@@ -67,7 +68,7 @@ internal sealed class LeaseFolder(string election, StoreFolder folder, Func<Fold
         });
     }
 
-    public void RestartListening() => watch().Restart();
+    public void RestartListening() => watch().Restart(BootClock.Instance);
 
     private string PathOf(string name) => Path.Combine(_path, name);
 

@@ -66,18 +66,18 @@ public sealed class PacingTests
         });
 
     [Fact]
-    public void A_node_opens_many_leases_in_several_steps() => Seeds.Run(
-        setup => setup with { Partitions = 300 },
+    public void A_node_opens_more_leases_only_as_the_earlier_ones_start() => Seeds.Run(
+        setup => setup with { Partitions = 300, HasDefaultLease = true },
         cluster =>
         {
             cluster.Start(0);
 
-            RunUntil(cluster, () => CountOpen() > 0);
-            cluster.Require(CountOpen() < cluster.Keys.Count, Checkers.Scenario, "all leases were opened together");
-            RunUntil(cluster, () => cluster.Ownership.Starts == cluster.Keys.Count);
+            RunUntil(cluster, () => CountStarting() > 128 || cluster.Ownership.Starts == cluster.Keys.Count);
 
-            int CountOpen() =>
-                cluster.Processes.Sum(process => cluster.Keys.Count(k => process.Services[0].Local.Find(k) != null));
+            cluster.Require(CountStarting() <= 128, Checkers.Scenario, $"{CountStarting()} leases start together");
+
+            int CountStarting() => cluster.Processes.Sum(process =>
+                cluster.Keys.Count(key => process.Services[0].Local.Find(key) is { Runner.IsPlanned: false }));
         });
 
     [Fact]
