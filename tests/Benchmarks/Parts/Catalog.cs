@@ -25,7 +25,7 @@ internal static class Catalog
         new PartitionMoves("partitions-wolverine", 200, Subject.Wolverines()) { IsConcurrent = true },
         new IdlePartitions(),
         new PartitionLimits(),
-        new PartitionScale("partitions-sql", 300, PartitionScale.MeasureSqlAsync),
+        new PartitionScale("partitions-sql", 550, PartitionScale.MeasureSqlAsync),
         new PartitionScale("partitions-nodes", 240, PartitionScale.MeasureNodesAsync),
         new PartitionScale("partitions-recovery", 90, Recovery.MeasureAsync),
         new Handovers(),

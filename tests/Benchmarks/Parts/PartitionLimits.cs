@@ -16,7 +16,7 @@ internal sealed class PartitionLimits : IPart
 {
     public string Name => "partitions-limits";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(170);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(280);
 
     public async Task MeasureAsync(Run run)
     {

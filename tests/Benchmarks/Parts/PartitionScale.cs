@@ -14,7 +14,8 @@ internal sealed class PartitionScale(string name, int secondsPerRound, Func<Run,
             new(Names.Postgres, NodeKind.Wolverine, 512),
             new(Names.Postgres, NodeKind.Locks, 512),
         ],
-        Subject.OnSql(4_096),
+        // Starting one of these takes two cores, so it must not run beside the other.
+        .. Subject.OnSql(4_096).Chunk(1),
     ];
 
     public static Subject[] SqlSubjects { get; } = [.. s_sqlGroups.SelectMany(group => group)];
