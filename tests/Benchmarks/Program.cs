@@ -35,6 +35,9 @@ catch (FormatException exception)
 if (options.List)
     return Catalog.Print(options);
 
+// ./run sets this for the 40 hosts in this process. Child processes are measured with the runtime's defaults.
+Environment.SetEnvironmentVariable("DOTNET_GCgen0size", null);
+
 using var stop = new CancellationTokenSource();
 // The first signal stops the child processes before exiting. A second signal exits immediately.
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, StopGracefully);

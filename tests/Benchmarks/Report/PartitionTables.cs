@@ -22,10 +22,11 @@ internal sealed class PartitionTables(Findings findings)
           server. CPU time is the median of three lease durations after 90 s. At a store's limit it is one lease
           duration after 8 s. Both include background JIT compilation, which is expensive in the first
           minute, and the spinning of idle thread pool threads. Memory is the whole live heap.
-        - The **40 nodes** are hosts in one process, each with a separate client. **Recovery** starts when four nodes
-          resume after a freeze of 12 s, in which all leases have expired. Instances that stop again include the moves
-          that even out the counts afterwards. Each node then gets little more CPU time than it needs when idle, so it
-          can lose its leases a second time.
+        - The **40 nodes** are hosts in one process, each with a separate client. They share the machine with the
+          server, and a heap with a generation 0 budget of 512 MB.
+        - **Recovery** starts when four nodes resume after a freeze of 12 s, in which all leases have expired.
+          Instances that stop again include the moves that even out the counts afterwards. Each node then gets little
+          more CPU time than it needs when idle, so it can lose its leases a second time.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
