@@ -38,7 +38,7 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
     /// Runs a measurement on a new cluster, and then counts the overlaps. Only this library's problems fail the run.
     /// </summary>
     public static Task MeasureAsync(Run run, Subject subject, string overlaps, Func<Cluster, Task> measure) =>
-        run.TryAsync(subject.FigureName("remaining figures"), async () =>
+        run.TryAsync(subject.FigureName(PartitionNames.Remaining), async () =>
         {
             await using var cluster = new Cluster(run, subject, await subject.CreateConnectionAsync(run.Servers));
             try
@@ -47,7 +47,7 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
             }
             catch (TimeoutException exception) when (!subject.IsOwn)
             {
-                run.ReportNotMeasured(subject.FigureName("remaining figures"), exception.Message);
+                run.ReportNotMeasured(subject.FigureName(PartitionNames.Remaining), exception.Message);
             }
             finally
             {

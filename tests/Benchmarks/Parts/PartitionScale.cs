@@ -34,7 +34,10 @@ internal sealed class PartitionScale(string name, int secondsPerRound, Func<Run,
     public static async Task MeasureNodesAsync(Run run)
     {
         foreach (var subject in NodeSubjects)
-            await run.TryAsync(subject.FigureName("remaining figures"), () => ManyNodes.MeasureAsync(run, subject));
+        {
+            await run.TryAsync(
+                subject.FigureName(PartitionNames.Remaining), () => ManyNodes.MeasureAsync(run, subject));
+        }
     }
 
     public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(secondsPerRound * Rounds(run));

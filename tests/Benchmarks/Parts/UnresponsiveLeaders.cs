@@ -28,6 +28,10 @@ internal sealed class UnresponsiveLeaders : IPart
             SettlingTime = TimeSpan.FromSeconds(1),
             Period = Elector.LeaseDuration,
         }
-            .RunConcurrentlyAsync(all.Select(e => new Pair(e, Names.Killed)));
+            .RunConcurrentlyAsync(all.Select(elector => new Pair(elector, Names.Killed)
+            {
+                // A job that is killed in every round would wait for its crash backoff.
+                UsesNewElectionPerRound = elector is { Store: Names.Job, Name: Names.Own },
+            }));
     }
 }

@@ -33,8 +33,8 @@ internal static class FiguresPage
             "machine does not. The SQL store keeps no session, so it polls, and always waits for the lease."),
         (Names.Own, "A `Candidate` with a callback. A PostgreSQL session always warms up its own statements."),
         ("AspireElection job", "Runs in a host with `WarmUp` off, so that it is about as cold as the others. It is " +
-            "due every second, whereas theirs run once, because a `Once` job backs off after three consecutive " +
-            "interruptions."),
+            "due every second, whereas theirs run once. Each failover uses a new election, because a job " +
+            "[backs off](jobs.md#backoff) from its third crash in a row."),
         ("idle worker", "The application in `Workers`, without a telemetry collector. On Redis and files it also " +
             "runs a service with 12 partitions. The two web applications use its runtime settings: no thread pool " +
             "spinning, and little recompilation."),
@@ -45,9 +45,12 @@ internal static class FiguresPage
         var (machine, table) = (findings.Machine, FiguresTable.Of(findings));
         var gaps = findings.NotMeasured
             .Where(n => !n.Why.StartsWith(PartitionNames.NotReached, StringComparison.Ordinal))
+            .Where(n => PartitionTables.CountUnsettled(findings, n.Name) == 0)
             .Select(n => $"\nNot measured: {n.Name} ({n.Why}).\n").Distinct()
             .Concat(findings.Rows.Where(r => r.Failed > 0).Select(
                 r => $"\n\"{r.Figure}\": {r.Failed} of {r.Failed + r.Rounds} rounds failed and are excluded.\n"));
+        var separate = string.Concat(
+            findings.Notes.Where(n => n.Contains(Findings.Separately, StringComparison.Ordinal)).Select(n => $"; {n}"));
         return string.Create(CultureInfo.InvariantCulture, $"""
             # Benchmarks
 
@@ -104,7 +107,7 @@ internal static class FiguresPage
 
             | component | value |
             |---|---|
-            | run | {findings.Began:yyyy-MM-dd}, commit {machine.Commit} |
+            | run | {findings.Began:yyyy-MM-dd}, commit {machine.Commit}{separate} |
             | machine | {machine.Cores} cores, {machine.Memory:0} GB, {machine.System} |
             | load average | {machine.LoadBefore:0.00} at the start, {machine.LoadAfter:0.00} at the end |
             | .NET | {machine.DotNet} |

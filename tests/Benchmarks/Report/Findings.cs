@@ -23,6 +23,9 @@ internal sealed record Findings(
     IReadOnlyList<string> Broken,
     [property: JsonPropertyName("told")] IReadOnlyList<string> Notes)
 {
+    /// <summary>Marks the note of a benchmark part that was taken from a later run.</summary>
+    public const string Separately = "measured separately";
+
     /// <summary>Each figure's ratio to its baseline figure.</summary>
     [JsonIgnore]
     public IReadOnlyDictionary<string, double> Ratios =>
@@ -41,10 +44,10 @@ internal sealed record Findings(
                 $"first run ./run bench --only {missing}");
         var rows = Rows.Select(r => r.Part).Concat(parts).Distinct()
             .SelectMany(p => (parts.Contains(p) ? later : this).Rows.Where(r => r.Part == p));
-        return later with
+        return this with
         {
             Rows = [.. rows],
-            Machine = later.Machine with
+            Machine = Machine with
             {
                 Servers = Machine.Servers.Concat(later.Machine.Servers).DistinctBy(s => s.Key).ToDictionary(),
             },
@@ -59,7 +62,7 @@ internal sealed record Findings(
                 .. Notes.Where(t => !BelongsTo(parts, t)),
                 .. later.Notes.Where(t => BelongsTo(parts, t)),
                 .. parts.Select(p =>
-                    $"{p}: measured separately, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
+                    $"{p}: {Separately}, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
             ],
         };
     }

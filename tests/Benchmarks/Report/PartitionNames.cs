@@ -30,6 +30,9 @@ internal static class PartitionNames
     public const string Limit = "partitions";
     public const string StartTime = "start: time until all run";
 
+    /// <summary>Stands for the figures of a round that ended early.</summary>
+    public const string Remaining = "remaining figures";
+
     /// <summary>Starts the reason for a figure that is missing because a library exceeded the timeout.</summary>
     public const string NotReached = "not within";
 }

@@ -26,7 +26,7 @@ internal sealed class PartitionTables(Findings findings)
           server, and a heap with a generation 0 budget of 512 MB.
         - **Recovery** starts when four nodes resume after a freeze of 12 s, in which all leases have expired.
           Instances that stop again include the moves that even out the counts afterwards. Each node then gets little
-          more CPU time than it needs when idle, so it can lose its leases a second time.
+          more CPU time than it needs when idle, so it can keep losing its leases until the load ends.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
@@ -65,8 +65,21 @@ internal sealed class PartitionTables(Findings findings)
     /// <summary>The section of the benchmark page followed by a blank line, or an empty string.</summary>
     public string Section => Tables is { Length: > 0 } tables
         ? "## Partitions\n\nEach figure is from one round with four nodes. The last three tables have the worst of " +
-            $"three rounds.\n\n{tables}\n\n{Method}\n\n"
+            $"three rounds.\n\n{tables}\n\n{UnsettledRounds}{Method}\n\n"
         : string.Empty;
+
+    private string UnsettledRounds => string.Concat(
+        PartitionScale.SqlSubjects.Concat(PartitionScale.NodeSubjects).Append(Recovery.Subject)
+            .Select(subject => (Subject: subject, Rounds: CountUnsettled(findings, subject.FigureName(Remaining))))
+            .Where(found => found.Rounds > 0)
+            .Select(found =>
+                $"In {found.Rounds} of the rounds with {Numbers.Text(found.Subject.Count)} partitions on " +
+                $"{found.Subject.Store}, the nodes did not settle within three minutes. The figures after that step " +
+                "are missing.\n\n"));
+
+    /// <summary>Returns in how many rounds the nodes did not settle, so that the named figures are missing.</summary>
+    public static int CountUnsettled(Findings findings, string name) => findings.Broken.Count(error =>
+        error.Contains(name, StringComparison.Ordinal) && error.Contains("the nodes ran", StringComparison.Ordinal));
 
     private string? Compare(string store, params NodeKind[] kinds)
     {
@@ -93,7 +106,7 @@ internal sealed class PartitionTables(Findings findings)
     }
 
     private string? List(string title, Subject[] subjects, string[] rows) =>
-        subjects.All(subject => Find(subject, rows[0]) is null) ? null : TextTable.Of(
+        subjects.All(subject => rows.All(row => Find(subject, row) is null)) ? null : TextTable.Of(
             [title, "partitions:", .. rows.Select(row => $"{row}:")],
             subjects.Select(s => (string[])
             [
