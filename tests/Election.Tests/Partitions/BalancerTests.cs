@@ -88,6 +88,22 @@ public sealed class BalancerTests
     }
 
     [Fact]
+    public void A_node_that_is_still_handing_over_gets_no_partition_that_has_not_begun()
+    {
+        Reset(12);
+        var (owner, giver) = (Join("a"), new CandidateId("b", "1"));
+        var taker = new CandidateId("c", "1");
+        (_maxima[giver], _maxima[taker]) = (12, 12);
+        _holders = [.. new CandidateId?[8], giver, giver, giver, giver];
+        Assignment[] planned =
+            [.. _holders.Select(holder => holder is null ? new(owner) : new Assignment(giver, taker, IsMoving: true))];
+
+        var next = Balancer.Balance(_plan with { Assignments = planned }, Report(), _ => true, rotation: 0);
+
+        Assert.Equal(planned, next);
+    }
+
+    [Fact]
     public void The_remainders_of_different_services_go_to_different_nodes()
     {
         Reset(1);

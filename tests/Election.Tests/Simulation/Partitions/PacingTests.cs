@@ -66,19 +66,19 @@ public sealed class PacingTests
         });
 
     [Fact]
-    public void A_node_opens_more_leases_only_as_the_earlier_ones_start() => Seeds.Run(
-        setup => setup with { Partitions = 300, HasDefaultLease = true },
-        cluster =>
-        {
-            cluster.Start(0);
+    public void A_node_opens_more_leases_only_as_the_earlier_ones_start() => Seeds.Run(3, seed =>
+    {
+        using var cluster = new Cluster(
+            new ClusterSetup(seed, Seeds.StoreOf(seed)) { Partitions = 300, HasDefaultLease = true });
+        cluster.Start(0);
 
-            RunUntil(cluster, () => CountStarting() > 128 || cluster.Ownership.Starts == cluster.Keys.Count);
+        RunUntil(cluster, () => CountStarting() > 128 || cluster.Ownership.Starts == cluster.Keys.Count);
 
-            cluster.Require(CountStarting() <= 128, Checkers.Scenario, $"{CountStarting()} leases start together");
+        cluster.Require(CountStarting() <= 128, Checkers.Scenario, $"{CountStarting()} leases start together");
 
-            int CountStarting() => cluster.Processes.Sum(process =>
-                cluster.Keys.Count(key => process.Services[0].Local.Find(key) is { Runner.IsPlanned: false }));
-        });
+        int CountStarting() => cluster.Processes.Sum(process =>
+            cluster.Keys.Count(key => process.Services[0].Local.Find(key) is { Runner.IsPlanned: false }));
+    });
 
     [Fact]
     public void A_key_source_that_does_not_return_is_reported_after_30_seconds_and_moves_nothing() => Seeds.Run(
