@@ -156,5 +156,5 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
 
     private string DescribeTimeout() =>
         $"{PartitionNames.NotReached} {Numbers.Text(subject.Timeout.TotalSeconds)} s; " +
-        $"the nodes ran {string.Join(", ", Counts)} partitions";
+        $"{PartitionNames.Unsettled} {string.Join(", ", Counts)} partitions";
 }

@@ -13,7 +13,6 @@ internal sealed class ManyNodes(Run run, Subject subject, string connection)
 {
     private const int Size = 40;
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan s_idleTime = TimeSpan.FromSeconds(20);
 
     private readonly string _election = $"shop-{Random.Shared.Next():x8}";
@@ -98,8 +97,8 @@ internal sealed class ManyNodes(Run run, Subject subject, string connection)
                 if (_timeline.CountRunning() == subject.Count && counts.Max() - counts.Min() <= 1 &&
                     Stopwatch.GetElapsedTime(_timeline.ChangedAt) > subject.QuietTime)
                     return;
-                if (Stopwatch.GetElapsedTime(startedAt) > s_timeout)
-                    throw new TimeoutException($"the nodes ran {string.Join(", ", counts)} partitions");
+                if (Stopwatch.GetElapsedTime(startedAt) > subject.Timeout)
+                    throw new TimeoutException($"{PartitionNames.Unsettled} {string.Join(", ", counts)} partitions");
             }
         }
     }

@@ -21,7 +21,10 @@ internal sealed class PartitionScale(string name, int secondsPerRound, Func<Run,
     public static Subject[] SqlSubjects { get; } = [.. s_sqlGroups.SelectMany(group => group)];
 
     public static Subject[] NodeSubjects { get; } =
-        [.. ((string[])[Names.Redis, Names.Postgres, Names.MariaDb]).Select(s => new Subject(s, NodeKind.Own, 2_000))];
+    [
+        .. ((string[])[Names.Redis, Names.Postgres, Names.MariaDb])
+            .Select(store => new Subject(store, NodeKind.Own, 2_000) { IsSlow = true }),
+    ];
 
     public string Name => name;
 

@@ -30,9 +30,12 @@ internal static class PartitionNames
     public const string Limit = "partitions";
     public const string StartTime = "start: time until all run";
 
-    /// <summary>Stands for the figures of a round that ended early.</summary>
+    /// <summary>The label under which a round that ended early reports its missing figures.</summary>
     public const string Remaining = "remaining figures";
 
     /// <summary>Starts the reason for a figure that is missing because a library exceeded the timeout.</summary>
     public const string NotReached = "not within";
+
+    /// <summary>Precedes the partition counts in the error of a round whose nodes did not settle.</summary>
+    public const string Unsettled = "the nodes ran";
 }

@@ -26,7 +26,7 @@ internal sealed class PartitionTables(Findings findings)
           server, and a heap with a generation 0 budget of 512 MB.
         - **Recovery** starts when four nodes resume after a freeze of 12 s, in which all leases have expired.
           Instances that stop again include the moves that even out the counts afterwards. Each node then gets little
-          more CPU time than it needs when idle, so it can keep losing its leases until the load ends.
+          more CPU time than it needs when idle, so it can keep losing its leases.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
@@ -74,12 +74,12 @@ internal sealed class PartitionTables(Findings findings)
             .Where(found => found.Rounds > 0)
             .Select(found =>
                 $"In {found.Rounds} of the rounds with {Numbers.Text(found.Subject.Count)} partitions on " +
-                $"{found.Subject.Store}, the nodes did not settle within three minutes. The figures after that step " +
-                "are missing.\n\n"));
+                $"{found.Subject.Store}, the nodes did not settle within " +
+                $"{Numbers.Text(found.Subject.Timeout.TotalSeconds)} s. The figures after that step are missing.\n\n"));
 
     /// <summary>Returns in how many rounds the nodes did not settle, so that the named figures are missing.</summary>
     public static int CountUnsettled(Findings findings, string name) => findings.Broken.Count(error =>
-        error.Contains(name, StringComparison.Ordinal) && error.Contains("the nodes ran", StringComparison.Ordinal));
+        error.Contains(name, StringComparison.Ordinal) && error.Contains(Unsettled, StringComparison.Ordinal));
 
     private string? Compare(string store, params NodeKind[] kinds)
     {
