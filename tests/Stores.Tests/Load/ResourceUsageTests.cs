@@ -22,15 +22,28 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
     /// </summary>
     private const int MaxMicrosecondsPerRenewal = 130;
 
+    /// <remarks>
+    /// At 6,000 renewals per second, the heap varies by megabytes between runs, which hides the size of an election.
+    /// </remarks>
     [Fact]
-    public Task Leading_2000_elections_on_redis_stays_within_the_memory_and_cpu_budget() =>
-        AssertWithinBudgetAsync(2_000, TimeSpan.FromSeconds(1));
+    public async Task Leading_2000_elections_with_a_short_lease_on_redis_stays_within_the_cpu_budget()
+    {
+        var (_, microseconds) = await MeasureAsync(2_000, TimeSpan.FromSeconds(1));
+
+        Assert.InRange(microseconds, 1, MaxMicrosecondsPerRenewal);
+    }
 
     [Fact]
-    public Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget() =>
-        AssertWithinBudgetAsync(10_000, TimeSpan.FromSeconds(10));
+    public async Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget()
+    {
+        var (bytes, microseconds) = await MeasureAsync(10_000, TimeSpan.FromSeconds(10));
 
-    private async Task AssertWithinBudgetAsync(int elections, TimeSpan leaseDuration)
+        Assert.InRange(bytes, 1, MaxBytesPerElection);
+        Assert.InRange(microseconds, 1, MaxMicrosecondsPerRenewal);
+    }
+
+    private async Task<(int BytesPerElection, int MicrosecondsPerRenewal)> MeasureAsync(
+        int elections, TimeSpan leaseDuration)
     {
         await using var server = new RedisServer();
         await server.StartAsync();
@@ -56,7 +69,6 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
             $"{elections} elections, lease {leaseDuration.TotalSeconds} s: {figures[0]} bytes each, " +
             $"{figures[1]} µs of processor time per renewal, {figures[2]} led");
         Assert.Equal(elections, figures[2]);
-        Assert.InRange(figures[0], 1, MaxBytesPerElection);
-        Assert.InRange(figures[1], 1, MaxMicrosecondsPerRenewal);
+        return (figures[0], figures[1]);
     }
 }
