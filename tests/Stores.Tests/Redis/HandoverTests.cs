@@ -26,6 +26,8 @@ public sealed class HandoverTests(RedisServer server) : RedisTests(server)
         await FlushRequestsAsync(stores);
         Assert.Equal(1, waiting.Count(w => w.IsCompleted));
         await UntilWaiting(49);
+        // One notification for the next leader, and the lease state after the release and after the acquisition.
+        Assert.Equal(1 + 2, await Admin.CountCallsAsync("publish"));
         // The expected requests are the release, the acquisition and the three of FlushRequestsAsync. Waiters that are
         // notified late send more.
         if (TimingBounds.Enforced)
