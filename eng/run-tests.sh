@@ -95,6 +95,10 @@ run_shards() {
             local -x TIMING_BOUNDS=1
             threads=1
             ;;
+        histories-* | mutants-*)
+            # One test takes most of such a shard, and twice as long on a slow machine.
+            local hang_timeout=25m
+            ;;
         conformance-* | faults-* | stores-* | topology-* | packaging-*)
             # In the hundreds of short-lived processes of these tests, tiered optimization and spinning only cost time.
             local -x DOTNET_TC_CallCountingDelayMs=5000 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_TieredPGO=0

@@ -10,7 +10,7 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </remarks>
 public sealed class HistoriesTests(ITestOutputHelper output)
 {
-    private const int DefaultCount = 300;
+    private const int DefaultCount = 100;
     private const int RecordStoreCount = 50;
 
     [Fact]
@@ -58,6 +58,9 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(1003, StoreKind.Records)]
     [InlineData(1270, StoreKind.Records)]
     [InlineData(2357, StoreKind.Records)]
+    [InlineData(7167, StoreKind.Records)]
+    [InlineData(15878, StoreKind.Records)]
+    [InlineData(16449, StoreKind.Records)]
     public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store) =>
         Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
 

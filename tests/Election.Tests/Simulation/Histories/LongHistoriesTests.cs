@@ -25,9 +25,14 @@ public sealed class LongHistoriesTests(ITestOutputHelper output)
     }
 
     /// <summary>Record stores get the same share of seeds as the file store and etcd.</summary>
-    [Fact]
-    public void Many_simulated_faults_of_a_record_store_violate_no_invariant() =>
-        HistoriesTests.Explore(output, (Count + 5) / 6, StoreKind.Records);
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Many_simulated_faults_of_a_record_store_violate_no_invariant(int half)
+    {
+        var perHalf = (Count + 11) / 12;
+        HistoriesTests.Explore(output, perHalf, StoreKind.Records, skip: perHalf * (ulong)(half - 1));
+    }
 
     [Fact]
     public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_in_many_histories() =>

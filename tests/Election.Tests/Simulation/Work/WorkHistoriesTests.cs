@@ -55,7 +55,9 @@ public sealed class LongWorkHistoriesTests
     [Fact]
     public void The_first_histories_of_work_satisfy_every_invariant() => Seeds.Run(150, seed => WorkHistory.Run(seed));
 
+    /// <summary>Runs the next 900 seeds, half of them on each core.</summary>
     [Fact]
-    public void Many_random_histories_of_work_satisfy_every_invariant() =>
-        Seeds.Run(900, seed => WorkHistory.Run(seed + 150));
+    public void Many_random_histories_of_work_satisfy_every_invariant() => Parallel.Invoke(
+        () => Seeds.Run(450, seed => WorkHistory.Run(seed + 150)),
+        () => Seeds.Run(450, seed => WorkHistory.Run(seed + 600)));
 }

@@ -8,15 +8,18 @@ namespace AspireElection.Tests.Simulation.Histories;
 internal sealed class SideElectionChecker(History history) : Checker(history)
 {
     private readonly Dictionary<string, List<long>> _stateLosses = [];
-    private readonly Dictionary<(string Election, long Token), long> _grantedAt = [];
+
+    /// <summary>The key includes the holder, because a record store can repeat a token after a data loss.</summary>
+    private readonly Dictionary<Term, long> _grantedAt = [];
+
     private readonly Dictionary<string, long> _highest = [];
 
     private IEnumerable<SideNode> AllCandidates => History.Nodes.SelectMany(n => n.Sides);
 
-    public void OnSideGranted(string election, long token)
+    public void OnSideGranted(Term term)
     {
-        History.Log.Note($"granted {token} of {election}");
-        _grantedAt[(election, token)] = Now;
+        History.Log.Note($"granted {term.Token} of {term.Election}");
+        _grantedAt[term] = Now;
     }
 
     /// <summary>
@@ -37,7 +40,7 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
     {
         History.Log.Note($"node {node.Node.Index} leads {node.Election} in term {held.Token}");
         var highest = _highest.GetValueOrDefault(node.Election);
-        if (held.Token <= highest && !IsExempt(node, held.Token, long.MinValue) &&
+        if (held.Token <= highest && !IsExempt(held.Term, long.MinValue) &&
             !(_stateLosses.Count > 0 && History.Server is RecordServer records &&
                 records.MayCauseLowToken(held.Token, highest)))
             Fail(
@@ -99,15 +102,14 @@ internal sealed class SideElectionChecker(History history) : Checker(history)
 
     private bool AreExempt(SideNode one, SideNode other)
     {
-        var (first, second) = (GrantedAt(one.Election, one.Held!.Token), GrantedAt(other.Election, other.Held!.Token));
-        var old = first < second ? one : other;
+        var old = GrantedAt(one.Held!.Term) < GrantedAt(other.Held!.Term) ? one : other;
         var trust = History.Plan.LeaseDuration - (History.Plan.Margin ?? History.Plan.LeaseDuration / 10);
-        return IsExempt(old, old.Held!.Token, Now - old.Host.Clock.InTrueTime(trust.Ticks));
+        return IsExempt(old.Held!.Term, Now - old.Host.Clock.InTrueTime(trust.Ticks));
     }
 
-    private bool IsExempt(SideNode node, long token, long notBefore) =>
-        _stateLosses.TryGetValue(node.Election, out var losses) &&
-            losses.Exists(at => at >= GrantedAt(node.Election, token) && at >= notBefore);
+    private bool IsExempt(Term term, long notBefore) =>
+        _stateLosses.TryGetValue(term.Election, out var losses) &&
+            losses.Exists(at => at >= GrantedAt(term) && at >= notBefore);
 
-    private long GrantedAt(string election, long token) => _grantedAt.GetValueOrDefault((election, token), Now);
+    private long GrantedAt(Term term) => _grantedAt.GetValueOrDefault(term, Now);
 }

@@ -261,7 +261,7 @@ internal sealed class SessionServer(History history, double rate) : Server(histo
                 acquired.Token,
                 before < request.OldestTrustedTerm ? [request.OldestTrustedTerm] : []);
         else
-            History.SideChecker?.OnSideGranted(election, acquired.Token);
+            History.SideChecker?.OnSideGranted(new Term(election, request.Candidacy.Id, acquired.Token));
         return result;
     }
 

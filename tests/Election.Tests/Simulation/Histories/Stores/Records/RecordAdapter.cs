@@ -20,7 +20,10 @@ internal sealed class RecordAdapter(RecordServer server, Connection connection) 
             (last.Token, last.Incarnation, last.Since) != (term.Token, term.Incarnation, term.Since));
 
     public async ValueTask<StoredRecord?> ReadAsync(string key, CancellationToken cancellationToken) =>
-        Note(key, await WaitAsync(connection.RequestAsync($"read {key}", () => server.Read(key)), cancellationToken));
+        Note(
+            key,
+            await WaitAsync(connection.RequestAsync($"read {key}", () => server.Read(key)), cancellationToken),
+            cancellationToken);
 
     public async ValueTask<IReadOnlyDictionary<string, StoredRecord>> ReadManyAsync(
         IReadOnlyList<string> keys, CancellationToken cancellationToken)
@@ -29,7 +32,7 @@ internal sealed class RecordAdapter(RecordServer server, Connection connection) 
             $"read {string.Join(' ', keys)}",
             () => keys.Where(key => server.Read(key) is not null).ToDictionary(key => key, key => server.Read(key)!));
         var records = await WaitAsync(request, cancellationToken);
-        Note(RecordChanges.LeaseKey, records.GetValueOrDefault(RecordChanges.LeaseKey));
+        Note(RecordChanges.LeaseKey, records.GetValueOrDefault(RecordChanges.LeaseKey), cancellationToken);
         return records;
     }
 
@@ -80,9 +83,11 @@ internal sealed class RecordAdapter(RecordServer server, Connection connection) 
             : "enter the queue";
     }
 
-    private StoredRecord? Note(string key, StoredRecord? record)
+    /// <summary>Records what a read told the candidate, which is nothing if the request had timed out.</summary>
+    private StoredRecord? Note(string key, StoredRecord? record, CancellationToken timeout)
     {
-        if (key == RecordChanges.LeaseKey && record is not null && !_leaseVersions.ContainsKey(record.Version))
+        if (key == RecordChanges.LeaseKey && record is not null && !timeout.IsCancellationRequested &&
+            !_leaseVersions.ContainsKey(record.Version))
             Note(record.Version, RecordFormat.Parse<LeaseContent>(record.Value)!.Content);
         return record;
     }

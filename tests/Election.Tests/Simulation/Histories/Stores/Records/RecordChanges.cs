@@ -36,7 +36,11 @@ internal sealed class RecordChanges(History history)
         else if (write.Key == LeaseKey)
             OnLeaseApplied(write, write.Lease!);
         else if (write.Lease?.Term is { } term && _sideTokens.GetValueOrDefault(write.Key) != term.Token)
-            history.SideChecker?.OnSideGranted(write.Key[..^LeaseSuffix.Length], _sideTokens[write.Key] = term.Token);
+        {
+            _sideTokens[write.Key] = term.Token;
+            history.SideChecker?.OnSideGranted(
+                new Term(write.Key[..^LeaseSuffix.Length], new CandidateId(term.NodeId, term.Incarnation), term.Token));
+        }
     }
 
     public void OnWiped()
