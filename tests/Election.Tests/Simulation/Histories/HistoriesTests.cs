@@ -29,6 +29,7 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(19466, StoreKind.Lease)]
     [InlineData(11373, StoreKind.Session)]
     [InlineData(16065, StoreKind.Session)]
+    [InlineData(49803, StoreKind.Session)]
     [InlineData(233, StoreKind.Session)]
     [InlineData(447, StoreKind.Session)]
     [InlineData(863, StoreKind.Session)]

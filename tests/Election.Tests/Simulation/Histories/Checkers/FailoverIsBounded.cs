@@ -36,13 +36,21 @@ internal sealed class FailoverIsBounded(History history) : Checker(history)
     public override void OnRequestServed(int node, string operation)
     {
         if (operation is "renew" or "create the term" or "write the term" or "withdraw the term" ||
-            (IsSessionStatement(operation) &&
-                (History.Nodes[node].CurrentPeriod is not null ||
-                    History.Nodes[node].LedUntil > Now - 2 * LeaseDuration)))
+            (IsSessionStatement(operation) && MayStillHoldTheLease(History.Nodes[node])))
         {
             _extendedAt = Now;
         }
     }
+
+    /// <summary>
+    /// A former leader releases its lease after one lease duration, but only after the statements that are ahead of the
+    /// release in its session. On an impaired connection, each of those can take up to one more.
+    /// </summary>
+    private bool MayStillHoldTheLease(Node node) =>
+        node.CurrentPeriod is not null || node.LedUntil > Now - (2 * LeaseDuration) ||
+        (node is { Connection.Conditions.IsHealthy: false } && node.LedUntil > Now - (6 * LeaseDuration) &&
+            History.Periods[^1] is var last && last.Node == node &&
+            History.Server.RemainingLease(last.Leadership.Term) is not null);
 
     /// <summary>
     /// Whether the operation is a statement on a database session. Any statement extends all leases of its session.
