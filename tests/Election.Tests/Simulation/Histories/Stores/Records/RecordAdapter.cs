@@ -83,7 +83,7 @@ internal sealed class RecordAdapter(RecordServer server, Connection connection) 
             : "enter the queue";
     }
 
-    /// <summary>Records what a read told the candidate, which is nothing if the request had timed out.</summary>
+    /// <summary>Records the lease that a read returned, unless the candidate had stopped waiting for it.</summary>
     private StoredRecord? Note(string key, StoredRecord? record, CancellationToken timeout)
     {
         if (key == RecordChanges.LeaseKey && record is not null && !timeout.IsCancellationRequested &&
