@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using AspireElection.Stores.Redis;
 using AspireElection.Timing;
 using StackExchange.Redis;
@@ -7,18 +9,18 @@ namespace AspireElection.FaultNodes;
 
 /// <summary>
 /// Leads many elections over one Redis connection and measures the cost: <c>leaders ELECTIONS LEASE_MS</c>. After
-/// several lease durations it prints the retained bytes per election, the CPU microseconds per scheduled renewal in the
-/// cheapest sample, and the number of elections that it leads.
+/// several lease durations it prints the retained bytes per election, its own and the server's CPU microseconds per
+/// renewal, the percentage of scheduled renewals that the server ran, and the number of elections that it leads.
 /// </summary>
 internal static class LeadersCommand
 {
     public const string CommandName = "leaders";
 
     /// <summary>
-    /// The number of CPU and memory samples, each one lease duration long. Other load on the machine can inflate a
-    /// single sample.
+    /// The number of CPU and memory samples, one lease duration apart. Other load on the machine can inflate a single
+    /// sample.
     /// </summary>
-    private const int SampleCount = 3;
+    private const int SampleCount = 4;
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
 
@@ -26,7 +28,7 @@ internal static class LeadersCommand
     {
         var (count, leaseDuration) = (ParseInt(arguments[0]), TimeSpan.FromMilliseconds(ParseInt(arguments[1])));
         var connection = await ConnectionMultiplexer.ConnectAsync(
-            Environment.GetEnvironmentVariable(CrowdCommand.ConnectionVariable)!);
+            Environment.GetEnvironmentVariable(CrowdCommand.ConnectionVariable)!, o => o.AllowAdmin = true);
         await using var store = new RedisStore(connection, BootClock.Instance);
         // The Redis client resumes this method on the thread that reads its responses, which the code below would
         // block.
@@ -40,10 +42,10 @@ internal static class LeadersCommand
         };
         Candidate CreateCandidate(int number) => new($"leaders-{number}", store, options);
         var candidates = new List<Candidate>();
-        using var timeout = new CancellationTokenSource(StartTimeout);
         using var pollTimer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         async Task LeadAsync(int total)
         {
+            using var timeout = new CancellationTokenSource(StartTimeout);
             var added = Enumerable.Range(candidates.Count, total - candidates.Count).Select(CreateCandidate).ToList();
             candidates.AddRange(added);
             foreach (var candidate in added)
@@ -52,43 +54,55 @@ internal static class LeadersCommand
                 await pollTimer.WaitForNextTickAsync(timeout.Token);
         }
 
-        using var sampleTimer = new PeriodicTimer(leaseDuration);
-        async Task<(long RetainedBytes, TimeSpan CpuTime)> MeasureAsync()
-        {
-            var (retainedBytes, minCpuTime) = (long.MaxValue, TimeSpan.MaxValue);
-            await sampleTimer.WaitForNextTickAsync();
-            for (var i = 0; i < SampleCount; i++)
-            {
-                var cpuTime = Environment.CpuUsage.TotalTime;
-                await sampleTimer.WaitForNextTickAsync();
-                cpuTime = Environment.CpuUsage.TotalTime - cpuTime;
-                minCpuTime = cpuTime < minCpuTime ? cpuTime : minCpuTime;
-                // An overloaded machine has many renewals in flight, which inflates a memory sample.
-                retainedBytes = Math.Min(retainedBytes, MeasureRetainedBytes());
-            }
-
-            return (retainedBytes, minCpuTime);
-        }
-
         // The memory used with half of the elections is the baseline. It includes the fixed costs: code, threads, and
         // the Redis client's connection and buffers.
         await LeadAsync(count / 2);
-        var (before, _) = await MeasureAsync();
+        var before = (await SampleAsync(leaseDuration, MeasureRetainedBytesAsync)).Min();
         await LeadAsync(count);
-        var (after, minCpuTime) = await MeasureAsync();
-        var renewals = count * (leaseDuration / options.RenewPeriod.Value);
+        // A forced collection suspends the renewals, so memory is sampled last.
+        var usage = await SampleAsync(leaseDuration, () => ReadUsageAsync(connection));
+        var led = candidates.Count(c => c.IsLeader);
+        var after = (await SampleAsync(leaseDuration, MeasureRetainedBytesAsync)).Min();
+
         var bytesPerElection = (after - before) / (count - count / 2);
+        var (first, last) = (usage[0], usage[^1]);
+        var renewals = last.Renewals - first.Renewals;
+        var scheduled = count * (Stopwatch.GetElapsedTime(first.At, last.At) / options.RenewPeriod.Value);
+        var microseconds = (last.CpuTime - first.CpuTime).TotalMicroseconds / renewals;
+        var serverMicroseconds = (last.ServerCpuTime - first.ServerCpuTime).TotalMicroseconds / renewals;
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"{bytesPerElection} {minCpuTime.TotalMicroseconds / renewals:0} {candidates.Count(c => c.IsLeader)}"));
+            $"{bytesPerElection} {microseconds:0} {serverMicroseconds:0} {100 * renewals / scheduled:0} {led}"));
         return 0;
+    }
+
+    private static async Task<List<T>> SampleAsync<T>(TimeSpan interval, Func<Task<T>> sampleAsync)
+    {
+        using var timer = new PeriodicTimer(interval);
+        var samples = new List<T>();
+        while (samples.Count < SampleCount && await timer.WaitForNextTickAsync())
+            samples.Add(await sampleAsync());
+        return samples;
+    }
+
+    private static async Task<Usage> ReadUsageAsync(ConnectionMultiplexer connection)
+    {
+        var info = (string)(await connection.GetDatabase().ExecuteAsync("INFO", "all"))!;
+        double Read(string field) =>
+            double.Parse(Regex.Match(info, field + @"([\d.]+)").Groups[1].Value, CultureInfo.InvariantCulture);
+        var serverCpuTime = TimeSpan.FromSeconds(Read("used_cpu_sys:") + Read("used_cpu_user:"));
+        // Each renewal runs PEXPIRE once, and no other request of an idle leader does.
+        var renewals = Read("cmdstat_pexpire:calls=");
+        return new Usage(Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, serverCpuTime, renewals);
     }
 
     /// <summary>
     /// Returns the minimum of several heap measurements, to exclude the temporary allocations of renewals in flight.
     /// </summary>
-    private static long MeasureRetainedBytes() =>
-        Enumerable.Range(0, 3).Min(_ => GC.GetTotalMemory(forceFullCollection: true));
+    private static Task<long> MeasureRetainedBytesAsync() =>
+        Task.FromResult(Enumerable.Range(0, 3).Min(_ => GC.GetTotalMemory(forceFullCollection: true)));
 
     private static int ParseInt(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+    private sealed record Usage(long At, TimeSpan CpuTime, TimeSpan ServerCpuTime, double Renewals);
 }

@@ -17,33 +17,34 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
     private const int MaxBytesPerElection = 5_120;
 
     /// <summary>
-    /// The CPU budget per renewal, including all other work of an election. Typical use is 75 to 110 µs. A timer and a
-    /// task for each slice of each wait would raise it to between 130 and 230 µs.
+    /// The CPU budget of a renewal, including all other work of an election, as a multiple of the server's CPU time for
+    /// it. The ratio is 1.0 to 1.4, while both times vary by up to a factor of two with the machine's speed and load. A
+    /// timer and a task for each slice of each wait would about double it.
     /// </summary>
-    private const int MaxMicrosecondsPerRenewal = 130;
+    private const double MaxCpuRatio = 1.75;
 
     /// <remarks>
-    /// At 6,000 renewals per second, the heap varies by megabytes between runs, which hides the size of an election.
+    /// Memory is not checked. A forced collection takes about as long as this renew period, so a heap sample includes
+    /// the renewals that it delayed.
     /// </remarks>
     [Fact]
     public async Task Leading_2000_elections_with_a_short_lease_on_redis_stays_within_the_cpu_budget()
     {
-        var (_, microseconds) = await MeasureAsync(2_000, TimeSpan.FromSeconds(1));
+        var (_, cpuRatio) = await MeasureAsync(2_000, TimeSpan.FromSeconds(1));
 
-        Assert.InRange(microseconds, 1, MaxMicrosecondsPerRenewal);
+        Assert.InRange(cpuRatio, 0, MaxCpuRatio);
     }
 
     [Fact]
     public async Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget()
     {
-        var (bytes, microseconds) = await MeasureAsync(10_000, TimeSpan.FromSeconds(10));
+        var (bytes, cpuRatio) = await MeasureAsync(10_000, TimeSpan.FromSeconds(10));
 
         Assert.InRange(bytes, 1, MaxBytesPerElection);
-        Assert.InRange(microseconds, 1, MaxMicrosecondsPerRenewal);
+        Assert.InRange(cpuRatio, 0, MaxCpuRatio);
     }
 
-    private async Task<(int BytesPerElection, int MicrosecondsPerRenewal)> MeasureAsync(
-        int elections, TimeSpan leaseDuration)
+    private async Task<(int BytesPerElection, double CpuRatio)> MeasureAsync(int elections, TimeSpan leaseDuration)
     {
         await using var server = new RedisServer();
         await server.StartAsync();
@@ -62,13 +63,16 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
                 [Variables.Owner] = $"{Environment.ProcessId}",
             },
         })!;
-        var report = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(120));
+        var report = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
         await process.WaitForExitAsync();
         var figures = report.Split(' ').Select(f => int.Parse(f, CultureInfo.InvariantCulture)).ToArray();
+        var (bytes, microseconds, serverMicroseconds, renewedPercent, led) =
+            (figures[0], figures[1], figures[2], figures[3], figures[4]);
         output.WriteLine(
-            $"{elections} elections, lease {leaseDuration.TotalSeconds} s: {figures[0]} bytes each, " +
-            $"{figures[1]} µs of processor time per renewal, {figures[2]} led");
-        Assert.Equal(elections, figures[2]);
-        return (figures[0], figures[1]);
+            $"{elections} elections, lease {leaseDuration.TotalSeconds} s: {bytes} bytes each, {microseconds} µs of " +
+            $"CPU time per renewal (server: {serverMicroseconds} µs), {renewedPercent} % of renewals run, {led} led");
+        Assert.Equal(elections, led);
+        Assert.InRange(renewedPercent, 90, 110);
+        return (bytes, (double)microseconds / serverMicroseconds);
     }
 }
