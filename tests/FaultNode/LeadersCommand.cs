@@ -16,10 +16,7 @@ internal static class LeadersCommand
 {
     public const string CommandName = "leaders";
 
-    /// <summary>
-    /// The number of CPU and memory samples, one lease duration apart. Other load on the machine can inflate a single
-    /// sample.
-    /// </summary>
+    /// <summary>The number of CPU and memory samples, about one lease duration apart.</summary>
     private const int SampleCount = 4;
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
@@ -54,15 +51,18 @@ internal static class LeadersCommand
                 await pollTimer.WaitForNextTickAsync(timeout.Token);
         }
 
+        // Elections that start together renew together. Each memory sample falls on a different part of the renew
+        // period, so that not all of them include such a burst of requests.
+        var memoryInterval = leaseDuration + options.RenewPeriod.Value / SampleCount;
         // The memory used with half of the elections is the baseline. It includes the fixed costs: code, threads, and
         // the Redis client's connection and buffers.
         await LeadAsync(count / 2);
-        var before = (await SampleAsync(leaseDuration, MeasureRetainedBytesAsync)).Min();
+        var before = (await SampleAsync(memoryInterval, MeasureRetainedBytesAsync)).Min();
         await LeadAsync(count);
         // A forced collection suspends the renewals, so memory is sampled last.
         var usage = await SampleAsync(leaseDuration, () => ReadUsageAsync(connection));
         var led = candidates.Count(c => c.IsLeader);
-        var after = (await SampleAsync(leaseDuration, MeasureRetainedBytesAsync)).Min();
+        var after = (await SampleAsync(memoryInterval, MeasureRetainedBytesAsync)).Min();
 
         var bytesPerElection = (after - before) / (count - count / 2);
         var (first, last) = (usage[0], usage[^1]);
