@@ -13,8 +13,10 @@ internal sealed class MutantLoadContext : AssemblyLoadContext, IDisposable
 
     private readonly (string Name, byte[] Assembly) _mutated;
 
+    // DispatchProxy derives an assembly name from the context's name. A mutant's name may be invalid there, and the
+    // resulting exception would count as a detection.
     public MutantLoadContext(Mutant mutant)
-        : base(mutant.Name, isCollectible: true) => _mutated = LibraryCompiler.Compile(mutant);
+        : base(nameof(Mutant), isCollectible: true) => _mutated = LibraryCompiler.Compile(mutant);
 
     /// <summary>Returns this context's copy of a type from a test assembly.</summary>
     public Type Copy(Type type) =>
