@@ -62,6 +62,39 @@ public sealed class QueueTests(EtcdServer server) : EtcdTests(server)
         await highPriority.WaitAsync(WaitTimeout);
     }
 
+    [Fact]
+    public async Task A_candidate_that_stalls_while_it_yields_misses_a_release_and_then_rejoins_the_queue()
+    {
+        var joins = 0;
+        var stall = new TaskCompletionSource();
+        await using var proxy = await GrpcProxy.StartAsync(Server.ConnectionString, async (method, message) =>
+        {
+            var isJoin = method == "Txn" &&
+                TxnRequest.Parser.ParseFrom(message).Success is [{ RequestPut.Lease: not 0 }, ..];
+            if (isJoin && Interlocked.Increment(ref joins) > 1)
+                await stall.Task;
+            return null;
+        });
+        var store = Store();
+        var held = await Acquire(store, CreateCandidacy("leader"));
+        var stalled = Campaign(Store(proxy.Address), CreateCandidacy("stalled", priority: 2));
+        await UntilQueueLength(2);
+        var best = Campaign(store, CreateCandidacy("best", priority: 3));
+        await UntilQueueLength(3);
+        var worst = Campaign(store, CreateCandidacy("worst", priority: 1));
+        await UntilQueueLength(4);
+
+        await store.ReleaseAsync(held.Term, TestCancellation);
+        await store.ReleaseAsync((await best.WaitAsync(WaitTimeout)).Term, TestCancellation);
+        var early = await worst.WaitAsync(WaitTimeout);
+        stall.SetResult();
+        await UntilQueueLength(2);
+        Assert.False(stalled.IsCompleted);
+
+        await store.ReleaseAsync(early.Term, TestCancellation);
+        Assert.True((await stalled.WaitAsync(WaitTimeout)).Term.Token > early.Term.Token);
+    }
+
     [Fact, AlsoTimed]
     public async Task A_dead_higher_priority_candidate_delays_the_election_by_at_most_its_lease_duration()
     {
