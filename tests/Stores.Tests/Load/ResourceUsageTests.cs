@@ -19,7 +19,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
     /// <summary>
     /// The CPU budget of a renewal, including all other work of an election, as a multiple of the server's CPU time for
     /// it. The ratio is 1.0 to 1.4, while both times vary by up to a factor of two with the machine's speed and load. A
-    /// timer and a task for each slice of each wait would about double it.
+    /// timer and a task for each slice of each wait raise it to 1.9 or more. A costlier script lowers it instead.
     /// </summary>
     private const double MaxCpuRatio = 1.75;
 
