@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using AspireElection.Stores.Redis;
 using AspireElection.Timing;
@@ -9,8 +10,7 @@ namespace AspireElection.FaultNodes;
 
 /// <summary>
 /// Leads many elections over one Redis connection and measures the cost: <c>leaders ELECTIONS LEASE_MS</c>. After
-/// several lease durations it prints the retained bytes per election, its own and the server's CPU microseconds per
-/// renewal, the percentage of scheduled renewals that the server ran, and the number of elections that it leads.
+/// several lease durations it prints a <see cref="LeadersReport"/>.
 /// </summary>
 internal static class LeadersCommand
 {
@@ -64,15 +64,16 @@ internal static class LeadersCommand
         var led = candidates.Count(c => c.IsLeader);
         var after = (await SampleAsync(memoryInterval, MeasureRetainedBytesAsync)).Min();
 
-        var bytesPerElection = (after - before) / (count - count / 2);
         var (first, last) = (usage[0], usage[^1]);
         var renewals = last.Renewals - first.Renewals;
         var scheduled = count * (Stopwatch.GetElapsedTime(first.At, last.At) / options.RenewPeriod.Value);
-        var microseconds = (last.CpuTime - first.CpuTime).TotalMicroseconds / renewals;
-        var serverMicroseconds = (last.ServerCpuTime - first.ServerCpuTime).TotalMicroseconds / renewals;
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{bytesPerElection} {microseconds:0} {serverMicroseconds:0} {100 * renewals / scheduled:0} {led}"));
+        var report = new LeadersReport(
+            led,
+            BytesPerElection: (after - before) / (count - count / 2),
+            RenewedPercent: 100 * renewals / scheduled,
+            MicrosecondsPerRenewal: (last.CpuTime - first.CpuTime).TotalMicroseconds / renewals,
+            ServerMicrosecondsPerRenewal: (last.ServerCpuTime - first.ServerCpuTime).TotalMicroseconds / renewals);
+        Console.WriteLine(JsonSerializer.Serialize(report));
         return 0;
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json;
 using AspireElection.FaultNodes;
 using AspireElection.Faults;
 using AspireElection.Stores.Tests.Servers;
@@ -30,21 +31,21 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
     [Fact]
     public async Task Leading_2000_elections_with_a_short_lease_on_redis_stays_within_the_cpu_budget()
     {
-        var (_, cpuRatio) = await MeasureAsync(2_000, TimeSpan.FromSeconds(1));
+        var report = await MeasureAsync(2_000, TimeSpan.FromSeconds(1));
 
-        Assert.InRange(cpuRatio, 0, MaxCpuRatio);
+        Assert.InRange(report.CpuRatio, 0, MaxCpuRatio);
     }
 
     [Fact]
     public async Task Leading_10000_elections_on_redis_stays_within_the_memory_and_cpu_budget()
     {
-        var (bytes, cpuRatio) = await MeasureAsync(10_000, TimeSpan.FromSeconds(10));
+        var report = await MeasureAsync(10_000, TimeSpan.FromSeconds(10));
 
-        Assert.InRange(bytes, 1, MaxBytesPerElection);
-        Assert.InRange(cpuRatio, 0, MaxCpuRatio);
+        Assert.InRange(report.BytesPerElection, 1, MaxBytesPerElection);
+        Assert.InRange(report.CpuRatio, 0, MaxCpuRatio);
     }
 
-    private async Task<(int BytesPerElection, double CpuRatio)> MeasureAsync(int elections, TimeSpan leaseDuration)
+    private async Task<LeadersReport> MeasureAsync(int elections, TimeSpan leaseDuration)
     {
         await using var server = new RedisServer();
         await server.StartAsync();
@@ -63,16 +64,12 @@ public sealed class ResourceUsageTests(ITestOutputHelper output)
                 [Variables.Owner] = $"{Environment.ProcessId}",
             },
         })!;
-        var report = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
+        var json = await process.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromMinutes(3));
         await process.WaitForExitAsync();
-        var figures = report.Split(' ').Select(f => int.Parse(f, CultureInfo.InvariantCulture)).ToArray();
-        var (bytes, microseconds, serverMicroseconds, renewedPercent, led) =
-            (figures[0], figures[1], figures[2], figures[3], figures[4]);
-        output.WriteLine(
-            $"{elections} elections, lease {leaseDuration.TotalSeconds} s: {bytes} bytes each, {microseconds} µs of " +
-            $"CPU time per renewal (server: {serverMicroseconds} µs), {renewedPercent} % of renewals run, {led} led");
-        Assert.Equal(elections, led);
-        Assert.InRange(renewedPercent, 90, 110);
-        return (bytes, (double)microseconds / serverMicroseconds);
+        output.WriteLine(json);
+        var report = JsonSerializer.Deserialize<LeadersReport>(json)!;
+        Assert.Equal(elections, report.Led);
+        Assert.InRange(report.RenewedPercent, 90, 110);
+        return report;
     }
 }
