@@ -1,58 +1,25 @@
 using AspireElection.AppHost;
-using AspireElection.AppHost.Publishing;
 
-if (args.Contains("--help"))
-{
-    Console.WriteLine(TopologyOptions.Help);
-    return 0;
-}
+// The lines with "demo" call DemoPlumbing, which your AppHost does not need.
+if (!Demo.TryCreate(args, out var demo, out var exitCode)) return exitCode;
 
-if (!TopologyOptions.TryParse(args, Console.Error, out var options)) return 2;
+var builder = DistributedApplication.CreateBuilder(demo.AspireArguments);
+if (builder.ExecutionContext.IsPublishMode) return await demo.PublishAsync(builder);
 
-try
-{
-    ProxyBypass.Apply();
-    var builder = DistributedApplication.CreateBuilder(options.AspireArguments);
-    if (builder.ExecutionContext.IsPublishMode) return await builder.PublishAsync(options);
+var redis = builder.AddRedis("redis");
+var postgres = builder.AddPostgres("postgres");
 
-    builder.ValidateInheritedSettings();
-    builder.UseFreeDashboardPorts();
-    builder.WaitForProcessesOnShutdown();
+var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: null)
+    .WithHttpEndpoint().WithHttpHealthCheck("/health")
+    .WithReference(postgres).WaitFor(postgres)
+    .WithReplicas(demo.Replicas)
+    .WithElection(demo.Election, redis);
 
-    var store = await builder.AddStoreAsync(options);
-    var admin = new AdminAccess(builder);
+var page = builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName: null)
+    .WithHttpEndpoint().WithHttpHealthCheck("/health")
+    .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
+    .WithReference(redis).WaitFor(redis)
+    .WithReference(worker);
 
-    var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: null)
-        .WithPrebuiltAssembly()
-        .WithHttpEndpoint(port: builder.FixedOrFreePort("worker", 5081))
-        .WithHttpHealthCheck("/health")
-        .WithReplicas(options.Replicas)
-        .WithStore(store)
-        .WithElection(election: null, admin.WorkersParameter, admin.WorkersToken)
-        .WithoutTelemetryRetries();
-
-    builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName: null)
-        .WithPrebuiltAssembly()
-        .WithHttpEndpoint(port: builder.FixedOrFreePort("dashboard", 5080))
-        .WithHttpHealthCheck("/health")
-        .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
-        .WithStore(store)
-        .WithReference(worker)
-        .WithEnvironment(AdminAccess.WorkersVariable, admin.WorkersParameter)
-        .WithEnvironment(AdminAccess.PageVariable, admin.PageParameter)
-        .WithAspireLinks()
-        .WithoutTelemetryRetries();
-
-    builder.PrintAddresses(admin, options.Open);
-    builder.ReportUnhealthyServers(store);
-    builder.RestartOnExit(worker);
-
-    await using var app = builder.Build();
-    await app.RunAsync();
-    return 0;
-}
-catch (DistributedApplicationException exception)
-{
-    Console.Error.WriteLine(exception.Message);
-    return 2;
-}
+// Like builder.Build().RunAsync(), but it first replaces the containers if this machine cannot run them.
+return await demo.RunAsync(builder, [redis, postgres], worker, page);

@@ -1,7 +1,8 @@
 using AspireElection.AspNetCore;
 using AspireElection.Dashboard.Live;
+using AspireElection.DemoPlumbing;
+using AspireElection.DemoPlumbing.Settings;
 using AspireElection.ServiceDefaults;
-using AspireElection.ServiceDefaults.Settings;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace AspireElection.Dashboard;

@@ -2,8 +2,8 @@ using AspireElection.AspNetCore;
 using AspireElection.AspNetCore.Admin;
 using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Nodes;
-using AspireElection.ServiceDefaults.Settings;
-using AspireElection.ServiceDefaults.Stores;
+using AspireElection.DemoPlumbing.Settings;
+using AspireElection.DemoPlumbing.Stores;
 
 namespace AspireElection.Dashboard;
 

@@ -1,5 +1,5 @@
 using AspireElection.Dashboard;
-using AspireElection.ServiceDefaults.Settings;
+using AspireElection.DemoPlumbing.Settings;
 
 var problems = new List<string>();
 var settings = DashboardSettings.Read(args, Environment.GetEnvironmentVariable, problems);

@@ -1,5 +1,5 @@
-using AspireElection.ServiceDefaults.Settings;
-using AspireElection.ServiceDefaults.Stores;
+using AspireElection.DemoPlumbing.Settings;
+using AspireElection.DemoPlumbing.Stores;
 
 namespace AspireElection.Dashboard;
 

@@ -4,7 +4,7 @@ namespace AspireElection.Resources;
 /// Names the properties and commands of one election in the Aspire dashboard. The identifiers of a project's first
 /// election do not contain its name, so that they stay the same when another election is added.
 /// </summary>
-/// <param name="Name">The name of the election, or an empty string for the replica's first election.</param>
+/// <param name="Name">The name of the election.</param>
 /// <param name="IsFirst">Whether it is the first election that was added to the project.</param>
 /// <param name="IsOnly">Whether the project has no other election.</param>
 internal sealed record DisplayedElection(string Name, bool IsFirst, bool IsOnly)

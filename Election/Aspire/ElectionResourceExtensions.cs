@@ -47,21 +47,11 @@ public static class ElectionResourceExtensions
         var token = builder.Configuration[AppHostProtocol.TokenVariable] is { Length: > 0 } configured
             ? configured
             : RandomNumberGenerator.GetHexString(32, lowercase: true);
-        return project.WithElection(
-            election, builder.AddParameter($"{project.Resource.Name}-election-token", token, secret: true), token);
-    }
-
-    /// <summary>Adds a project's first election. Null selects the first election that a replica has.</summary>
-    internal static IResourceBuilder<ProjectResource> WithElection(
-        this IResourceBuilder<ProjectResource> project,
-        string? election,
-        IResourceBuilder<ParameterResource> parameter,
-        string token)
-    {
-        project.ApplicationBuilder.Services.SuppressDashboardRequestLogs();
-        var elections = new ProjectElections(new ReplicaListener(token, TimeProvider.System));
+        var parameter = builder.AddParameter($"{project.Resource.Name}-election-token", token, secret: true);
+        builder.Services.SuppressDashboardRequestLogs();
+        elections = new ProjectElections(new ReplicaListener(token, TimeProvider.System));
         // AddHostedService would register only one WorkerRoles service, but each project needs a separate one.
-        project.ApplicationBuilder.Services.AddSingleton<IHostedService>(services => new WorkerRoles(
+        builder.Services.AddSingleton<IHostedService>(services => new WorkerRoles(
             project.Resource,
             elections,
             services.GetRequiredService<ResourceNotificationService>(),
@@ -79,7 +69,7 @@ public static class ElectionResourceExtensions
                 context.EnvironmentVariables[AppHostProtocol.EndpointVariable] = $"{elections.Listener.Endpoint}";
                 context.EnvironmentVariables[AppHostProtocol.ReplicaVariable] = ReplicaNameTemplate;
             })
-            .WithElection(election ?? "", elections);
+            .WithElection(election, elections);
     }
 
     private static IResourceBuilder<ProjectResource> WithElection(

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using AspireElection.Jobs;
 using AspireElection.Telemetry;
-using AspireElection.Workers.Settings;
+using Microsoft.Extensions.Options;
 
 namespace AspireElection.Workers.Jobs;
 
@@ -9,7 +9,8 @@ namespace AspireElection.Workers.Jobs;
 /// Raises an alert if the election had no leader for longer than one lease duration. The leader that ends the gap
 /// reports it once.
 /// </summary>
-internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> logger) : ILeaderJob
+internal sealed partial class Alerts(
+    ILeaderElection election, IOptionsMonitor<ElectionOptions> options, ILogger<Alerts> logger) : ILeaderJob
 {
     private static readonly Meter Meter = new(ElectionTelemetry.Name);
 
@@ -18,17 +19,18 @@ internal sealed partial class Alerts(WorkerSettings settings, ILogger<Alerts> lo
         "{alert}",
         "The number of times an election had no leader for longer than its lease duration");
 
+    private readonly TimeSpan _leaseDuration = options.Get(election.Election).LeaseDuration;
     private long _lastCheckedTerm;
 
     public string Name => "alerts";
 
-    public JobSchedule Schedule { get; } = JobSchedule.Every(settings.Election.LeaseDuration);
+    public JobSchedule Schedule => JobSchedule.Every(_leaseDuration);
 
     public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         var leadership = context.Leadership;
         if (Interlocked.Exchange(ref _lastCheckedTerm, leadership.Token) != leadership.Token &&
-            leadership.LeaderlessBefore is { } gap && gap > settings.Election.LeaseDuration)
+            leadership.LeaderlessBefore is { } gap && gap > _leaseDuration)
         {
             LogLeaderless(logger, leadership.Term.Election, gap.TotalSeconds, leadership.Token);
             Leaderless.Add(

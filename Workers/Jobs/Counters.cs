@@ -1,6 +1,4 @@
 using System.Globalization;
-using AspireElection.Hosting;
-using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers.Jobs;
 
@@ -17,13 +15,6 @@ internal sealed class Counters(PartitionContext partition, TimeProvider clock) :
     public const int Partitions = 12;
 
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
-
-    /// <summary>Adds the service, unless the store would refuse it and keep the worker from starting.</summary>
-    public static void AddTo(ElectionBuilder election, WorkerSettings settings)
-    {
-        if (settings.Store.Kind is "redis" or "postgres" or "file" or "memory")
-            election.AddPartitionedService<Counters>(Partitions, options => options.Name = Name);
-    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -1,19 +1,24 @@
 using AspireElection.Jobs;
-using AspireElection.Workers.Settings;
+using Microsoft.Extensions.Options;
 
 namespace AspireElection.Workers.Jobs;
 
 /// <summary>Removes members whose heartbeats have stopped, because a killed node cannot deregister itself.</summary>
-internal sealed class StaleMembers(WorkerSettings settings, IServiceProvider services) : ILeaderJob
+internal sealed class StaleMembers(
+    ILeaderElection election, IOptionsMonitor<ElectionOptions> options, IServiceProvider services) : ILeaderJob
 {
+    private readonly ElectionOptions _options = options.Get(election.Election);
+
     public string Name => "stale-members";
 
-    public JobSchedule Schedule { get; } = JobSchedule.Every(settings.NodeTimeout);
+    public JobSchedule Schedule => JobSchedule.Every(NodeTimeout);
+
+    private TimeSpan NodeTimeout => _options.NodeTimeout ?? _options.LeaseDuration * 3;
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         var store = services.GetRequiredKeyedService<IElectionStore>(context.Term.Election);
-        await store.RemoveStaleAsync(context.Term.Election, settings.NodeTimeout, stopping);
+        await store.RemoveStaleAsync(context.Term.Election, NodeTimeout, stopping);
         return JobOutcome.Done;
     }
 }

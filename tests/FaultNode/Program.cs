@@ -2,7 +2,6 @@ using AspireElection.FaultNodes.Registers;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Workers;
-using AspireElection.Workers.Output;
 using AspireElection.Workers.Settings;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -27,11 +26,11 @@ internal static class Program
         if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
         await using var output = Console.OpenStandardOutput();
-        using var lines = new LineWriter(output);
-        var app = Workers.Program.Build(settings, lines, Extend);
+        using var demo = new DemoNode(settings, output);
+        var app = TestWorker.Build(demo, settings, Extend);
         Starvation.Map(app);
         WritingJob.MapDrain(app);
-        return await app.RunUntilShutdownAsync(settings);
+        return await demo.RunAsync(app);
     }
 
     private static void Extend(ElectionBuilder election)

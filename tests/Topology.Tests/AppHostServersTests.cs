@@ -1,3 +1,5 @@
+using AspireElection.Tests.Machine;
+
 namespace AspireElection.Topology.Tests;
 
 /// <summary>
@@ -61,29 +63,42 @@ public sealed class AppHostServersTests
             c.StartsWith("image inspect docker.io/library/redis:", StringComparison.Ordinal));
     }
 
-    [Fact, AlsoTimed]
-    public async Task Without_a_container_engine_or_local_servers_the_AppHost_uses_the_file_store_and_says_why()
+    [Theory, AlsoTimed]
+    [InlineData("redis")]
+    [InlineData("postgres")]
+    public async Task Without_containers_or_local_servers_the_AppHost_runs_embedded_ones_and_leaves_nothing_behind(
+        string store)
     {
         using var engines = new FakeExecutables();
         engines.Add("docker", FailingRun);
         engines.Add("setpriv", "*) exit 1 ;;");
         using var host = new AppHostProcess(
             new Dictionary<string, string> { ["PATH"] = engines.Path, ["ASPIRE_CONTAINER_RUNTIME"] = "docker" },
-            "--servers",
-            "auto");
+            ["--servers", "auto", "--store", store, "--replicas", "1"]);
+
+        Assert.StartsWith(
+            $"{store}: the workers use the embedded Garnet as their Redis store and SQLite as their database, " +
+            $"because {DockerError}, and this machine has no ",
+            await WaitForLineAsync(host, $"{store}: "),
+            StringComparison.Ordinal);
+        await Wait.UntilTrueAsync("the migration creates the database", Wait.Startup, () =>
+            host.Folders.Any(folder => File.Exists(Path.Combine(folder, "products.db"))) ? null : "it does not exist");
+
+        await StopAndAssertCleanAsync(host);
+    }
+
+    [Fact, AlsoTimed]
+    public async Task If_Garnet_cannot_start_the_AppHost_uses_the_file_store_and_says_why()
+    {
+        using var host = new AppHostProcess(
+            new Dictionary<string, string>(), "--servers", "embedded", "--replicas=1", "--GarnetAssembly=missing.dll");
 
         var line = await WaitForLineAsync(host, "redis: ");
-        Assert.StartsWith(
-            $"redis: not started, because {DockerError}, and this machine has no ", line, StringComparison.Ordinal);
-        Assert.EndsWith("; using the file store instead", line, StringComparison.Ordinal);
+        Assert.Matches("^redis: not started, because .*, and Garnet failed: .*; using the file store instead$", line);
         await host.AddressAsync("worker");
+        Assert.Single(host.Folders);
 
-        // The address is printed before the AppHost has started all its services, one of which creates the folder.
-        await Wait.UntilAsync<string>("the file store's folder", Wait.Startup, () =>
-            Task.FromResult((host.Folders.SingleOrDefault(), "it does not exist")));
-        host.Send(Signal.Terminate);
-        await host.WaitForExitAsync(TimingBounds.Limit(TimeSpan.FromSeconds(10)));
-        Assert.Empty(host.Folders);
+        await StopAndAssertCleanAsync(host);
     }
 
     [Fact]
@@ -99,6 +114,16 @@ public sealed class AppHostServersTests
             "its console log is in the Aspire dashboard. To run without it, use --store file",
             line,
             StringComparison.Ordinal);
+    }
+
+    private static async Task StopAndAssertCleanAsync(AppHostProcess host)
+    {
+        var limit = TimingBounds.Limit(TimeSpan.FromSeconds(10));
+        host.Send(Signal.Terminate);
+        await host.WaitForExitAsync(limit);
+        Assert.Empty(host.Folders);
+        await Wait.UntilTrueAsync("all processes exit", limit, () =>
+            host.Processes is { Count: > 0 } remaining ? LinuxProcess.Describe(remaining) : null);
     }
 
     private static AppHostProcess Start(FakeExecutables engines, params string[] args) =>

@@ -20,6 +20,11 @@ public sealed class ContainerEngineTests : IDisposable
         "--help' >&2; exit 125 ;;",
         "pull failed: Error: no such host")]
     [InlineData("run) echo 'operation not permitted' >&2; exit 126 ;;", "run failed: operation not permitted")]
+    [InlineData(
+        "--version) echo 'podman version 5.6.2' ;;", "is 'podman version 5.6.2', but Aspire needs Docker 25 or later")]
+    [InlineData(
+        "--version) echo 'Docker version 24.0.9, build 2936816' ;;",
+        "is 'Docker version 24.0.9, build 2936816', but Aspire needs Docker 25 or later")]
     [InlineData("run) exit 3 ;;", "run failed: exit code 3")]
     [InlineData(
         "run) case $* in *postgres*) echo 'no space left on device' >&2; exit 1 ;; esac ;;",

@@ -21,6 +21,7 @@ internal sealed class FakeExecutables : IDisposable
     public string Add(string program, string caseBranches)
     {
         var file = System.IO.Path.Combine(folder, program);
+        if (program == "docker") caseBranches += "\n--version) echo 'Docker version 25.0.0, build e758fe5' ;;";
         File.WriteAllText(file, $"#!/bin/sh\necho \"$*\" >> '{file}.calls'\ncase $1 in\n{caseBranches}\nesac\n");
         File.WriteAllText($"{file}.calls", "");
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(

@@ -10,14 +10,19 @@ public sealed class LeaderElectionTests
 
     /// <summary>This test needs only the .NET SDK, so it runs on every operating system.</summary>
     [Fact]
-    public async Task A_killed_leader_is_replaced_with_a_higher_fencing_token_and_the_page_shows_its_partitions_move()
+    public async Task On_embedded_servers_the_successor_of_a_killed_leader_warms_the_cache_and_partitions_move()
     {
-        await using var topology = await RunningTopology.StartAsync("--store", "file");
+        await using var topology = await RunningTopology.StartAsync("--servers", "embedded");
         var before = await topology.WaitForAgreementAsync(replicas: 3);
         var leader = Assert.Single(before, v => v.IsLeader);
         Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
         await topology.WaitUntilPageShowsAsync(leader);
         var even = await topology.WaitForPartitionsAsync("each worker runs four partitions", IsEven);
+
+        Assert.Equal("redis", leader.Store);
+        await topology.WaitForJobsAsync(leader, "the migrations have succeeded, and the cron job is listed", jobs =>
+            jobs.Any(j => j is { Job: "migrations", State: "done" }) && jobs.Any(j => j.Job == "report"));
+        await AssertWarmCacheAsync(topology, before);
 
         await topology.KillAsync(leader);
 
@@ -34,6 +39,7 @@ public sealed class LeaderElectionTests
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
         Assert.True(successor.Term > leader.Term, $"The fencing token went from {leader.Term} to {successor.Term}.");
         await topology.WaitUntilPageShowsAsync(successor);
+        await AssertWarmCacheAsync(topology, after);
         await topology.WaitForPartitionsAsync(
             "all partitions run again", section => section.Contains("12 owned, 12 running", StringComparison.Ordinal));
 
@@ -75,6 +81,16 @@ public sealed class LeaderElectionTests
         var successor = after.Single(v => v.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
         Assert.Equal(migrated, await MigrationsAsync(topology, after, maxRuns));
+        await AssertWarmCacheAsync(topology, after);
+    }
+
+    private static async Task AssertWarmCacheAsync(RunningTopology topology, IReadOnlyList<ElectionView> replicas)
+    {
+        foreach (var replica in replicas)
+        {
+            var cached = await topology.WaitForProductsAsync(replica, replica.Leader!.Term);
+            Assert.Equal(["Ballot box", "Fencing mask", "Hourglass", "Padlock"], cached.Products.Select(p => p.Name));
+        }
     }
 
     [Fact, Suite(TestSuite.Topology)]

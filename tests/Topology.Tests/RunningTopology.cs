@@ -84,6 +84,14 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             return (predicate(jobs) ? jobs : null, string.Join(" | ", jobs.AsEnumerable()));
         });
 
+    /// <summary>Waits until a replica serves products that were cached in the given term or a later one.</summary>
+    public Task<ProductsView> WaitForProductsAsync(ElectionView replica, long term) =>
+        Wait.UntilAsync<ProductsView>($"{replica.NodeId} serves the products of term {term}", Wait.Startup, async () =>
+        {
+            var cached = await http.GetFromJsonAsync<ProductsView>(new Uri(AddressOf(replica), "/products"));
+            return (cached?.Term >= term ? cached : null, $"{cached}");
+        });
+
     /// <summary>Waits until the HTML of the election page names this leader and its term.</summary>
     public Task WaitUntilPageShowsAsync(ElectionView leader) =>
         Wait.UntilAsync<string>($"the page shows {leader.NodeId} in term {leader.Term}", Wait.Startup, async () =>

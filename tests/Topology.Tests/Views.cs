@@ -18,3 +18,8 @@ internal sealed record MemberView(string NodeId, string InstanceId, string? Addr
 
 /// <summary>The fields of a worker's <c>/jobs</c> response that these tests use.</summary>
 internal sealed record JobView(string Job, string State, long LastTerm, string? LastNode, string? LastError, long Runs);
+
+/// <summary>The fields of a worker's <c>/products</c> response that these tests use.</summary>
+internal sealed record ProductsView(long Term, ProductView[] Products);
+
+internal sealed record ProductView(string Name);

@@ -84,7 +84,8 @@ public sealed partial class ConventionTests
     [Fact]
     public void No_line_of_CSharp_exceeds_120_columns()
     {
-        string[] folders = ["Election", "AppHost", "ServiceDefaults", "Workers", "Dashboard", "samples", "tests"];
+        string[] folders =
+            ["Election", "AppHost", "ServiceDefaults", "Workers", "Dashboard", "DemoPlumbing", "samples", "tests"];
         var longLines = folders.SelectMany(folder => Sources(Path.Combine(SourceFolder.Root, folder)))
             .SelectMany(file => File.ReadLines(file).Index()
                 .Where(line => line.Item.Length > 120)

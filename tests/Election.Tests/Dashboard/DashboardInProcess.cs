@@ -1,5 +1,5 @@
 using AspireElection.Dashboard.Live;
-using AspireElection.ServiceDefaults.Stores;
+using AspireElection.DemoPlumbing.Stores;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 

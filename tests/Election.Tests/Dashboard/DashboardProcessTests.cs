@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using AspireElection.ServiceDefaults.Settings;
+using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Workers;
 
 namespace AspireElection.Dashboard;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using AspireElection.Tests.Mutants;
 using AspireElection.Tests.Simulation;
 using AspireElection.Workers;
 using Microsoft.CodeAnalysis;
@@ -23,6 +24,7 @@ public sealed class ReadmeTests
         global using Microsoft.AspNetCore.Builder;
         global using Microsoft.AspNetCore.Hosting;
         global using Microsoft.AspNetCore.Http;
+        global using Microsoft.AspNetCore.Routing;
         global using Microsoft.Extensions.Configuration;
         global using Microsoft.Extensions.DependencyInjection;
         global using Microsoft.Extensions.Hosting;
@@ -51,6 +53,20 @@ public sealed class ReadmeTests
     {
         using var assembly = new MemoryStream();
         Assert.Empty(Compile($"shown-{number}", Programs(page)[number], assembly));
+    }
+
+    [Fact]
+    public void A_copy_of_the_worker_compiles_without_the_demo_plumbing_and_without_internals()
+    {
+        var worker = Path.Combine(SourceFolder.Root, "Workers");
+        var program = File.ReadAllText(Path.Combine(worker, "Program.cs"))
+            .Replace("demo.CreateBuilder()", "WebApplication.CreateBuilder(args)", StringComparison.Ordinal)
+            .Replace("demo.Election", "\"shop\"", StringComparison.Ordinal);
+        var parts = new[] { "Jobs", "Products" }.SelectMany(folder => Directory.GetFiles(Path.Combine(worker, folder)))
+            // The logging generator does not run here, and only a partial method without a modifier may lack a body.
+            .Select(file => Regex.Replace(File.ReadAllText(file), "private (?=static partial)", ""));
+
+        Assert.Empty(Compile("copy", [Regex.Replace(program, @".*\bdemo\b.*", ""), .. parts], Stream.Null));
     }
 
     [Fact]

@@ -82,6 +82,8 @@ public sealed class HttpTests
         Assert.Equal("skipped: no database", jobs[0].GetProperty("state").GetString());
         Assert.Equal("once", jobs[0].GetProperty("schedule").GetString());
         Assert.Equal(0, jobs[0].GetProperty("runs").GetInt64());
+        Assert.Equal(
+            (503, "This worker has no cache; set ConnectionStrings__redis\n"), await second.GetAsync("/products"));
     }
 
     [Fact]

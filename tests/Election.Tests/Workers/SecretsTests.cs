@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Reflection;
 using AspireElection.Dashboard;
-using AspireElection.ServiceDefaults.Settings;
+using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Workers.Settings;
 
 namespace AspireElection.Workers;

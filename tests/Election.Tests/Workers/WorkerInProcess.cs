@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using AspireElection.Workers.Output;
 using AspireElection.Workers.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -14,13 +13,14 @@ internal sealed class WorkerInProcess : IAsyncDisposable
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly LineWriter _lines;
+    private readonly DemoNode _demo;
     private readonly WebApplication _app;
 
     private WorkerInProcess(WorkerSettings settings)
     {
-        _lines = new LineWriter(Output);
-        _app = Program.Build(settings, _lines);
+        _demo = new DemoNode(settings, Output);
+        _app = TestWorker.Build(_demo, settings);
+        _demo.Prepare(_app);
     }
 
     public CapturedOutput Output { get; } = new();
@@ -99,7 +99,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     {
         await _app.StopAsync();
         await _app.DisposeAsync();
-        _lines.Dispose();
+        _demo.Dispose();
         Http.Dispose();
         await Output.DisposeAsync();
     }

@@ -1,4 +1,4 @@
-using AspireElection.ServiceDefaults.Stores;
+using AspireElection.DemoPlumbing.Stores;
 using AspireElection.Stores.Quorum;
 using AspireElection.Timing;
 

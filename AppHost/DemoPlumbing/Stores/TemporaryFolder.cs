@@ -1,0 +1,38 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.AppHost;
+
+/// <summary>A folder that exists for the lifetime of the application.</summary>
+internal sealed class TemporaryFolder(string path) : IHostedService, IDisposable
+{
+    /// <summary>Adds a folder that is unique to this AppHost, so that two topologies never share an election.</summary>
+    public static string Add(IDistributedApplicationBuilder builder, string purpose)
+    {
+        var folder = Path.Combine(
+            Path.GetTempPath(), $"aspire-election-{purpose}-{Environment.ProcessId}-{Path.GetRandomFileName()}");
+        // The host creates its services before Aspire starts any process, but starts this one only afterward.
+        builder.Services.AddHostedService(_ => new TemporaryFolder(Directory.CreateDirectory(folder).FullName));
+        return folder;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    // The folder cannot be deleted in StopAsync, because the workers are still releasing their leases. They have all
+    // exited by the time of disposal (see GracefulShutdown). Demo.cs disposes the application explicitly, because
+    // running it does not.
+    public void Dispose()
+    {
+        try
+        {
+            Directory.Delete(path, recursive: true);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // A worker that briefly outlives the AppHost may still write to the folder. The operating system cleans up
+            // its temporary folder eventually.
+        }
+    }
+}

@@ -1,0 +1,197 @@
+using System.Globalization;
+using AspireElection.AspNetCore;
+using AspireElection.DemoPlumbing.Settings;
+using AspireElection.DemoPlumbing.Stores;
+using AspireElection.Timing;
+using AspireElection.Workers.Output;
+using Microsoft.Data.Sqlite;
+
+namespace AspireElection.Workers.Settings;
+
+/// <summary>
+/// Reads and validates all settings. Each error is one line that names the flag or variable that the user set.
+/// </summary>
+internal sealed class SettingsReader
+{
+    private const int MinSecretLength = 16;
+
+    /// <summary>The stores that the worker supports.</summary>
+    private static readonly string[] SupportedStores =
+        ["redis", "postgres", "etcd", "kubernetes", "file", "quorum", "memory"];
+
+    private readonly SettingValues _values;
+    private readonly List<string> _problems;
+
+    private SettingsReader(SettingValues given, List<string> problems)
+    {
+        _values = given;
+        _problems = problems;
+    }
+
+    /// <summary>Returns the settings, or one error line for each invalid setting.</summary>
+    public static (WorkerSettings? Settings, IReadOnlyList<string> Problems, bool Help) Read(
+        IReadOnlyList<string> arguments, Func<string, string?> environment, Func<string, string?> appSettings)
+    {
+        var problems = new List<string>();
+        var given = SettingValues.Read(SettingsTable.All, arguments, environment, appSettings, problems);
+        if (given.Help)
+            return (null, [], true);
+        var settings = new SettingsReader(given, problems).Read(environment);
+        return problems.Count > 0 ? (null, problems, false) : (settings, [], false);
+    }
+
+    private WorkerSettings Read(Func<string, string?> environment)
+    {
+        var election = ReadElection(DefaultNodeId.FromEnvironment(environment));
+        var (urls, urlsSource) = ListenUrls.Read(_values, _problems);
+        var store = StoreChoice.Read(_values, SupportedStores, _problems);
+        var quorum = QuorumSettings.Read(_values, store, _problems);
+        var peer = quorum is null ? null : PeerSlot.ResolveId(quorum, _values[SettingsTable.NodeId], _problems);
+        // Find which of --urls and --port determined the listen URLs; the other may be set but overridden.
+        // ASPNETCORE_HTTP_PORTS is excluded, because a container image's default port must not override the peer list.
+        var given = new[] { _values[SharedSettings.Urls], _values[SharedSettings.Port] }
+            .FirstOrDefault(value => value?.Source == urlsSource);
+        var settings = new WorkerSettings
+        {
+            Store = store,
+            LockName = LockName,
+            Election = election,
+            LeaseDurationDescription = _values[SettingsTable.LeaseDuration] is { } lease
+                ? $"{lease.Source} is '{lease.Text}'"
+                : $"{SettingsTable.LeaseDuration.Flag} (by default) is {SettingsTable.LeaseDuration.Default}",
+            StatusLine = ReadBool(SettingsTable.StatusLine) ?? !Console.IsOutputRedirected,
+            UseColors = Terminal.SupportsColor && string.IsNullOrEmpty(environment("NO_COLOR")),
+            Urls = urls,
+            UrlsSource = quorum is not null && given is null ? SharedSettings.Peers.Flag! : urlsSource,
+            Address = Parse(
+                SettingsTable.Address, AnnouncedAddress.Parse, "host, host:port or http://host:port, such as 10.0.0.7"),
+            Hosts = ReadHosts(),
+            Sqlite = ReadSqlite(),
+            AdminToken = ReadSecret(SettingsTable.AdminToken),
+            Quorum = quorum,
+            ClaimsPeer = quorum is not null && peer is null,
+            HasExplicitUrls = given is not null,
+        };
+        if (peer is not null && quorum!.Cluster.Ids.Contains(peer))
+            PeerSlot.ListenAs(settings, peer, given, _problems);
+        return settings;
+    }
+
+    private string LockName => _values[SharedSettings.LockName]?.Text ?? SharedSettings.LockName.Default;
+
+    private string? ReadSqlite()
+    {
+        if (_values[SettingsTable.Sqlite] is not { } given)
+            return null;
+        try
+        {
+            return new SqliteConnectionStringBuilder(given.Text).ConnectionString;
+        }
+        catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException)
+        {
+            _problems.Add($"{given.Source} is {ConnectionStrings.InvalidAndRedacted}; allowed: Data Source=FILE");
+            return null;
+        }
+    }
+
+    private ElectionOptions ReadElection(string defaultNodeId)
+    {
+        var problemCount = _problems.Count;
+        var options = new ElectionOptions { NodeId = _values[SettingsTable.NodeId]?.Text ?? defaultNodeId };
+        options.Priority = ReadInt(SettingsTable.Priority, int.MinValue, int.MaxValue) ?? 0;
+        options.LeaseDuration = ReadDuration(SettingsTable.LeaseDuration) ?? options.LeaseDuration;
+        options.RenewPeriod = ReadDuration(SettingsTable.RenewPeriod);
+        options.Margin = ReadDuration(SettingsTable.Margin);
+        options.DrainLimit = ReadDuration(SettingsTable.DrainLimit) ?? options.DrainLimit;
+        options.RetryPeriod = ReadDuration(SettingsTable.RetryPeriod);
+        options.NodeTimeout = ReadDuration(SettingsTable.NodeTimeout);
+        options.Observer = ReadBool(SettingsTable.Observer) ?? false;
+        options.FailoverOnProcessExit = ReadBool(SettingsTable.ReplaceDead) ?? true;
+        options.FailoverOnDisconnect = ReadBool(SettingsTable.ReplaceDisconnected);
+        var problemsByIsExplicit =
+            ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _values[SettingOf(p)] is not null);
+        foreach (var problem in problemsByIsExplicit[true])
+            AddProblem(problem);
+        // Report invalid defaults only if there is no other error, because defaults may be derived from an invalid
+        // value.
+        if (_problems.Count == problemCount)
+        {
+            foreach (var problem in problemsByIsExplicit[false])
+                AddProblem(problem);
+        }
+
+        return options;
+    }
+
+    /// <summary>
+    /// Reports a validation error from the library under the name of the corresponding flag or variable.
+    /// </summary>
+    private void AddProblem(ElectionOptionsProblem problem)
+    {
+        var setting = SettingOf(problem);
+        var (name, value) = _values[setting] is { } given
+            ? (given.Source, $"'{given.Text}'")
+            : ($"{setting.Flag} (by default)", problem.Value);
+        _problems.Add($"{name} is {value}; allowed: {problem.Allowed}");
+    }
+
+    private static Setting SettingOf(ElectionOptionsProblem problem) => problem.Setting switch
+    {
+        "Election" => SharedSettings.LockName,
+        nameof(ElectionOptions.LeaseDuration) => SettingsTable.LeaseDuration,
+        nameof(ElectionOptions.RenewPeriod) => SettingsTable.RenewPeriod,
+        nameof(ElectionOptions.Margin) => SettingsTable.Margin,
+        nameof(ElectionOptions.DrainLimit) => SettingsTable.DrainLimit,
+        nameof(ElectionOptions.RetryPeriod) => SettingsTable.RetryPeriod,
+        nameof(ElectionOptions.NodeTimeout) => SettingsTable.NodeTimeout,
+        _ => SettingsTable.NodeId,
+    };
+
+    private TimeSpan? ReadDuration(Setting setting) => Parse(setting, DurationText.Parse, DurationText.Allowed);
+
+    private bool? ReadBool(Setting setting) => Parse(setting, ParseBool, "true or false");
+
+    private int? ReadInt(Setting setting, int min, int max) =>
+        Parse(setting, text => ParseInt(text, min, max), $"a whole number from {min} to {max}");
+
+    private HostList ReadHosts()
+    {
+        if (_values[SettingsTable.Hosts] is not { } given)
+            return HostList.None;
+        if (HostList.Parse(given.Text) is { } hosts)
+            return hosts;
+        _problems.Add($"{given.Source} is '{given.Text}'; allowed: {HostList.Allowed}");
+        return HostList.None;
+    }
+
+    private string? ReadSecret(Setting setting)
+    {
+        if (_values[setting] is not { } given)
+            return null;
+        if (given.Text.Length < MinSecretLength)
+            _problems.Add($"{given.Source} has {given.Text.Length} characters; allowed: at least {MinSecretLength}");
+        // HTTP headers drop surrounding whitespace, so no client could send an admin token that has any.
+        else if (given.Text != given.Text.Trim())
+            _problems.Add($"{given.Source} has leading or trailing whitespace; remove it");
+        return given.Text;
+    }
+
+    private T? Parse<T>(Setting setting, Func<string, T?> parse, string allowed)
+        where T : struct
+    {
+        if (_values[setting] is not { } given)
+            return null;
+        if (parse(given.Text) is { } value)
+            return value;
+        _problems.Add($"{given.Source} is '{given.Text}'; allowed: {allowed}");
+        return null;
+    }
+
+    private static int? ParseInt(string text, int min, int max) =>
+        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) &&
+            number >= min && number <= max
+            ? number
+            : null;
+
+    private static bool? ParseBool(string text) => bool.TryParse(text, out var value) ? value : null;
+}
