@@ -1,6 +1,5 @@
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Specialized;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Stores.AzureBlob;
@@ -29,7 +28,7 @@ internal sealed class RegisteredClients(IServiceProvider services, string electi
 
         var container = services.GetKeyedService<BlobContainerClient>(name);
         return Choose(container, services.GetKeyedService<BlobServiceClient>(name))
-            ?? Connect(services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw CreateException(
+            ?? Connect(NamedConnectionString.Find(services, name) ?? throw CreateException(
                 $"the host has neither a blob client with the key {UntrustedText.Name(name)} nor a connection string " +
                 "of that name; add one, or call UseAzureBlob() without a name to use the unkeyed client"));
     }

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 using AspireElection.Stores.Etcd;
 using AspireElection.Timing;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -105,7 +104,7 @@ public static class EtcdElectionExtensions
     private static bool IsAddress(string text) => text.AsSpan().ContainsAny(":/;=,");
 
     private static string GetConnectionString(IServiceProvider services, string name) =>
-        services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
+        NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
             $"The host's configuration has no connection string named {UntrustedText.Name(name)}. " +
             "Add it as ConnectionStrings:NAME, or pass an address that starts with http:// or https://.");
 }

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using AspireElection.Timing;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -72,7 +71,7 @@ public static class PostgresElectionExtensions
     /// <param name="name">
     /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string
     /// (<c>ConnectionStrings:name</c>). For a connection string, a data source is created and is disposed with the
-    /// host.
+    /// host. If it has no password and its login is refused, the host's data source for that database is used.
     /// </param>
     public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name) =>
         UseName(election, name, new PostgresStoreOptions());
@@ -143,14 +142,19 @@ public static class PostgresElectionExtensions
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (options.ConnectionString is { } connectionString)
             return UseConnectionString(election, connectionString, options);
-        var findOwned = AddOwnedDataSource(election, name, services =>
-            services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
+        var findOwned = AddOwnedDataSource(election, name, GetConnectionString);
+        var database = new ElectionDatabase(
+            services => services.GetKeyedService<NpgsqlDataSource>(name) ?? findOwned(services));
+        election.Services.AddKeyedSingleton(election.Election, database);
+        return UseSharedStore(election, name, options, database.Find, mayUseHostSource: services =>
+            services.GetKeyedService<NpgsqlDataSource>(name) is null &&
+            services.GetService<IServiceProviderIsService>()?.IsService(typeof(NpgsqlDataSource)) == true &&
+            string.IsNullOrEmpty(new NpgsqlConnectionStringBuilder(GetConnectionString(services)).Password));
+
+        string GetConnectionString(IServiceProvider services) =>
+            NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
                 $"This host has neither an {nameof(NpgsqlDataSource)} with the key {UntrustedText.Name(name)} nor a " +
-                "connection string of that name. Add one to the ConnectionStrings configuration section."));
-        election.Services.AddKeyedSingleton(election.Election, new ElectionDatabase(
-            services => services.GetKeyedService<NpgsqlDataSource>(name) ?? findOwned(services)));
-        return UseSharedStore(election, name, options, services =>
-            services.GetRequiredKeyedService<ElectionDatabase>(election.Election).Find(services));
+                "connection string of that name. Add one to the ConnectionStrings configuration section.");
     }
 
     private static Func<IServiceProvider, NpgsqlDataSource> AddOwnedDataSource(
@@ -167,12 +171,13 @@ public static class PostgresElectionExtensions
         ElectionBuilder election,
         object? database,
         PostgresStoreOptions options,
-        Func<IServiceProvider, NpgsqlDataSource> find)
+        Func<IServiceProvider, NpgsqlDataSource> find,
+        Func<IServiceProvider, bool>? mayUseHostSource = null)
     {
         var (schema, behindSessionPooler) = (options.Schema, options.BehindSessionPooler);
         var storeKey = (typeof(PostgresStore), database, schema, behindSessionPooler);
         election.Services.TryAddKeyedSingleton(storeKey, (services, _) =>
-            new PostgresStore(find(services), BootClock.Instance)
+            new PostgresStore(CreateChoice(services), BootClock.Instance)
             {
                 Schema = schema,
                 BehindSessionPooler = behindSessionPooler,
@@ -183,6 +188,10 @@ public static class PostgresElectionExtensions
                 election.Election, options.Validate(hasDataSource: database is NpgsqlDataSource));
             return services.GetRequiredKeyedService<PostgresStore>(storeKey);
         });
+
+        DataSourceChoice CreateChoice(IServiceProvider services) => new(
+            find(services),
+            mayUseHostSource?.Invoke(services) == true ? services.GetRequiredService<NpgsqlDataSource> : null);
     }
 }
 

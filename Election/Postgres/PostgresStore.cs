@@ -69,9 +69,13 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     /// The clock that measures the trust window. It must keep running while the machine is suspended.
     /// </param>
     public PostgresStore(NpgsqlDataSource dataSource, TimeProvider clock)
+        : this(new DataSourceChoice(dataSource ?? throw new ArgumentNullException(nameof(dataSource))), clock)
     {
-        ArgumentNullException.ThrowIfNull(dataSource);
-        var errors = new PostgresErrors(dataSource.ConnectionString);
+    }
+
+    internal PostgresStore(DataSourceChoice dataSource, TimeProvider clock)
+    {
+        var errors = new PostgresErrors(() => dataSource.Current.ConnectionString);
         _clock = clock;
         _connections = new StoreConnections(dataSource, errors, clock);
         var schema = new PostgresSchema(_connections, errors);

@@ -118,6 +118,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
         async Task<bool> UnsubscribeAsync()
         {
+            using var untraced = Untraced.StartRequest();
             await connection.GetSubscriber().UnsubscribeAsync(channel, handler);
             if (IsCluster)
                 await connection.GetSubscriber().UnsubscribeAsync(RedisKeys.RoutedChannel(KeyPrefix, channel), handler);
@@ -181,6 +182,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         CancellationToken cancellationToken)
     {
         var turn = isThrottled ? await WaitForTurnAsync(cancellationToken) : null;
+        using var untraced = Untraced.StartRequest();
         Task<T>? pending = null;
         try
         {

@@ -135,3 +135,93 @@ tests:
           - { labels: '{alertname="ElectionRefusedStaleWrites"}', value: 1 }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 35m
+
+  - name: pushed, a rolling update in which each leader ends without a last sample
+    interval: 1m
+    input_series:
+      - series: election_is_leader{election_name="shop",election_node_id="a"}
+        values: 1x5
+      - series: election_is_leader{election_name="shop",election_node_id="b"}
+        values: 0x5 1
+      - series: election_is_leader{election_name="shop",election_node_id="c"}
+        values: 0x6 1
+      - series: election_is_leader{election_name="shop",election_node_id="d"}
+        values: _x7 0 1x12
+      - series: election_partitions_unowned{election_name="shop",election_node_id="a"}
+        values: 0x4 3
+      - series: election_partitions_unowned{election_name="shop",election_node_id="c"}
+        values: _x7 3
+      - series: election_job_overdue_seconds{election_name="shop",election_node_id="a"}
+        values: 0x4 5
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[1h])
+        eval_time: 20m
+
+  - name: pushed, terms that fall between the samples
+    interval: 1m
+    input_series:
+      - series: election_is_leader{election_name="shop",election_node_id="a"}
+        values: 0x10
+      - series: election_led_seconds_total{election_name="shop",election_node_id="a"}
+        values: 0+30x10
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[1h])
+        eval_time: 10m
+
+  - name: pushed, the leader dies and has no successor
+    interval: 1m
+    input_series:
+      - series: election_is_leader{election_name="shop",election_node_id="a"}
+        values: 1x5
+      - series: election_is_leader{election_name="shop",election_node_id="b"}
+        values: 0x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="ElectionHasNoLeader"}', value: 1 }
+
+  - name: pushed, two leaders
+    interval: 1m
+    input_series:
+      - series: election_is_leader{election_name="shop",election_node_id="a"}
+        values: 1x10
+      - series: election_is_leader{election_name="shop",election_node_id="b"}
+        values: 1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m45s
+        exp_samples:
+          - { labels: '{alertname="ElectionHasTwoLeaders"}', value: 1 }
+
+  - name: pushed, a node that cannot use the store is replaced
+    interval: 1m
+    input_series:
+      - series: election_store_outage_seconds{election_name="shop",election_node_id="a"}
+        values: 0+60x5
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="ElectionStoreIsUnavailable"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+
+  - name: pushed, each new node takes over before its first sample
+    interval: 1m
+    input_series:
+      - series: election_failovers_total{election_name="shop",election_node_id="a"}
+        values: 0x35
+      - series: election_failovers_total{election_name="shop",election_node_id="b"}
+        values: _x36 1
+      - series: election_failovers_total{election_name="shop",election_node_id="c"}
+        values: _x38 1
+      - series: election_failovers_total{election_name="shop",election_node_id="d"}
+        values: _x40 1
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 39m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 41m
+        exp_samples:
+          - { labels: '{alertname="ElectionFailsOverOften"}', value: 1 }

@@ -1,30 +1,51 @@
 # Alerts for AspireElection, with the metric names of OpenTelemetry's Prometheus exporter. If several applications or
 # environments use the same election name, add the label that distinguishes them to each "by" clause. Replace
 # docs/guides/alerts.md with the address of your copy.
+#
+# The metrics may be scraped or pushed, at least once a minute. Prometheus keeps the last value of a pushed series for
+# five minutes after its process has ended, so "and last_over_time(...[90s])" selects the nodes that still report.
 groups:
   - name: aspire-election
     rules:
+      # In a rolling update, a whole term can fall between two samples. Only the time as leader shows it.
       - alert: ElectionHasNoLeader
-        expr: max by (election_name) (election_is_leader) == 0
-        for: 1m
+        expr: |
+          max by (election_name) (election_is_leader and last_over_time(election_is_leader[90s])) == 0
+          unless on (election_name) election_led_seconds_total > election_led_seconds_total offset 1m
+        for: 90s
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.election_name }} has no leader"
           runbook_url: docs/guides/alerts.md#no-leader
 
+      # Nodes report at different times, so this counts those that led both before and after the same moment.
       - alert: ElectionHasTwoLeaders
-        expr: sum by (election_name) (election_is_leader) > 1
-        for: 1m
+        expr: |
+          count by (election_name) (
+            election_is_leader == 1
+            and min_over_time(election_is_leader[90s]) == 1
+            and election_is_leader offset 2m == 1
+          ) > 1
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.election_name }} has more than one leader"
           runbook_url: docs/guides/alerts.md#two-leaders
 
-      # increase() extrapolates, so three failovers do not give exactly 3.
+      # increase() extrapolates, so three failovers do not give exactly 3. It misses those before a new node's first
+      # sample, which are added unless the whole election is new to Prometheus.
       - alert: ElectionFailsOverOften
-        expr: sum by (election_name) (increase(election_failovers_total[30m])) > 2.5
+        expr: |
+          sum by (election_name) (
+            (
+              max_over_time(election_failovers_total[30m])
+              unless last_over_time(election_failovers_total[1h] offset 30m)
+              unless resets(election_failovers_total[30m]) > 0
+              and on (election_name) election_failovers_total offset 30m
+            )
+            or increase(election_failovers_total[30m])
+          ) > 2.5
         labels:
           severity: warning
         annotations:
@@ -36,10 +57,13 @@ groups:
       - alert: ElectionJobIsOverdue
         expr: |
           max by (election_name, election_job) (
-            election_job_overdue_seconds unless on (instance, election_name) election_store_outage_seconds > 0
+            election_job_overdue_seconds and last_over_time(election_job_overdue_seconds[90s])
+            unless on (instance, election_node_id, election_name) election_store_outage_seconds > 0
           ) > 0
-          or min by (election_name, election_job) (election_job_overdue_seconds) > 0
-        for: 1m
+          or min by (election_name, election_job) (
+            election_job_overdue_seconds and last_over_time(election_job_overdue_seconds[90s])
+          ) > 0
+        for: 100s
         labels:
           severity: warning
         annotations:
@@ -47,7 +71,10 @@ groups:
           runbook_url: docs/guides/alerts.md#overdue-job
 
       - alert: ElectionPartitionsAreUnowned
-        expr: max by (election_name, election_job) (election_partitions_unowned) > 0
+        expr: |
+          max by (election_name, election_job) (
+            election_partitions_unowned and last_over_time(election_partitions_unowned[90s])
+          ) > 0
         for: 5m
         labels:
           severity: warning
@@ -78,7 +105,10 @@ groups:
           runbook_url: docs/guides/alerts.md#stale-writes
 
       - alert: ElectionStoreIsUnavailable
-        expr: max by (election_name) (election_store_outage_seconds) > 30
+        expr: |
+          max by (election_name) (
+            election_store_outage_seconds and last_over_time(election_store_outage_seconds[90s])
+          ) > 30
         labels:
           severity: critical
         annotations:

@@ -33,7 +33,10 @@ internal static class CandidateFactory
         var lifetime = services.GetService<IHostApplicationLifetime>();
         candidate.JobClient.Attach(
             () => WorkloadFactory.Create(services, candidate, store, options),
-            new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock));
+            new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock)
+            {
+                OnEarlyWork = () => DefaultDiagnostics.StartProviders(services),
+            });
         services.GetRequiredService<WarmUp>().Register(options);
         services.GetRequiredService<ConfigurationWatcher>().Watch(candidate);
         return candidate;

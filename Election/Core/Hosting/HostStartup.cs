@@ -18,6 +18,9 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
     private volatile bool _isStarting;
     private volatile bool _wasSignaled;
 
+    /// <summary>Called before work runs ahead of the host.</summary>
+    public Action? OnEarlyWork { get; init; }
+
     public void OnStarting() => _isStarting = true;
 
     public void OnStarted() => _started.TrySetResult();
@@ -32,6 +35,7 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
             return;
         }
 
+        OnEarlyWork?.Invoke();
         await using var stopping = lifetime.ApplicationStopping.Register(() => _ = candidate.StopAsync());
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => OnSignal(candidate));
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => OnSignal(candidate));

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -11,6 +12,9 @@ namespace AspireElection;
 /// </summary>
 internal sealed class LeaderLoop : IClockJumpListener
 {
+    /// <summary>A renewal that takes this share of the lease duration is traced.</summary>
+    private const double SlowRenewalShare = 0.05;
+
     private static readonly TimeSpan ShortReleaseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ElectionContext _context;
@@ -205,7 +209,7 @@ internal sealed class LeaderLoop : IClockJumpListener
             // The timeout applies even if the store ignores its cancellation token, so that the renewal can be retried.
             var result = await _context.Store.RenewAsync(Leadership.Term, Times.LeaseDuration, limit.Token)
                 .WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
-            _context.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), null);
+            ReportRenewal(span, sentAt, null, result == RenewAnswer.Lost);
             _context.Health.RecordSuccess();
             if (result == RenewAnswer.Lost)
                 StepDownAsLost();
@@ -217,8 +221,7 @@ internal sealed class LeaderLoop : IClockJumpListener
             // Only the timeout cancels a renewal.
             var exception = thrown is OperationCanceledException ? new TimeoutException() : thrown;
             // The renewal may or may not have been applied, so the trust window is neither extended nor closed.
-            _context.Telemetry.RenewalEnded(Clock.GetElapsedTime(sentAt), exception);
-            ElectionTelemetry.Fail(span, exception);
+            ReportRenewal(span, sentAt, exception, isLost: false);
             _context.Health.RecordFailure(exception);
             ElectionLog.RenewalUnknown(
                 Logger,
@@ -228,6 +231,16 @@ internal sealed class LeaderLoop : IClockJumpListener
                 _context.Health.Error);
             _renewAt = Clock.After(Times.RenewPeriod / 4);
         }
+    }
+
+    private void ReportRenewal(Activity? span, long sentAt, Exception? error, bool isLost)
+    {
+        var duration = Clock.GetElapsedTime(sentAt);
+        _context.Telemetry.RenewalEnded(duration, error);
+        if (error is not null || isLost || duration >= Times.LeaseDuration * SlowRenewalShare)
+            _context.Telemetry.TraceRenewal(span, Leadership.Token, Clock.GetUtcNow() - duration, error, isLost);
+        // Listeners are notified next, and their spans must not be suppressed with those of the request.
+        Activity.Current = null;
     }
 
     private void StepDownAsLost()

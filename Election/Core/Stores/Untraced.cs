@@ -5,30 +5,28 @@ namespace AspireElection;
 /// <summary>A scope in which the spans of drivers and HTTP clients are not exported.</summary>
 /// <remarks>
 /// A parent that is not sampled is enough for the default sampler. The one that Aspire's AppHost configures samples
-/// every span, so a span that starts in this scope is also marked as not recorded.
+/// every span, so a span of such a scope is also marked as not recorded. It is recognized by its trace ID, because the
+/// Redis instrumentation creates its spans later, on another thread.
 /// </remarks>
-internal sealed class Untraced : Activity
+internal static class Untraced
 {
-    static Untraced() => CurrentChanged += static (_, change) => Suppress(change.Current);
+    private static readonly ActivityTraceId TraceId = ActivityTraceId.CreateRandom();
+    private static readonly ActivitySpanId RootId = ActivitySpanId.CreateRandom();
 
-    private Untraced(string name)
-        : base(name)
+    static Untraced() => Activity.CurrentChanged += static (_, change) =>
     {
-    }
+        if (change.Current is { } span && span.TraceId == TraceId)
+            (span.IsAllDataRequested, span.ActivityTraceFlags) = (false, ActivityTraceFlags.None);
+    };
 
     /// <summary>Leaves the current trace. Disposing the result does not restore it.</summary>
     public static Activity Start(string name)
     {
-        Current = null;
-        return new Untraced(name).SetIdFormat(ActivityIdFormat.W3C).Start();
+        Activity.Current = null;
+        return new Activity(name).SetIdFormat(ActivityIdFormat.W3C).SetParentId(TraceId, RootId).Start();
     }
 
-    private static void Suppress(Activity? span)
-    {
-        var root = span;
-        while (root?.Parent is { } parent)
-            root = parent;
-        if (root is Untraced)
-            (span!.IsAllDataRequested, span.ActivityTraceFlags) = (false, ActivityTraceFlags.None);
-    }
+    /// <summary>Keeps a request to the store from starting a trace. One that is part of a trace stays in it.</summary>
+    /// <remarks>Each request has a separate scope, because instrumentation may buffer until the scope ends.</remarks>
+    public static Activity? StartRequest() => Activity.Current is { Recorded: true } ? null : Start("request");
 }

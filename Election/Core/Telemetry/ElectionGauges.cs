@@ -9,13 +9,13 @@ internal static class ElectionGauges
 
     public static void Create(Meter meter)
     {
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.is_leader",
             () => Observe(t => t.Candidate.Snapshot().IsLeader ? 1L : 0L, leads => leads.Sum()),
             null,
             "1 if this node is the leader, otherwise 0");
         // Only leaders report the term, so that its sum over all nodes is still the current term.
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.term",
             () => Observe(t => t.Candidate.Snapshot().Term, terms => terms.Max(), t => t.Candidate.IsLeader),
             null,
@@ -25,27 +25,27 @@ internal static class ElectionGauges
             () => Observe(t => t.SecondsAsLeader, led => led.Sum()),
             "s",
             "Total time this node has been the leader. Its rate, summed over all nodes, is 1 while there is a leader");
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.lease.remaining",
             () => Observe(t => t.Candidate.Snapshot().LeaseRemaining.TotalSeconds, left => left.Min()),
             "s",
             "Time until the leader's lease expires");
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.members",
             () => Observe(t => (long)t.Candidate.Snapshot().Members.Count, members => members.Sum()),
             "{member}",
             "Number of members in the election");
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.standby",
             () => Observe(t => t.Candidate.Standby ? 1L : 0L, standby => standby.Sum()),
             null,
             "1 if this node is on standby, otherwise 0");
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.job.paused",
             ObservePausedJobs,
             null,
             "1 if the job is paused, otherwise 0, reported only by the leader");
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.store.outage",
             () => Observe(t => t.Candidate.StoreOutage.TotalSeconds, outages => outages.Max()),
             "s",

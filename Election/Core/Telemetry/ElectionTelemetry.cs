@@ -20,6 +20,9 @@ public sealed class ElectionTelemetry
     internal static readonly Meter Meter = new(Name);
     private static readonly ActivitySource Source = new(Name);
 
+    /// <summary>Has every renewal. No provider listens by default, because they would bury other traces.</summary>
+    private static readonly ActivitySource AllRenewals = new($"{Name}.Renewals");
+
     private static readonly Counter<long> Transitions = Meter.CreateCounter<long>(
         "election.transitions", "{transition}", "Number of times this node gained or lost leadership, by reason");
 
@@ -104,7 +107,17 @@ public sealed class ElectionTelemetry
         return _isMuted || !Source.HasListeners() ? null : Untraced.Start("wait");
     }
 
-    internal Activity? StartRenewal(long term) => Start("renew", term);
+    internal Activity? StartRenewal(long term) => Start("renew", term, source: AllRenewals) ?? StartUntracedWait();
+
+    /// <summary>Traces a renewal that has failed or was slow, in its own span if that is recorded.</summary>
+    internal void TraceRenewal(Activity? span, long term, DateTimeOffset sentAt, Exception? error, bool isLost)
+    {
+        using var added = span is { Recorded: true } ? null : Start("renew", term, since: sentAt);
+        if (error is not null)
+            Fail(added ?? span, error);
+        else if (isLost)
+            (added ?? span)?.SetStatus(ActivityStatusCode.Error, "The store has ended the term.");
+    }
 
     internal Activity? StartHandover(long term, LossReason reason) =>
         Start("hand-over", term, GetFailoverContext(term))?.SetTag("reason", Text(reason));
@@ -267,15 +280,20 @@ public sealed class ElectionTelemetry
         });
 
     private Activity? Start(
-        string name, long? term = null, ActivityContext trace = default, DateTimeOffset since = default)
+        string name,
+        long? term = null,
+        ActivityContext trace = default,
+        DateTimeOffset since = default,
+        ActivitySource? source = null)
     {
+        source ??= Source;
         // Detach from the ambient activity. Otherwise whichever activity started the loop would be the parent of all
         // election spans forever, and also of other libraries' spans when this source has no listener.
         if (Activity.Current is not null)
             Activity.Current = null;
-        if (_isMuted || !Source.HasListeners())
+        if (_isMuted || !source.HasListeners())
             return null;
-        var activity = Source.StartActivity(name, ActivityKind.Internal, trace, Tags(true), null, since);
+        var activity = source.StartActivity(name, ActivityKind.Internal, trace, Tags(true), null, since);
         return term is null ? activity : activity?.SetTag("election.term", term);
     }
 

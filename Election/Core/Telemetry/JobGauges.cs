@@ -10,17 +10,18 @@ internal static class JobGauges
     /// <param name="getNodes">Returns the running candidates.</param>
     public static void Create(Meter meter, Func<ElectionTelemetry[]> getNodes)
     {
+        // A past success remains true, whereas a zero would report that the last one was in 1970.
         meter.CreateObservableGauge(
             "election.job.last_success",
             () => Observe(getNodes(), job => job.LastSuccess?.ToUnixTimeMilliseconds() / 1000.0, times => times.Min()),
             "s",
             "Unix time at which the job last succeeded");
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.job.overdue",
             () => Observe<double>(getNodes(), job => job.Overdue.TotalSeconds, times => times.Max()),
             "s",
             "Time for which a due success of the job has been missing beyond its grace period, or 0");
-        meter.CreateObservableGauge(
+        meter.CreateResettingGauge(
             "election.partitions.overdue",
             () => Observe<long>(getNodes(), job => job.OverduePartitions, counts => counts.Sum()),
             "{partition}",

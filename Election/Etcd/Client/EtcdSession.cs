@@ -26,6 +26,7 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
         Func<EtcdConnection, CallOptions, Task<T>> request,
         CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.StartRequest();
         if (options.Username is null)
             return await request(connection, Headers(null, cancellationToken));
         for (var attempt = 1; ; attempt++)

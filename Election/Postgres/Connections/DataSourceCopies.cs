@@ -12,9 +12,9 @@ namespace AspireElection.Stores.Postgres;
 /// the members, cloning is used instead. Type mappings and loggers are deliberately not copied: the store needs arrays
 /// even if the application's data source has none, and must not log every renewal as a command.
 /// </remarks>
-/// <param name="source">The application's data source.</param>
+/// <param name="source">Returns the application's data source, which is final before the first connection.</param>
 /// <param name="runsInitializer">Whether new connections run the data source's physical connection initializer.</param>
-internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitializer = true) : IDisposable
+internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsInitializer = true) : IDisposable
 {
     private const BindingFlags Internal = BindingFlags.Instance | BindingFlags.NonPublic;
 
@@ -48,12 +48,12 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
         : "the store cannot read the settings of this Npgsql version's data source, so its sessions lack the data " +
             "source's root certificates, connection initializer and Kerberos options; update AspireElection.Postgres";
 
-    public NpgsqlDataSource Source => source;
+    public NpgsqlDataSource Source => source();
 
-    public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(source) is not null;
+    public bool HasInitializer => CanCopy && runsInitializer && Initializers[0]!.GetValue(Source) is not null;
 
     /// <summary>A copy of the application's connection settings, without the password.</summary>
-    public NpgsqlConnectionStringBuilder CreateSettings() => new(source.ConnectionString) { Password = null };
+    public NpgsqlConnectionStringBuilder CreateSettings() => new(Source.ConnectionString) { Password = null };
 
     public async Task<NpgsqlConnection> OpenAsync(
         NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)
@@ -90,14 +90,14 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
     {
         if (!CanCopy)
         {
-            await using var template = source.CreateConnection();
+            await using var template = Source.CreateConnection();
             return await template.CloneWithAsync(connectionString, cancellationToken);
         }
 
         var copy = GetOrCreateCopy(connectionString);
         // A periodic password provider or the application may have changed the password since the last connection.
-        if (PasswordProviders[0]!.GetValue(source) is null &&
-            await (ValueTask<string?>)GetPassword!.Invoke(source, [true, cancellationToken])! is { } password)
+        if (PasswordProviders[0]!.GetValue(Source) is null &&
+            await (ValueTask<string?>)GetPassword!.Invoke(Source, [true, cancellationToken])! is { } password)
         {
             copy.Password = password;
         }
@@ -114,7 +114,7 @@ internal sealed class DataSourceCopies(NpgsqlDataSource source, bool runsInitial
                 return copy;
             copy = NpgsqlDataSource.Create(connectionString);
             foreach (var field in runsInitializer ? Security.Concat(Initializers) : Security)
-                field!.SetValue(copy, field.GetValue(source));
+                field!.SetValue(copy, field.GetValue(Source));
             return _copies[connectionString] = copy;
         }
     }

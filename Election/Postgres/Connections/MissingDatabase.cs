@@ -19,7 +19,7 @@ internal static class MissingDatabase
         var name = template.Database;
         var errors = new PostgresErrors(source.ConnectionString);
         // The application's connection initializer is written for its own database.
-        using var copies = new DataSourceCopies(source, runsInitializer: false);
+        using var copies = new DataSourceCopies(() => source, runsInitializer: false);
         using var locator = new PrimaryLocator(copies, errors, BootClock.Instance);
         try
         {

@@ -8,30 +8,22 @@ namespace AspireElection.Stores.Postgres;
 /// Describes a failure in one line that names the server, the server's message, and what to do. The line never includes
 /// the password.
 /// </summary>
-internal sealed class PostgresErrors
+internal sealed class PostgresErrors(Func<string> getConnectionString)
 {
     private const int MaxRetries = 20;
     private const string CheckLocksAdvice = "whether another session has locked the election's tables (pg_locks)";
 
-    private readonly string _server;
-    private readonly string _user;
-
     public PostgresErrors(string connectionString)
+        : this(() => connectionString)
     {
-        var settings = new NpgsqlConnectionStringBuilder(connectionString);
-        var host = settings.Host is { Length: > 0 } named ? named : "(no host)";
-        var endpoint = host.Contains(',', StringComparison.Ordinal) || host.StartsWith('/')
-            ? host
-            : $"{host}:{settings.Port}";
-        _user = settings.Username ?? string.Empty;
-        _server =
-            $"postgres at {endpoint}, database '{settings.Database ?? settings.Username}', user '{settings.Username}'";
     }
 
     /// <summary>
     /// The schema in which tables would be created; null if the search path names none or was not read yet.
     /// </summary>
     public string? Schema { get; set; }
+
+    private string User => new NpgsqlConnectionStringBuilder(getConnectionString()).Username ?? string.Empty;
 
     /// <summary>
     /// Whether the retry limit allows another attempt at a statement that the server rolled back because of a conflict,
@@ -78,7 +70,7 @@ internal sealed class PostgresErrors
             $"{FirstLine(refused.MessageText)} ({refused.SqlState}); " +
             $"the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
                 $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(schema)}; GRANT USAGE, " +
-                $"CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(_user)}"),
+                $"CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(User)}"),
         refused)
     {
         IsDenied = true,
@@ -96,9 +88,18 @@ internal sealed class PostgresErrors
         };
     }
 
-    private static bool IsDenial(Exception exception) => (exception as PostgresException)?.SqlState
-        is PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification
-        or PostgresErrorCodes.InsufficientPrivilege;
+    /// <summary>Whether the server refused the credentials, or requires a password that the client lacks.</summary>
+    public static bool IsLoginRefused(Exception exception) => exception switch
+    {
+        PostgresException refused => refused.SqlState
+            is PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification,
+        NpgsqlException { InnerException: AggregateException hosts } => hosts.InnerExceptions.Any(IsLoginRefused),
+        // Npgsql has no error code for a missing password.
+        _ => exception.Message.StartsWith("No password has been provided", StringComparison.Ordinal),
+    };
+
+    private static bool IsDenial(Exception exception) => IsLoginRefused(exception) ||
+        exception is PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege };
 
     private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
 
@@ -108,7 +109,15 @@ internal sealed class PostgresErrors
             yield return cause;
     }
 
-    private string FormatMessage(string problem) => $"{_server}: {problem}";
+    private string FormatMessage(string problem)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(getConnectionString());
+        var host = settings.Host is { Length: > 0 } named ? named : "(no host)";
+        var endpoint = host.Contains(',', StringComparison.Ordinal) || host.StartsWith('/')
+            ? host
+            : $"{host}:{settings.Port}";
+        return $"postgres at {endpoint}, database '{settings.Database ?? User}', user '{User}': {problem}";
+    }
 
     private string Describe(Exception exception)
     {
@@ -144,9 +153,9 @@ internal sealed class PostgresErrors
         PostgresErrorCodes.CannotConnectNow or PostgresErrorCodes.AdminShutdown => "reconnecting",
         PostgresErrorCodes.InsufficientPrivilege when refused.InvariantSeverity != "FATAL" =>
             "as the owner of the schema, run GRANT USAGE, " +
-            $"CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}; " +
+            $"CREATE ON SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(User)}; " +
             "or, if the election's tables exist, GRANT SELECT, INSERT, UPDATE, " +
-            $"DELETE ON ALL TABLES IN SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(_user)}",
+            $"DELETE ON ALL TABLES IN SCHEMA {Sql.Quoted(Schema ?? "public")} TO {Sql.Quoted(User)}",
         PostgresErrorCodes.InvalidSchemaName =>
             "create a schema of the user's search path, or set Search Path in the connection string",
         PostgresErrorCodes.ReadOnlySqlTransaction =>

@@ -59,6 +59,7 @@ internal sealed class PrimaryLocator : IDisposable
     public async Task<(NpgsqlConnection Connection, Primary Primary)> ConnectAsync(
         Action<NpgsqlConnectionStringBuilder>? configure, TimeSpan probeDelay, CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.StartRequest();
         var known = _current;
         // The first connection of a process is always slow, so it gets the default delay before the next host is tried.
         var reached = await RaceAsync(

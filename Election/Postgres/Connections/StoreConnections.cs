@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AspireElection.Timing;
 using Npgsql;
 
@@ -14,15 +13,17 @@ internal sealed class StoreConnections : IDisposable
 
     private const string FailedStatement = "Include Failed Batched Command";
 
+    private readonly DataSourceChoice _login;
     private readonly DataSourceCopies _copies;
     private readonly PrimaryLocator _locator;
     private readonly TimeProvider _clock;
     private volatile bool _sourceLacksTypes;
     private long _endSessionAt;
 
-    public StoreConnections(NpgsqlDataSource source, PostgresErrors errors, TimeProvider clock)
+    public StoreConnections(DataSourceChoice login, PostgresErrors errors, TimeProvider clock)
     {
-        _copies = new DataSourceCopies(source);
+        _login = login;
+        _copies = new DataSourceCopies(() => login.Current);
         _locator = new PrimaryLocator(_copies, errors, clock);
         _clock = clock;
     }
@@ -50,6 +51,7 @@ internal sealed class StoreConnections : IDisposable
     public async Task<DedicatedSession> OpenSessionAsync(
         TimeSpan leaseDuration, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        await _login.ChooseAsync(cancellationToken);
         var (connection, primary) =
             await _locator.ConnectAsync(Configure, DedicatedSession.ProbeDelayFor(leaseDuration), cancellationToken);
         return new DedicatedSession(connection, primary, leaseDuration, _clock);
@@ -79,8 +81,8 @@ internal sealed class StoreConnections : IDisposable
     public async Task<T> UsePooledAsync<T>(
         Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
     {
-        // The statements of a job belong in its trace, but each heartbeat would start a new one.
-        using var untraced = Activity.Current is null ? Untraced.Start("request") : null;
+        using var untraced = Untraced.StartRequest();
+        await _login.ChooseAsync(cancellationToken);
         if (!HasSeveralHosts && !_sourceLacksTypes)
         {
             try

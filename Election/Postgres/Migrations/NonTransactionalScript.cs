@@ -42,7 +42,7 @@ internal sealed partial class NonTransactionalScript(
         // session.
         var errors = new PostgresErrors(database.ConnectionString);
         using var connections =
-            new StoreConnections(database, errors, BootClock.Instance) { BehindSessionPooler = true };
+            new StoreConnections(new(database), errors, BootClock.Instance) { BehindSessionPooler = true };
         await using var session = await connections.OpenSessionAsync(leaseDuration, CommandTimeout, cancellationToken);
         var connection = session.Connection;
         if (await new PoolerCheck(connections, errors).FindExclusiveBackendAsync(connection, cancellationToken) is null)

@@ -1,5 +1,4 @@
 using AspireElection.Timing;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
 
@@ -9,38 +8,55 @@ namespace AspireElection.Stores.Redis;
 /// The client for a connection string in the host's configuration. It is shared by all of the host's elections, created
 /// on first use, and disposed with the host.
 /// </summary>
-internal sealed class NamedClient(string connectionString) : IAsyncDisposable
+/// <param name="connectionString">The connection string.</param>
+/// <param name="findHostClient">
+/// Resolves the host's client, which is used instead if the connection string has no password, its login is refused,
+/// and both are for the same database: on Azure, only that client has a token. Null if it must not be used.
+/// </param>
+internal sealed class NamedClient(string connectionString, Func<IConnectionMultiplexer>? findHostClient = null)
+    : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private IConnectionMultiplexer? _client;
+    private IConnectionMultiplexer? _hostClient;
 
     /// <summary>
     /// Looks up a named connection string. Used if the host has no Redis client with that name as its service key.
     /// </summary>
     /// <exception cref="InvalidOperationException">The host has no connection string with that name.</exception>
     public static NamedClient FromConfiguration(IServiceProvider services, string name) => new(
-        services.GetService<IConfiguration>()?.GetConnectionString(name) ?? throw new InvalidOperationException(
+        NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
             $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor " +
-            "a connection string of that name. Add one to the ConnectionStrings configuration section."));
+            "a connection string of that name. Add one to the ConnectionStrings configuration section."),
+        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IConnectionMultiplexer))
+            ? services.GetRequiredService<IConnectionMultiplexer>
+            : null);
 
     /// <summary>Connects to the server, blocking the caller. Can be called again after it throws.</summary>
     /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>
     public IConnectionMultiplexer Connect()
     {
+        var options = ConfigurationOptions.Parse(connectionString);
+        var mayUseHostClient = findHostClient is not null && string.IsNullOrEmpty(options.Password);
+        // Otherwise a refused login may return a client that keeps reconnecting, which is the default on Azure.
+        options.AbortOnConnectFail |= mayUseHostClient;
         try
         {
             lock (_lock)
-                return _client ??= ConnectionMultiplexer.Connect(connectionString);
+                return _hostClient ?? (_client ??= ConnectionMultiplexer.Connect(options.Clone()));
         }
         catch (RedisConnectionException exception)
         {
-            var options = ConfigurationOptions.Parse(connectionString);
             options.SetDefaultPorts();
             // The caller is a background task that has just blocked on the connection attempt.
             var diagnosis = ServerDiagnosis
                 .RunAsync(options.EndPoints[0], options, options.ServiceName, BootClock.Instance)
                 .GetAwaiter().GetResult();
-            throw RedisErrors.ForConnect(exception, options, diagnosis);
+            var error = RedisErrors.ForConnect(exception, options, diagnosis);
+            if (!mayUseHostClient || !error.IsDenied || (findHostClient!() is var host && !IsFor(host, options)))
+                throw error;
+            lock (_lock)
+                return _client ?? (_hostClient = host);
         }
     }
 
@@ -48,5 +64,15 @@ internal sealed class NamedClient(string connectionString) : IAsyncDisposable
     {
         if (_client is { } client)
             await client.DisposeAsync();
+    }
+
+    private static bool IsFor(IConnectionMultiplexer client, ConfigurationOptions named)
+    {
+        var options = client.CopyOptions();
+        options.SetDefaultPorts();
+        return options.ServiceName == named.ServiceName &&
+            client.GetDatabase().Database == (named.DefaultDatabase ?? 0) &&
+            options.EndPoints.Select(RedisErrors.Name).ToHashSet(StringComparer.OrdinalIgnoreCase)
+                .SetEquals(named.EndPoints.Select(RedisErrors.Name));
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Tests.Simulation;
 
@@ -85,9 +86,52 @@ public sealed class TelemetryTests
         }
 
         Assert.Equal("jobs memory telemetry-node", measured["election.term"]);
-        Assert.Superset(
-            new HashSet<string> { "campaign", "renew", "hand-over" },
+        Assert.Equal(
+            new HashSet<string> { "campaign", "hand-over" },
             all.Where(s => s.GetTagItem("election.node.id") is node).Select(s => s.DisplayName).ToHashSet());
+    });
+
+    [Theory]
+    [InlineData("AspireElection", 100, false, null)]
+    [InlineData("AspireElection", 700, false, ActivityStatusCode.Unset)]
+    [InlineData("AspireElection", 0, true, ActivityStatusCode.Error)]
+    [InlineData("AspireElection.Renewals", 100, false, ActivityStatusCode.Unset)]
+    public void Only_a_slow_or_failed_renewal_is_traced_unless_all_are_requested(
+        string source, int milliseconds, bool fails, ActivityStatusCode? expected) => SimulatedWorld.Run(async world =>
+    {
+        var all = new ConcurrentBag<Activity>();
+        using var activities = Spans.Listen(all.Add, source);
+        var store = new ImpairedStore(new Nodes(world).Store);
+        await world.CreateCandidate("jobs", store, new() { NodeId = "renewing" }, null, new Random(1))
+            .UntilLeadingAsync();
+        store.Impair = () => fails
+            ? throw new StoreUnavailableException("Down.")
+            : world.DelayAsync(TimeSpan.FromMilliseconds(milliseconds));
+
+        await world.DelayAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(
+            expected,
+            all.FirstOrDefault(s => s.DisplayName == "renew" && s.Tags.Any(tag => tag.Value == "renewing"))?.Status);
+    });
+
+    [Fact]
+    public void The_gauges_of_a_leader_that_has_stopped_report_zero() => SimulatedWorld.Run(async world =>
+    {
+        var last = new ConcurrentDictionary<string, double>();
+        using var meters = Metrics.Listen((name, value, tags) =>
+        {
+            if (tags.ContainsValue("ending"))
+                last[name] = value;
+        });
+        var (leader, _) = await new Nodes(world).LeaderAsync("ending");
+        meters.RecordObservableInstruments();
+        Assert.Equal(1, last["election.is_leader"]);
+
+        await leader.StopAsync();
+        meters.RecordObservableInstruments();
+
+        Assert.Equal((0, 0), (last["election.is_leader"], last["election.term"]));
     });
 
     [Fact]
@@ -199,4 +243,19 @@ public sealed class TelemetryTests
             Assert.InRange(Assert.Single(measured["election.lease.remaining"]), 1, 10);
             Assert.Contains("election.renewal.duration", measured.Keys);
         });
+
+    private sealed class ImpairedStore(IElectionStore store) : DelegatingStore(store.Kind)
+    {
+        public Func<Task> Impair { get; set; } = () => Task.CompletedTask;
+
+        public override string Promise => store.Promise;
+
+        public override ValueTask DisposeAsync() => default;
+
+        protected override async Task<IElectionStore> OpenAsync(CancellationToken cancellationToken)
+        {
+            await Impair();
+            return store;
+        }
+    }
 }

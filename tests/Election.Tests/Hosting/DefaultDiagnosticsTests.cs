@@ -36,6 +36,22 @@ public sealed class DefaultDiagnosticsTests : SimulatedHostTests
             (hasMetrics, hasTraces), (metrics.Names.Contains("election.is_leader"), spans.Names.Contains("hand-over")));
     }
 
+    [Fact]
+    public async Task Migrations_that_run_before_the_host_starts_are_traced_and_counted()
+    {
+        var (metrics, spans) = (new MetricNames(), new SpanNames());
+        await using var replica = ConfiguredReplica.Create(election => election.AddStep(() => { }).Services
+            .AddOpenTelemetry()
+            .WithMetrics(builder => builder.AddReader(new BaseExportingMetricReader(metrics)))
+            .WithTracing(builder => builder.AddProcessor(spans)));
+
+        await replica.WaitForAsync();
+        replica.Host.Services.GetRequiredService<MeterProvider>().ForceFlush();
+
+        Assert.Contains("job migrations", spans.Names);
+        Assert.Contains("election.job.runs", metrics.Names);
+    }
+
     [Theory]
     [InlineData("default", "election shop: Degraded")]
     [InlineData("by hand", "election shop loop: Healthy, election shop: Unhealthy")]

@@ -30,6 +30,10 @@ internal static class DefaultDiagnostics
         services.AddOptions<HealthCheckServiceOptions>().PostConfigure<IServiceProvider>(AddHealthChecks);
     }
 
+    /// <summary>OpenTelemetry records nothing until its providers exist, which the host's start would ensure.</summary>
+    public static void StartProviders(IServiceProvider services) =>
+        _ = (services.GetService<MeterProvider>(), services.GetService<TracerProvider>());
+
     /// <summary>Runs last, so that an application's check of the same name takes precedence.</summary>
     private static void AddHealthChecks(HealthCheckServiceOptions checks, IServiceProvider services)
     {

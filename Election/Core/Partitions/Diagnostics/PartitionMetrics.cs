@@ -17,9 +17,9 @@ internal static class PartitionMetrics
 
     static PartitionMetrics()
     {
-        ElectionTelemetry.Meter.CreateObservableGauge(
+        ElectionTelemetry.Meter.CreateResettingGauge(
             "election.partitions", ObserveOwned, "{partition}", "Number of partitions that this node owns, by status");
-        ElectionTelemetry.Meter.CreateObservableGauge(
+        ElectionTelemetry.Meter.CreateResettingGauge(
             "election.partitions.unowned",
             ObserveUnowned,
             "{partition}",

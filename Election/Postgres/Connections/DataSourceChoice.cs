@@ -1,0 +1,57 @@
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>
+/// The data source of a store. If the server refuses its login, the host's data source for the same database replaces
+/// it: on Azure, only that one has a token. The choice is final, because the two may have different schemas.
+/// </summary>
+/// <param name="configured">The data source that is used if it can log in.</param>
+/// <param name="findHostSource">Resolves the host's data source. Null if it must not be used.</param>
+internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlDataSource>? findHostSource = null)
+{
+    private NpgsqlDataSource? _chosen = findHostSource is null ? configured : null;
+
+    public NpgsqlDataSource Current => Volatile.Read(ref _chosen) ?? configured;
+
+    /// <summary>Makes <see cref="Current"/> final, or throws the error that prevents the choice.</summary>
+    public async ValueTask ChooseAsync(CancellationToken cancellationToken)
+    {
+        if (Volatile.Read(ref _chosen) is null)
+            Interlocked.CompareExchange(ref _chosen, await LogInAsync(cancellationToken), null);
+    }
+
+    private async Task<NpgsqlDataSource> LogInAsync(CancellationToken cancellationToken)
+    {
+        using var untraced = Untraced.StartRequest();
+        try
+        {
+            await using var connection = await configured.OpenConnectionAsync(cancellationToken);
+        }
+        catch (PostgresException missing) when (missing.SqlState == PostgresErrorCodes.InvalidCatalogName)
+        {
+            // The server looks for the database only after it has accepted the login.
+        }
+        catch (NpgsqlException refused) when (PostgresErrors.IsLoginRefused(refused))
+        {
+            if (findHostSource!() is var host && IsSameDatabase(new(host.ConnectionString)))
+                return host;
+            throw;
+        }
+
+        return configured;
+    }
+
+    /// <summary>The default database is named after the user, and the host may take that name from its token.</summary>
+    private bool IsSameDatabase(NpgsqlConnectionStringBuilder host)
+    {
+        var named = new NpgsqlConnectionStringBuilder(configured.ConnectionString);
+        return ServersOf(named).SetEquals(ServersOf(host)) &&
+            (named.Database ?? named.Username ?? host.Username) == (host.Database ?? host.Username);
+    }
+
+    private static HashSet<string> ServersOf(NpgsqlConnectionStringBuilder settings) =>
+        (settings.Host ?? "").Split(',', StringSplitOptions.TrimEntries)
+        .Select(server => server.Count(c => c == ':') == 1 ? server : $"{server}:{settings.Port}")
+        .ToHashSet(StringComparer.OrdinalIgnoreCase);
+}

@@ -1,0 +1,86 @@
+using AspireElection.Hosting;
+using AspireElection.Stores.Tests.Servers;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Npgsql;
+using StackExchange.Redis;
+
+namespace AspireElection.Stores.Tests.AspireClients;
+
+/// <summary>Tests a named store beside Aspire's client for the same name, which alone has the credentials.</summary>
+public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, GarnetServer withoutPassword)
+    : IClassFixture<PostgresServer>, IClassFixture<RedisServer>, IClassFixture<GarnetServer>
+{
+    private readonly HostApplicationBuilder _builder = Host.CreateEmptyApplicationBuilder(null);
+    private readonly string _election = $"e{Guid.NewGuid():N}";
+
+    [Theory]
+    [InlineData("", 0, true)]
+    [InlineData(",abortConnect=false", 0, true)]
+    [InlineData("", 1, false)]
+    [InlineData(",password=wrong", 0, false)]
+    public Task Redis_uses_the_hosts_client_only_for_the_same_database_and_a_string_without_a_password(
+        string settings, int database, bool leads)
+    {
+        _builder.Configuration["ConnectionStrings:shop_cache"] = $"127.0.0.1:{redis.Port}{settings}";
+        _builder.AddRedisClient(
+            "shop-cache", configureOptions: o => (o.Password, o.DefaultDatabase) = (redis.Password, database));
+        _builder.AddElection(_election).UseRedis("shop-cache");
+        return AssertElectionAsync(leads);
+    }
+
+    [Theory]
+    [InlineData("", "postgres", true)]
+    [InlineData("", "template1", false)]
+    [InlineData(";Password=wrong", "postgres", false)]
+    public Task Postgres_uses_the_hosts_data_source_only_for_the_same_database_and_a_string_without_a_password(
+        string settings, string database, bool leads)
+    {
+        _builder.Configuration["ConnectionStrings:shop_db"] =
+            $"Host=127.0.0.1;Port={postgres.Port};Database=postgres{settings}";
+        _builder.AddNpgsqlDataSource("shop-db", configureDataSourceBuilder: source =>
+        {
+            var login = source.ConnectionStringBuilder;
+            (login.Username, login.Password, login.Database) = ("postgres", null, database);
+            source.UsePasswordProvider(_ => postgres.Password, (_, _) => new(postgres.Password));
+        });
+        _builder.AddElection(_election).UsePostgres("shop-db");
+        return AssertElectionAsync(leads);
+    }
+
+    [Fact]
+    public Task Redis_never_resolves_the_hosts_client_if_the_string_can_log_in()
+    {
+        _builder.Configuration["ConnectionStrings:cache"] = withoutPassword.Address;
+        _builder.Services.AddSingleton<IConnectionMultiplexer>(_ => throw new InvalidOperationException());
+        _builder.AddElection(_election).UseRedis("cache");
+        return AssertElectionAsync(leads: true);
+    }
+
+    [Fact]
+    public async Task Postgres_never_resolves_the_hosts_data_source_if_the_string_can_log_in()
+    {
+        var file = Path.GetTempFileName();
+        using var delete = new Undo(() => File.Delete(file));
+        await File.WriteAllTextAsync(file, $"*:*:*:*:{postgres.Password}");
+        _builder.Configuration["ConnectionStrings:db"] =
+            $"Host=127.0.0.1;Port={postgres.Port};Username=postgres;Passfile={file}";
+        _builder.Services.AddSingleton<NpgsqlDataSource>(_ => throw new InvalidOperationException());
+        _builder.AddElection(_election).UsePostgres("db");
+        await AssertElectionAsync(leads: true);
+    }
+
+    private async Task AssertElectionAsync(bool leads)
+    {
+        using var host = _builder.Build();
+        await host.StartAsync();
+        var node = host.GetElection(_election);
+        await Wait.UntilAsync(
+            () => node.IsLeader || node.StoreError?.Contains("password", StringComparison.Ordinal) == true,
+            "the node leads or its login is refused",
+            () => $"{node.StoreError}",
+            TimeSpan.FromMinutes(1));
+        Assert.True(leads == node.IsLeader, node.StoreError);
+        await host.StopAsync();
+    }
+}
