@@ -1,6 +1,6 @@
 using AspireElection.AppHost;
 
-// The lines with "demo" call DemoPlumbing, which your AppHost does not need.
+// In a copy, leave out DemoPlumbing, and replace each use of "demo" with your own value or the usual call.
 if (!Demo.TryCreate(args, out var demo, out var exitCode)) return exitCode;
 
 var builder = DistributedApplication.CreateBuilder(demo.AspireArguments);
@@ -21,5 +21,5 @@ var page = builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName
     .WithReference(redis).WaitFor(redis)
     .WithReference(worker);
 
-// Like builder.Build().RunAsync(), but it first replaces the containers if this machine cannot run them.
+// Like builder.Build().RunAsync(), after it has applied the flags and replaced containers that cannot run here.
 return await demo.RunAsync(builder, [redis, postgres], worker, page);

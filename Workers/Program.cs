@@ -7,7 +7,7 @@ using AspireElection.Workers.Jobs;
 using AspireElection.Workers.Products;
 using Microsoft.Data.Sqlite;
 
-// The lines with "demo" call DemoPlumbing, which your application does not need.
+// In a copy, leave out DemoPlumbing, and replace each use of "demo" with your own value or the usual call.
 using var demo = await DemoNode.FromArgumentsAsync(args);
 
 var builder = demo.CreateBuilder(); // WebApplication.CreateBuilder(args), with the flags applied
@@ -31,7 +31,7 @@ election.AddLeaderJob<CacheWarming>()
     .AddLeaderJob<StaleMembers>()
     .AddLeaderJob<Alerts>()
     .AddLeaderJob("report", JobSchedule.Cron("* * * * *"), Report.WriteAsync);
-demo.Configure(election); // replaces Redis with the store of --store
+demo.Configure(election); // replaces Redis with the store of --store, and adds the partitioned service Counters
 
 var app = builder.Build();
 app.MapDefaultEndpoints();

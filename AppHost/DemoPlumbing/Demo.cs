@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using AspireElection.AppHost.Publishing;
+using Microsoft.Extensions.Configuration;
 
 namespace AspireElection.AppHost;
 
@@ -7,14 +8,16 @@ namespace AspireElection.AppHost;
 internal sealed class Demo(TopologyOptions options)
 {
     private const int InvalidSettingsExitCode = 2;
+    private const string ElectionVariable = "LOCK_NAME";
 
     public string[] AspireArguments => options.AspireArguments;
 
     public int Replicas => options.Replicas;
 
-    /// <summary>The name of the election. The workers inherit the variable, and have the same default.</summary>
+    /// <summary>The name of the election, from the same sources and with the same default as in the worker.</summary>
     public string Election { get; } =
-        Environment.GetEnvironmentVariable("LOCK_NAME")?.Trim() is { Length: > 0 } name ? name : "leader-election-demo";
+        new[] { Environment.GetEnvironmentVariable(ElectionVariable), ReadWorkerSetting(ElectionVariable) }
+            .FirstOrDefault(name => !string.IsNullOrWhiteSpace(name))?.Trim() ?? "leader-election-demo";
 
     /// <summary>Reads the flags. Returns false after it has printed the help or the errors.</summary>
     public static bool TryCreate(string[] args, [NotNullWhen(true)] out Demo? demo, out int exitCode)
@@ -71,6 +74,14 @@ internal sealed class Demo(TopologyOptions options)
         await app.RunAsync();
         return 0;
     });
+
+    private static string? ReadWorkerSetting(string key)
+    {
+        var file = Path.Combine(Path.GetDirectoryName(new Projects.Workers().ProjectPath)!, "appsettings.json");
+        // The worker reports an invalid file.
+        return new ConfigurationBuilder().SetFileLoadExceptionHandler(failure => failure.Ignore = true)
+            .AddJsonFile(file, optional: true).Build()[key];
+    }
 
     private static async Task<int> ReportErrorsAsync(Func<Task<int>> run)
     {

@@ -16,7 +16,7 @@ internal static class ProductEndpoints
         {
             return await cache.ReadJsonAsync(election.Election, cancellationToken) is { } json
                 ? Results.Text(json, "application/json")
-                : Unavailable("The cache is not warm yet; see the job cache-warming at /jobs");
+                : Unavailable("The cache is not warm yet; see the job cache-warming");
         }
         catch (Exception exception) when (exception is RedisException or TimeoutException)
         {

@@ -81,6 +81,8 @@ public sealed class LeaderElectionTests
         var successor = after.Single(v => v.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
         Assert.Equal(migrated, await MigrationsAsync(topology, after, maxRuns));
+        await topology.WaitForJobsAsync(successor, "the cron job has succeeded", jobs =>
+            jobs.Any(j => j is { Job: "report", Runs: > 0, LastError: null }));
         await AssertWarmCacheAsync(topology, after);
     }
 

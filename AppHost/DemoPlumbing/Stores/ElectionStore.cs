@@ -3,7 +3,7 @@ namespace AspireElection.AppHost;
 /// <summary>The lease store that the AppHost selected, and the servers that are passed to the workers.</summary>
 /// <param name="Name">The store's name, as in the workers' <c>--store</c>.</param>
 /// <param name="Servers">
-/// Redis and PostgreSQL, plus etcd if it is the store. Empty for the file store and the quorum store.
+/// The servers that run, in containers or as processes. Empty for the file store and the quorum store.
 /// </param>
 /// <param name="Folder">The folder of the file store, or null for any other store.</param>
 internal sealed record ElectionStore(
