@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AspireElection.Stores;
 using AspireElection.Stores.Quorum;
 using AspireElection.Stores.Quorum.Web;
 using AspireElection.Telemetry;
@@ -82,7 +83,7 @@ public static class QuorumElectionExtensions
             BootClock.Instance,
             CreateLogger(provider),
             ElectionTelemetry.MajorityChanged,
-            name => ElectionTelemetry.SightingDropped(name, "quorum")));
+            name => StoreMetrics.SightingDropped(name, "quorum")));
     }
 
     private static Task StopElectionsAsync(IServiceProvider services, CancellationToken cancellationToken) =>

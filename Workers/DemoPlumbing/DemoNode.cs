@@ -68,7 +68,7 @@ internal sealed class DemoNode(WorkerSettings settings, Stream output, EarlyStop
         var candidate = app.GetElection(Election);
         app.Services.GetRequiredService<ServerSettingsCheck>().Attach(candidate);
         // Invalid job settings are reported here, because the host would also log them with a stack trace.
-        candidate.JobClient.Prepare();
+        candidate.Work.Prepare();
         app.UseElectionHostFiltering(settings);
         app.MapElection();
         app.MapDrills(settings);

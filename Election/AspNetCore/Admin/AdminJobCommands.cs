@@ -34,7 +34,7 @@ internal static class AdminJobCommands
             }
 
             // Repeating a pause or a resume is no error, because a deployment script may do that.
-            var wasPaused = await election.JobClient.Operator.SetPausedAsync(job, command == Pause, timeout.Token)
+            var wasPaused = await election.Work.Operator.SetPausedAsync(job, command == Pause, timeout.Token)
                 .WaitAsync(timeout.Token);
             return new(StatusCodes.Status202Accepted, (command, wasPaused) switch
             {

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
 using AspireElection.Timing;
@@ -31,7 +32,7 @@ internal static class CandidateFactory
         var candidate = new Candidate(
             election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger, runtime);
         var lifetime = services.GetService<IHostApplicationLifetime>();
-        candidate.JobClient.Attach(
+        candidate.Work.Attach(
             () => WorkloadFactory.Create(services, candidate, store, options),
             new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock)
             {

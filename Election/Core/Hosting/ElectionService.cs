@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
 
@@ -14,8 +15,8 @@ internal sealed class ElectionService(Elections elections, WarmUp warmUp, Config
     {
         foreach (var candidate in elections.Candidates)
         {
-            candidate.JobClient.Prepare();
-            candidate.JobClient.Startup?.OnStarting();
+            candidate.Work.Prepare();
+            candidate.Work.Startup?.OnStarting();
         }
 
         configuration.OnHostStarting();
@@ -30,7 +31,7 @@ internal sealed class ElectionService(Elections elections, WarmUp warmUp, Config
             return Task.CompletedTask;
         foreach (var candidate in elections.Candidates)
         {
-            candidate.JobClient.Startup?.OnStarted();
+            candidate.Work.Startup?.OnStarted();
             candidate.Lifetime.TryStart();
         }
 

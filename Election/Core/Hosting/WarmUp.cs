@@ -84,7 +84,7 @@ internal sealed class WarmUp(ElectionRuntime runtime) : IDisposable
         WorkDefinition[] work = [new JobDefinition(job, Name, clock, DiscardingLogger.Instance)];
         // The semaphore is not disposed, because a handover note may still be in flight.
         WorkloadFactory.AddLeaderWork(
-            candidate, WorkContext.Create(candidate, work, clock), work, null, options, new SemaphoreSlim(1));
+            candidate, candidate.Work.CreateContext(work, clock), work, null, options, new SemaphoreSlim(1));
         while (CompletedTerms < TermCount)
         {
             await candidate.UntilLeadingAsync(stopping).WaitAsync(StepTimeout, clock, stopping);

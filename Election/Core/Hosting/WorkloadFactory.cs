@@ -42,7 +42,7 @@ internal static class WorkloadFactory
         if (all.Count > 0)
             services.GetRequiredService<CandidateDisposal>().Candidate = candidate;
 
-        var context = WorkContext.Create(candidate, all, clock);
+        var context = candidate.Work.CreateContext(all, clock);
         Migrator? migrator = null;
         // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
         if (leaderWork.Find(work => work is JobDefinition { Job: MigrationJob { SkipReason: null } }) is { } migrations)
@@ -88,7 +88,7 @@ internal static class WorkloadFactory
                 HasWork = options.WhileLeading.Count > 0,
             };
         candidate.AddWork(recorder.StartAsync);
-        var listed = migrator is null ? work : [migrator.Worker.Definition, .. work];
+        var listed = migrator is null ? work : [migrator.Slot.Definition, .. work];
         candidate.AddWork(
             new JobCatalogWriter(listed, store, throttle, election.Times.RetryPeriod, election.Clock).StartAsync);
         if (migrator is not null)

@@ -56,7 +56,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     {
         using var recovered = new CancellationTokenSource();
         await Task.WhenAny(
-            node.JobClient.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token),
+            node.Lifetime.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token),
             migrator.Recorded);
         await recovered.CancelAsync();
     }
@@ -69,9 +69,8 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     {
         if (record.Main.State is { Status: LeaderJobStatus.Done } mirrored && mirrored.DoneVersion == migrator.Version)
             return Task.CompletedTask;
-        var work = migrator.Worker.Definition;
-        var state = (record.Job.State ?? new JobState { Job = work.Name, Schedule = work.ScheduleText })
-            .AsDone(migrator.Version);
+        var work = migrator.Slot.Definition;
+        var state = (record.Job.State ?? work.InitialState).AsDone(migrator.Version);
         RecordEntry[] entries = [new("", state.ToJson())];
         return new RecordWriter(work.Name, new(migrator.Work, leadership), null, new(), () => entries).TryWriteAsync();
     }

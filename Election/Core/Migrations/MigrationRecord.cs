@@ -65,7 +65,7 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
         IReadOnlyDictionary<string, string> entries,
         CancellationToken cancellationToken)
     {
-        var main = JobRecord.From(entries, MigrationJob.JobName);
+        var main = RecordReader.Read(entries, MigrationJob.JobName);
         var isListed = JobCatalog.From(entries)?.Jobs.ContainsKey(MigrationJob.JobName) == true;
         // A read makes quorum peers create a Raft group, so read only if the election is known to have migrations.
         if (StoreCapabilities.Of(ledger).LedgerReadsNeedLeader && (main.IsSkipped || !isListed))
@@ -85,8 +85,8 @@ internal sealed record MigrationRecord(JobRecord Main, JobRecord Own, IReadOnlyL
 
     private static MigrationRecord From(
         IReadOnlyDictionary<string, string> main, IReadOnlyDictionary<string, string>? own) => new(
-        JobRecord.From(main, MigrationJob.JobName),
-        own is null ? JobRecord.None : JobRecord.From(own, MigrationJob.JobName),
+        RecordReader.Read(main, MigrationJob.JobName),
+        own is null ? JobRecord.None : RecordReader.Read(own, MigrationJob.JobName),
         JobRecord.ParseVersions(own?.GetValueOrDefault(StepsKey)))
         {
             IsComplete = own is not null,

@@ -35,14 +35,14 @@ internal sealed class Migrator
         Candidate node, WorkContext work, JobDefinition job, MigrationElection election, IDatabaseStore? database)
     {
         (_node, _context, _job, _election) = (node, node.Context, (MigrationJob)job.Job, election);
-        (Work, Worker) = (work with { Clock = _context.Clock }, new Worker(job));
+        (Work, Slot) = (work with { Clock = _context.Clock }, new WorkSlot(job));
         Reader = new MigrationReader(_context, election.Name, _job.Version, database);
         Recorded.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
     }
 
     public WorkContext Work { get; }
 
-    public Worker Worker { get; }
+    public WorkSlot Slot { get; }
 
     public MigrationReader Reader { get; }
 
@@ -135,8 +135,8 @@ internal sealed class Migrator
     {
         _job.NextRun = (record, repeatsAll);
         var term = new WorkTerm(Work, leadership);
-        var journal = new JobJournal(Worker.Definition, term, record.Job);
-        return new ScheduledJob(Worker, term, journal, position: 0, existed: null).RunAsync(RunReason.Schedule);
+        var journal = new JobJournal(Slot.Definition, term, record.Job);
+        return new ScheduledJob(Slot, term, journal, position: 0, existed: null).RunAsync(RunReason.Schedule);
     }
 
     private void CountWaiters(int change)

@@ -18,9 +18,8 @@ internal sealed class PartitionClient(
     public IReadOnlyList<PartitionDefinition> Definitions => definitions;
 
     /// <summary>This node's part in each service. Empty on an observer.</summary>
-    public IReadOnlyList<PartitionNode> Nodes { get; } = candidate.Context.Node.IsObserver
-        ? []
-        : [.. definitions.Select(definition => new PartitionNode(new(candidate, work, definition)))];
+    public IReadOnlyList<PartitionNode> Nodes { get; } =
+        CreateNodes(candidate, work, candidate.Context.Node.IsObserver ? [] : definitions);
 
     public PartitionNode? Find(string service) => Nodes.FirstOrDefault(node => node.Service.Name == service);
 
@@ -55,11 +54,10 @@ internal sealed class PartitionClient(
 
     /// <inheritdoc cref="ILeaderElection.GetPartitionsAsync"/>
     public static async Task<PartitionMap> GetMapAsync(
-        Candidate candidate, string service, CancellationToken cancellationToken)
+        PartitionClient? client, ElectionContext context, string service, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(service);
-        var (client, context) = (candidate.JobClient.Prepare().Partitions, candidate.Context);
         if (client?.Find(service) is { IsCurrent: true } node)
             return node.Map;
         var commands = await JobCommands.TryReadAsync(context.Store, context.Election, cancellationToken);
@@ -94,5 +92,13 @@ internal sealed class PartitionClient(
 
             await Task.WhenAny(migrator.Reader.ReadAsync(null, stopping));
         }
+    }
+
+    private static List<PartitionNode> CreateNodes(
+        Candidate candidate, WorkContext work, IEnumerable<PartitionDefinition> definitions)
+    {
+        List<PartitionNode> nodes = [];
+        nodes.AddRange(definitions.Select(definition => new PartitionNode(new(candidate, work, definition, nodes))));
+        return nodes;
     }
 }

@@ -83,10 +83,9 @@ internal sealed class PartitionNode
 
     /// <summary>The time of the last read that proved that no lost lease can still be trusted.</summary>
     private long IntactAt =>
-        _ledger is { IsIntact: true, Plan.IsRecovering: false } &&
-        !(_ledger.ReadAt < _ledger.LossNoticedAt + Times.LeaseDuration.ToTicksOf(Clock))
-            ? _ledger.ReadAt
-            : long.MinValue;
+        _ledger is { IsIntact: true, Plan.IsRecovering: false } && !IsLossRecent ? _ledger.ReadAt : long.MinValue;
+
+    private bool IsLossRecent => _ledger.ReadAt < _ledger.LossNoticedAt + Times.LeaseDuration.ToTicksOf(Clock);
 
     /// <param name="ready">Completes when the application's code may run.</param>
     public void Start(Task ready) => _loop = DetachedTask.Start(() => RunAsync(ready));
@@ -135,9 +134,10 @@ internal sealed class PartitionNode
             {
                 await TickAsync(isRegular, stopping);
             }
-            catch (Exception)
+            catch (Exception exception)
             {
-                // The application's logger threw. Ending the loop would leave the partitions without a plan.
+                // Ending the loop would leave the partitions without a plan.
+                _log.OnUnexpected(exception);
             }
 
             if (IsCurrent && (_departure.IsPending || Clock.GetElapsedTime(_roster.ChangedAt) < Times.FastPeriod))

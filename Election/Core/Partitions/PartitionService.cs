@@ -5,7 +5,8 @@ using AspireElection.Telemetry;
 namespace AspireElection.Partitions;
 
 /// <summary>What all parts of one partitioned service on one node share.</summary>
-internal sealed class PartitionService(Candidate node, WorkContext work, PartitionDefinition definition)
+internal sealed class PartitionService(
+    Candidate node, WorkContext work, PartitionDefinition definition, IReadOnlyList<PartitionNode> allServices)
 {
     private readonly string _prefix = PartitionElections.PrefixOf(node.Election, definition.Name);
     private readonly ElectionOptions _options = SideCandidateOptions.Of(node);
@@ -33,8 +34,7 @@ internal sealed class PartitionService(Candidate node, WorkContext work, Partiti
     {
         get
         {
-            var nodes = node.JobClient.Workload.Partitions!.Nodes;
-            var sources = nodes.Where(source => source.Service.Definition.Count == 0).ToList();
+            var sources = allServices.Where(source => source.Service.Definition.Count == 0).ToList();
             var own = sources.Find(source => source.Service == this)!.Local.KeyCount;
             return own + Math.Max(definition.MaxKeys - sources.Sum(source => source.Local.KeyCount), 0);
         }

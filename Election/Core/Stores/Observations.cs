@@ -1,4 +1,4 @@
-using AspireElection.Telemetry;
+using AspireElection.Stores;
 
 namespace AspireElection;
 
@@ -20,7 +20,7 @@ internal sealed class Observations(Action<string>? dropped, Func<ObservedLease, 
     /// Creates an instance that counts dropped lease states in the telemetry of the given kind of store.
     /// </summary>
     public Observations(string store, Func<ObservedLease, ILeaseWatch> watch)
-        : this(election => ElectionTelemetry.SightingDropped(election, store), watch)
+        : this(election => StoreMetrics.SightingDropped(election, store), watch)
     {
     }
 

@@ -27,7 +27,7 @@ internal static class UntrustedText
     /// Quotes a configured name. An invalid name is not shown, because it may be a connection string with a password.
     /// </summary>
     public static string Name(string text) =>
-        ElectionOptionsValidator.IsName(text)
+        IsName(text)
             ? $"'{text}'"
             : "that was given (not shown: it is not a valid name and may contain a password)";
 
@@ -60,4 +60,8 @@ internal static class UntrustedText
             or UnicodeCategory.ParagraphSeparator)
         && rune.Value is not (0x061c or 0x200b or 0x200e or 0x200f or 0xfeff or (>= 0x202a and <= 0x202e) or (>= 0x2060
             and <= 0x206f));
+
+    /// <summary>Returns whether the text is a valid name of an election, a node or a job.</summary>
+    public static bool IsName(string? text) =>
+        text is { Length: >= 1 and <= 128 } && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
 }

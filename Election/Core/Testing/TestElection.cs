@@ -161,8 +161,8 @@ public sealed class TestElection : StoreBehind
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(node);
-        var workload = node.JobClient.Prepare();
-        if (workload.Workers.FirstOrDefault(worker => worker.Definition.Name == job) is not { } run)
+        var workload = node.Work.Prepare();
+        if (workload.Slots.FirstOrDefault(slot => slot.Definition.Name == job) is not { } run)
         {
             throw new InvalidOperationException(workload.Partitions?.Find(job) is null
                 ? $"Node {node.Id.NodeId} has no job '{job}'."
@@ -239,7 +239,7 @@ public sealed class TestElection : StoreBehind
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(key);
-        var partitions = node.JobClient.Prepare().Partitions?.Find(service) ?? throw new ArgumentException(
+        var partitions = node.Work.Prepare().Partitions?.Find(service) ?? throw new ArgumentException(
             $"Node {node.Id.NodeId} has no partitioned service or job '{service}'.", nameof(service));
         var count = partitions.Service.Definition.Count;
         return count == 0 || PartitionPlan.Unassigned(count).Keys.Contains(key)

@@ -62,7 +62,7 @@ internal sealed class TestPlans(
                 : throw new InvalidOperationException($"The node has reached the maximum of '{node.Service.Name}'.");
         }
 
-        return lease.Worker.Definition is JobDefinition
+        return lease.Slot.Definition is JobDefinition
             ? lease.State.IsHeld() && lease.Runner.IsPlanned
             : lease.State is SlotState.Running or SlotState.Failed ||
                 (lease.State.IsHeld() && node.Service.IsPaused);

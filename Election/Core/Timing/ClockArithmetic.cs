@@ -12,8 +12,8 @@ internal static class ClockArithmetic
     /// <summary>Returns the time until <paramref name="timestamp"/>, or zero if it has passed.</summary>
     public static TimeSpan Until(this TimeProvider clock, long timestamp)
     {
-        var left = timestamp - clock.GetTimestamp();
-        return left <= 0 ? TimeSpan.Zero : TimeSpan.FromSeconds((double)left / clock.TimestampFrequency);
+        var (now, frequency) = (clock.GetTimestamp(), (double)clock.TimestampFrequency);
+        return timestamp <= now ? TimeSpan.Zero : TimeSpan.FromSeconds((timestamp - now) / frequency);
     }
 
     /// <summary>

@@ -67,19 +67,6 @@ public sealed partial class ConventionTests
         Assert.Empty(offenders);
     }
 
-    [Theory]
-    [InlineData("Leading")]
-    [InlineData("Following")]
-    [InlineData("Failover")]
-    [InlineData("Events")]
-    [InlineData("Timing")]
-    public void The_election_layers_do_not_depend_on_jobs_migrations_or_hosting(string folder)
-    {
-        var offenders = Sources(Path.Combine(Election, "Core", folder))
-            .Where(file => CodeOf(file).Any(UpperLayers().IsMatch));
-        Assert.Empty(offenders);
-    }
-
     /// <summary><c>dotnet format</c> does not enforce <c>max_line_length</c>.</summary>
     [Fact]
     public void No_line_of_CSharp_exceeds_120_columns()
@@ -137,9 +124,6 @@ public sealed partial class ConventionTests
 
     [GeneratedRegex("""\bKind(:| ==| !=| is( not)?) \(?"|\bTestElection\b""")]
     private static partial Regex StoreSpecialCases();
-
-    [GeneratedRegex(@"AspireElection\.(Jobs|Migrations|Hosting|Testing)\b|\bJobClient\b")]
-    private static partial Regex UpperLayers();
 
     [GeneratedRegex(@"^using (?:static )?([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Usings();

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Tests.Simulation;
 
@@ -101,12 +100,12 @@ public sealed class TelemetryTests
     {
         var all = new ConcurrentBag<Activity>();
         using var activities = Spans.Listen(all.Add, source);
-        var store = new ImpairedStore(new Nodes(world).Store);
-        await world.CreateCandidate("jobs", store, new() { NodeId = "renewing" }, null, new Random(1))
-            .UntilLeadingAsync();
-        store.Impair = () => fails
-            ? throw new StoreUnavailableException("Down.")
-            : world.DelayAsync(TimeSpan.FromMilliseconds(milliseconds));
+        var (_, store) = await new Nodes(world).LeaderAsync("renewing");
+        store.OnRenew = async (renew, _) =>
+        {
+            await world.DelayAsync(TimeSpan.FromMilliseconds(milliseconds));
+            return fails ? throw new StoreUnavailableException("Down.") : await renew();
+        };
 
         await world.DelayAsync(TimeSpan.FromSeconds(5));
 
@@ -243,19 +242,4 @@ public sealed class TelemetryTests
             Assert.InRange(Assert.Single(measured["election.lease.remaining"]), 1, 10);
             Assert.Contains("election.renewal.duration", measured.Keys);
         });
-
-    private sealed class ImpairedStore(IElectionStore store) : DelegatingStore(store.Kind)
-    {
-        public Func<Task> Impair { get; set; } = () => Task.CompletedTask;
-
-        public override string Promise => store.Promise;
-
-        public override ValueTask DisposeAsync() => default;
-
-        protected override async Task<IElectionStore> OpenAsync(CancellationToken cancellationToken)
-        {
-            await Impair();
-            return store;
-        }
-    }
 }

@@ -110,7 +110,7 @@ public sealed class FileConfigurationTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     private static (bool, JobOverride) SettingsOf(Replica replica) =>
-        (replica.Node.Standby, Assert.Single(replica.Node.JobClient.Workload.All).Override);
+        (replica.Node.Standby, Assert.Single(replica.Node.Work.Workload.All).Override);
 
     private static IEnumerable<string> ErrorsOf(Replica replica) =>
         replica.Log.Where(line => line.Contains("remain in effect", StringComparison.Ordinal));

@@ -348,7 +348,7 @@ public sealed class JobCommandTests
         await leader.RunJobAsync("job");
         await UntilSecondAsync(world, 10);
 
-        await leader.JobClient.Operator.Store.WriteAsync(
+        await leader.Work.Operator.Store.WriteAsync(
             (term, _) =>
             [
                 ("run/job", $"{term.Token}"),
@@ -368,7 +368,7 @@ public sealed class JobCommandTests
         await leader.PauseJobAsync("job");
         await UntilSecondAsync(world, 250);
 
-        await leader.JobClient.Operator.Store.WriteAsync(
+        await leader.Work.Operator.Store.WriteAsync(
             (_, commands) =>
             [
                 JobCommands.ToEntry(

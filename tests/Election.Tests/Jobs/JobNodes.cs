@@ -46,9 +46,9 @@ internal sealed class JobNodes(SimulatedWorld world, ILogger? log = null)
         clock ??= candidate.Context.Clock;
         List<WorkDefinition> work =
             [.. jobs.Select(job => new JobDefinition(job, candidate.Election, clock, NullLogger.Instance))];
-        var context = WorkContext.Create(candidate, work, clock) with { Ledger = ledger ?? candidate.Context.Store };
+        var context = candidate.Work.CreateContext(work, clock) with { Ledger = ledger ?? candidate.Context.Store };
         var runner = new WorkRunner(context, work) { OnPlanned = onPlanned };
-        candidate.JobClient.Attach(() => new Workload(context, Leader: runner));
+        candidate.Work.Attach(() => new Workload(context, Leader: runner));
         candidate.AddWork(runner.RunAsync);
     }
 

@@ -35,7 +35,7 @@ public sealed partial class ReferencePageTests
     [Fact]
     public void Every_metric_instrument_is_documented_with_its_kind_and_unit()
     {
-        RuntimeHelpers.RunClassConstructor(typeof(ElectionTelemetry).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(AspireElection.Jobs.WorkloadController).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(PartitionMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(Alerts).TypeHandle);
         var instruments = new SortedSet<string>(StringComparer.Ordinal);

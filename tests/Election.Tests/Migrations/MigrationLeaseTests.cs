@@ -142,7 +142,7 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
             Assert.Equal("v1", _journal.Lines[0]);
             await Poll.UntilAsync(
                 async () =>
-                    JobRecord.From(
+                    RecordReader.Read(
                         await Store.ReadAsync(Replica.Election, JobState.KeyPrefix, default),
                         "migrations").State?.DoneVersion == "v1",
                 "the main ledger has the success");

@@ -3,21 +3,22 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>Typical defects of leader election libraries. A checker of the simulation must detect each one.</summary>
 internal static class CoreMutants
 {
-    private const string CandidateLoop = "Core/Leading/CandidateLoop.cs";
-    private const string LeaderLoop = "Core/Leading/LeaderLoop.cs";
-    private const string Campaign = "Core/Leading/Campaign.cs";
-    private const string TrustWindow = "Core/Leading/TrustWindow.cs";
-    private const string YieldPolicy = "Core/Leading/YieldPolicy.cs";
-    private const string Leadership = "Core/Leadership.cs";
-    private const string LeaseObserver = "Core/Following/LeaseObserver.cs";
-    private const string JobRules = "Core/Jobs/Rules/JobRules.cs";
-    private const string JobJournal = "Core/Jobs/Records/JobJournal.cs";
+    private const string CandidateLoop = "Core/Candidates/Leading/CandidateLoop.cs";
+    private const string LeaderLoop = "Core/Candidates/Leading/LeaderLoop.cs";
+    private const string Campaign = "Core/Candidates/Leading/Campaign.cs";
+    private const string TrustWindow = "Core/Candidates/Leading/TrustWindow.cs";
+    private const string YieldPolicy = "Core/Candidates/Leading/YieldPolicy.cs";
+    private const string Leadership = "Core/Candidates/Leadership.cs";
+    private const string LeaseObserver = "Core/Candidates/Following/LeaseObserver.cs";
+    private const string JobRules = "Core/Running/Jobs/JobRules.cs";
+    private const string WorkJournal = "Core/Work/Records/WorkJournal.cs";
 
     public static IReadOnlyList<Mutant> All { get; } =
     [
         // The trust window and renewals.
         new("no safety margin", "with clock drift, the lease expires in the store before the trust window ends",
-            new Edit("Core/Leading/ElectionDurations.cs", "=> LeaseDuration - Margin;", "=> LeaseDuration;")),
+            new Edit(
+                "Core/Candidates/Leading/ElectionDurations.cs", "=> LeaseDuration - Margin;", "=> LeaseDuration;")),
         new(
             "trust window anchored at the renewal response",
             "a slow renewal extends the window too far; Consul's client and many Redis clients count from the response",
@@ -154,7 +155,7 @@ internal static class CoreMutants
                 ".. before?.KnownTerms ?? []]);",
                 string.Empty)),
         new("backoff without a maximum delay", "after a long outage, no node reconnects for minutes",
-            new Edit("Core/Leading/Backoff.cs", "if (delay > max)", "if (delay > max * 1000)")),
+            new Edit("Core/Candidates/Leading/Backoff.cs", "if (delay > max)", "if (delay > max * 1000)")),
         new("equal priority preempts", "two candidates with the same priority keep preempting each other",
             new Edit(YieldPolicy, "m.Priority > priority", "m.Priority >= priority")),
         new("no preemption", "a higher-priority candidate waits until the leader fails",
@@ -165,18 +166,18 @@ internal static class CoreMutants
             new Edit(LeaseObserver, "await _pause.NextAsync();", "return;")),
         new("fencing token from a wiped counter", "the counter restarts at 1, so stale writers pass the fence",
             new Edit(
-                "Core/FencingToken.cs",
+                "Core/Stores/FencingToken.cs",
                 "Math.Max(Math.Max(stored, seen) + 1, microseconds > MaxClockMicroseconds ? 0 : microseconds);",
                 "stored + 1;")),
 
         // Jobs.
         new("a run-once job is recorded as done before it runs", "the job is not retried after a crash",
-            new Edit(JobJournal, "LastRun = now,", "LastRun = now, DoneVersion = _plan.Version,")),
+            new Edit(WorkJournal, "LastRun = now,", "LastRun = now, DoneVersion = Plan.Version,")),
         new("a run-once job never runs", "a migration that no node applied goes unnoticed",
             new Edit(JobRules, "succeeded.Contains(version)", "version.Length > 0")),
         new("completed versions are ignored", "every new leader repeats the migration",
             new Edit(JobRules, "succeeded.Contains(version)", "version.Length == 0")),
         new("a failed job counts as done", "a migration that threw an exception is never retried",
-            new Edit(JobJournal, "State = \"failed\",", "State = \"failed\", DoneVersion = _plan.Version,")),
+            new Edit(WorkJournal, "MaxErrorLength), };", "MaxErrorLength), DoneVersion = Plan.Version };")),
     ];
 }

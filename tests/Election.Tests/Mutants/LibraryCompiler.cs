@@ -49,9 +49,12 @@ internal sealed class LibraryCompiler
         _original = (CSharpCompilation)generated;
     }
 
-    /// <summary>Returns an error message for each mutant that no longer matches the source. Emits nothing.</summary>
+    /// <summary>The unchanged compilation of the project Core.</summary>
+    public static CSharpCompilation Core => For("Core")._original;
+
+    /// <summary>Returns an error message for each mutant that no longer matches the source. Reads only text.</summary>
     public static IEnumerable<string> FindStale(IEnumerable<Mutant> mutants) =>
-        mutants.Select(m => For(m).FindStaleEdit(m)).OfType<string>();
+        mutants.Select(FindStaleEdit).OfType<string>();
 
     /// <summary>Compiles the mutated assembly and returns its name and image.</summary>
     public static (string Name, byte[] Assembly) Compile(Mutant mutant) =>
@@ -59,8 +62,10 @@ internal sealed class LibraryCompiler
 
     /// <summary>Returns the compiler for the project that the mutant edits.</summary>
     private static LibraryCompiler For(Mutant mutant) =>
-        s_projects.GetOrAdd(mutant.Edits is [var edit, ..] ? edit.File.Split('/')[0] : "Core", project =>
-            new(() => new LibraryCompiler(project))).Value;
+        For(mutant.Edits is [var edit, ..] ? edit.File.Split('/')[0] : "Core");
+
+    private static LibraryCompiler For(string project) =>
+        s_projects.GetOrAdd(project, _ => new(() => new LibraryCompiler(project))).Value;
 
     private byte[] CompileWith(Mutant mutant)
     {
@@ -77,7 +82,7 @@ internal sealed class LibraryCompiler
             else if (_resources.Any(r => r.File == edit.File))
             {
                 scripts[edit.File] =
-                    edit.ApplyTo(scripts.GetValueOrDefault(edit.File) ?? ReadScript(edit.File), mutant.Name);
+                    edit.ApplyTo(scripts.GetValueOrDefault(edit.File) ?? ReadSource(edit.File), mutant.Name);
             }
             else
             {
@@ -88,7 +93,7 @@ internal sealed class LibraryCompiler
 
         var resources = _resources.Select(r => new ResourceDescription(
             r.Name,
-            () => new MemoryStream(Encoding.UTF8.GetBytes(scripts.GetValueOrDefault(r.File) ?? ReadScript(r.File))),
+            () => new MemoryStream(Encoding.UTF8.GetBytes(scripts.GetValueOrDefault(r.File) ?? ReadSource(r.File))),
             isPublic: true));
         using var assembly = new MemoryStream();
         var result = mutated.Emit(assembly, manifestResources: resources);
@@ -102,14 +107,12 @@ internal sealed class LibraryCompiler
         return assembly.ToArray();
     }
 
-    private string? FindStaleEdit(Mutant mutant)
+    private static string? FindStaleEdit(Mutant mutant)
     {
         try
         {
             foreach (var edit in mutant.Edits)
-                edit.ApplyTo(
-                    _sources.TryGetValue(edit.File, out var source) ? source.ToString() : ReadScript(edit.File),
-                    mutant.Name);
+                edit.ApplyTo(ReadSource(edit.File), mutant.Name);
             return null;
         }
         catch (Exception exception) when (exception is InvalidOperationException or IOException)
@@ -123,7 +126,7 @@ internal sealed class LibraryCompiler
 
     private static string RelativePath(string path) => Path.GetRelativePath(s_library, path).Replace('\\', '/');
 
-    private static string ReadScript(string file) => File.ReadAllText(Path.Combine(s_library, file));
+    private static string ReadSource(string file) => File.ReadAllText(Path.Combine(s_library, file));
 
     private ImmutableArray<ISourceGenerator> LoadGenerators()
     {

@@ -53,9 +53,9 @@ internal static class PartitionMutants
             nameof(ReportedFailureTests.While_scaling_the_old_owner_drains_before_the_new_one_starts),
             Checkers.WorkEndsBeforeHandover,
             new("a handover does not wait for the service", "the new owner starts while the old one drains",
-                new Edit("Core/Leading/LeaderLoop.cs", "IsDrained => _work.IsCompleted &&", "IsDrained =>"),
+                new Edit("Core/Candidates/Leading/LeaderLoop.cs", "IsDrained => _work.IsCompleted &&", "IsDrained =>"),
                 // Otherwise the simulated service would stop as soon as its term ends.
-                new Edit("Core/Leadership.cs", "Lost => _lost.Token;", "Lost => CancellationToken.None;"))),
+                new Edit("Core/Candidates/Leadership.cs", "Lost => _lost.Token;", "Lost => CancellationToken.None;"))),
         InReportedFailureTests(
             nameof(ReportedFailureTests.The_last_node_keeps_to_its_maximum_and_reports_what_is_left_over),
             Checkers.MaxPerNodeHolds,

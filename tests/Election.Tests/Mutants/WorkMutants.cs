@@ -9,20 +9,20 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>Defects of jobs, services and commands, each with the test that must detect it.</summary>
 internal static class WorkMutants
 {
-    private const string Rules = "Core/Jobs/Rules/JobRules.cs";
-    private const string Retry = "Core/Jobs/Rules/RetryState.cs";
-    private const string Known = "Core/Jobs/Control/KnownCommands.cs";
-    private const string Commands = "Core/Jobs/Control/Commands.cs";
-    private const string Instance = "Core/Jobs/Services/ServiceInstance.cs";
-    private const string Runner = "Core/Jobs/WorkRunner.cs";
+    private const string Rules = "Core/Running/Jobs/JobRules.cs";
+    private const string Retry = "Core/Work/Schedules/RetryState.cs";
+    private const string Known = "Core/Work/Commands/KnownCommands.cs";
+    private const string Commands = "Core/Work/Commands/Commands.cs";
+    private const string Instance = "Core/Running/Services/ServiceInstance.cs";
+    private const string Runner = "Core/Running/WorkRunner.cs";
 
     public static IReadOnlyList<TestedMutant> All { get; } =
     [
         InRules("a long cron run is not retried", "a nightly job that fails after a minute waits a day",
             new Edit(
                 Rules,
-                "retry.Failures > policy.MaxRetries ?",
-                "retry.Failures > policy.MaxRetries || " +
+                "!policy.Allows(retry.Failures) ?",
+                "!policy.Allows(retry.Failures) || " +
                 "(plan.Schedule.Expression is not null && result.Duration.TotalMinutes > 1) ?")),
         InRules("a missed occurrence is dropped", "a job that was due without a leader does not run",
             new Edit(Rules, "saved.Schedule == schedule.ToString() ?", "saved.Scheduled > now.Wall ?")),
@@ -52,7 +52,7 @@ internal static class WorkMutants
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
             new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
-            new Edit("Core/Jobs/Control/JobOperator.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
+            new Edit("Core/Workloads/JobOperator.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
                 new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),
@@ -61,7 +61,7 @@ internal static class WorkMutants
         InHistories("a pause does not hold the schedule", "a paused job keeps running",
             new Edit(Rules, "if (plan.Control.IsSuspended ||", "if (plan.Control.IsDisabled ||")),
         InHistories("commands are read too seldom", "a pause takes longer than a retry period",
-            new Edit("Core/Jobs/Control/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
+            new Edit("Core/Work/Commands/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
         InHistories("a lost lease cancels a service from the pool", "two instances work while the pool is blocked",
             new Edit(
                 Instance,
@@ -69,7 +69,7 @@ internal static class WorkMutants
                 "_ => term.Election.Threads.Start(CancelStartAsync)")),
         InHistories("writes of one term overtake each other", "a checkpoint moves backward",
             new Edit(
-                "Core/PartitionContext.cs",
+                "Core/Work/PartitionContext.cs",
                 "await Ledger.WriteAsync(Term, CheckpointPrefix",
                 "if (value[^1] % 2 == 0) await Ledger.ReadAsync(Term.Election, name, cancellationToken); " +
                 "await Ledger.WriteAsync(Term, CheckpointPrefix")),
@@ -100,7 +100,7 @@ internal static class WorkMutants
             nameof(ServiceTokenTests.A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure)),
         new(
             new("a failed service is not reported", "the leader is healthy while the service runs nowhere",
-                new Edit("Core/Jobs/Services/SupervisedService.cs", "= (error, null);", "= (null, null);")),
+                new Edit("Core/Running/Services/SupervisedService.cs", "= (error, null);", "= (null, null);")),
             typeof(ServiceRestartTests),
             nameof(ServiceRestartTests.The_leader_is_degraded_while_a_service_cannot_start)),
     ];

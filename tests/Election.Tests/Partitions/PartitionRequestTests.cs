@@ -50,7 +50,7 @@ public sealed class PartitionRequestTests
         var replica = await _cluster.StartAsync("one", AddPartitioned);
         await SettleAsync();
 
-        await replica.Node.JobClient.Operator.Store.WriteAsync(
+        await replica.Node.Work.Operator.Store.WriteAsync(
             (term, _) => [("run/invoices", $"{term.Token}")], default);
         await SettleAsync();
         _tenants = ["a", "b"];

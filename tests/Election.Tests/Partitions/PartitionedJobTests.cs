@@ -97,7 +97,7 @@ public sealed class PartitionedJobTests
 
     private static Task UntilPlannedAsync(Replica replica, string[] keys) => Poll.UntilAsync(
         () => keys.All(key =>
-            replica.Node.JobClient.Workload.Partitions!.Find("invoices")!.Local.Find(key)?.Runner.IsPlanned == true),
+            replica.Node.Work.Workload.Partitions!.Find("invoices")!.Local.Find(key)?.Runner.IsPlanned == true),
         "each partition has read its job's record");
 
     private Task<Replica> StartAsync(string node, JobSchedule schedule) => Create(node, schedule).StartAsync();

@@ -150,7 +150,7 @@ public sealed class PartitionedServiceTests
         // Only the stop proves that the node has read the pause: the map may come directly from the store.
         await _cluster.UntilCountsAsync();
 
-        await replica.Node.JobClient.Operator.Store.WriteAsync((_, _) => [("pause/Relay", "damaged")], default);
+        await replica.Node.Work.Operator.Store.WriteAsync((_, _) => [("pause/Relay", "damaged")], default);
 
         await Poll.UntilAsync(
             async () => (await JobCommands.ReadOrNoneAsync(_cluster.Store, Replica.Election, CancellationToken.None))

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using Microsoft.Extensions.Configuration;
@@ -115,7 +116,7 @@ internal sealed class ConfigurationWatcher : IDisposable
 
     private void ReloadJobs(WatchedElection election)
     {
-        var workload = election.Candidate.JobClient.Workload;
+        var workload = election.Candidate.Work.Workload;
         var jobs = workload.All.ToList();
         var overrides =
             JobConfiguration.Read(_configuration, election.Candidate.Election, jobs, ElectionName.AllOf(_services));
@@ -140,7 +141,7 @@ internal sealed class ConfigurationWatcher : IDisposable
             return;
         var jobs = _elections.Select(election => election.Candidate).ToDictionary(
             candidate => candidate.Election,
-            IReadOnlyList<string> (candidate) => [.. candidate.JobClient.Workload.All.Select(job => job.Name)]);
+            IReadOnlyList<string> (candidate) => [.. candidate.Work.Workload.All.Select(job => job.Name)]);
         var unknown = UnknownKeys.Find(_configuration, jobs).Take(MaxWarnings).ToList();
         // Values are never logged, because an unknown key may hold a secret.
         foreach (var (key, advice) in unknown.Where(entry => !_unknownKeys.Contains(entry.Key)))

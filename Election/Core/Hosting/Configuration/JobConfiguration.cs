@@ -62,7 +62,7 @@ internal static class JobConfiguration
         var gracePeriod = grace is null ? null : DurationText.ParseUpTo(grace.Text, JobOverride.MaxInterval);
         if (grace is not null && job.Schedule is null)
             problems.Add(grace.Problem("no value, because a service is never overdue"));
-        else if (grace is not null && !(gracePeriod >= TimeSpan.Zero))
+        else if (grace is not null && gracePeriod is null or { Ticks: < 0 })
             problems.Add(grace.Problem("a duration up to 366 days such as 90s, 15m or 02:00:00"));
         return new JobOverride(!isEnabled, schedule?.Text, zone?.Text) { GracePeriod = gracePeriod };
     }

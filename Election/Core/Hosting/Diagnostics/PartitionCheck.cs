@@ -15,7 +15,7 @@ internal sealed class PartitionCheck(Candidate candidate) : IHealthCheck
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var problems = (candidate.JobClient.Workload.Partitions?.Nodes ?? [])
+        var problems = (candidate.Work.Workload.Partitions?.Nodes ?? [])
             .SelectMany(node => ProblemsOf(node).Select(problem => $"'{node.Service.Name}': {problem}"))
             .ToList();
         return Task.FromResult(

@@ -20,13 +20,13 @@ internal sealed class WorkCheck(Candidate candidate) : IHealthCheck
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var workers = candidate.JobClient.Workload.Leader is { IsPlanned: true } leader ? leader.Workers : [];
-        var problems = workers.Where(worker => worker.Definition is ServiceDefinition)
-            .Select(worker => (worker.Definition.Name, Error: worker.Error ?? DescribeSlowStart(worker)))
+        var slots = candidate.Work.Workload.Leader is { IsPlanned: true } leader ? leader.Slots : [];
+        var problems = slots.Select(slot => slot.Current).OfType<SupervisedService>()
+            .Select(service => (service.Name, Error: service.Error ?? DescribeSlowStart(service)))
             .Where(service => service.Error is not null)
             .Select(service => $"The service '{service.Name}' is not running: {UntrustedText.Line(service.Error)}")
             .ToList();
-        if (candidate.JobClient.Workload.Monitor is { } monitor)
+        if (candidate.Work.Workload.Monitor is { } monitor)
         {
             await monitor.RefreshAsync().CompletesWithinAsync(MaxWait, candidate.Context.Clock, cancellationToken);
             problems.AddRange(monitor.GetStandings().Where(job => job.Overdue > TimeSpan.Zero).Select(Describe));
@@ -41,8 +41,8 @@ internal sealed class WorkCheck(Candidate candidate) : IHealthCheck
         FormattableString.Invariant($"The job '{job.Job}' is overdue by {Math.Ceiling(job.Overdue.TotalSeconds)} s") +
         (job.OverduePartitions is { } count ? FormattableString.Invariant($" in {count} partitions here.") : ".");
 
-    private string? DescribeSlowStart(Worker worker) =>
-        worker.StartingSince is { } since && candidate.Context.Clock.GetElapsedTime(since) > MaxStartTime
+    private string? DescribeSlowStart(SupervisedService service) =>
+        service.StartingSince is { } since && candidate.Context.Clock.GetElapsedTime(since) > MaxStartTime
             ? "its start has taken more than a minute, or waits for another service or an earlier instance."
             : null;
 }

@@ -11,6 +11,7 @@ internal sealed class NodeLog(PartitionService service)
     private (int Owned, int Count) _logged;
     private (int Owned, int Count) _previous;
     private int _failures;
+    private Type? _unexpected;
     private string? _refusal;
     private string? _shortage;
 
@@ -51,15 +52,19 @@ internal sealed class NodeLog(PartitionService service)
 
     public void OnRefusal(string? reason)
     {
-        var previous = _refusal;
-        if ((_refusal = reason) is not null && reason != previous)
-            PartitionLog.Refused(Context.Logger, Context.Election, service.Name, reason!);
+        if (Interlocked.Exchange(ref _refusal, reason) != reason && reason is not null)
+            PartitionLog.Refused(Context.Logger, Context.Election, service.Name, reason);
     }
 
     public void OnShortage(string? problem)
     {
-        var previous = _shortage;
-        if ((_shortage = problem) is not null && problem != previous)
-            PartitionLog.Shortage(Context.Logger, Context.Election, service.Name, problem!);
+        if (Interlocked.Exchange(ref _shortage, problem) != problem && problem is not null)
+            PartitionLog.Shortage(Context.Logger, Context.Election, service.Name, problem);
+    }
+
+    public void OnUnexpected(Exception exception)
+    {
+        if (Interlocked.Exchange(ref _unexpected, exception.GetType()) != exception.GetType())
+            PartitionLog.TickFailed(Context.Logger, Context.Election, service.Name, exception);
     }
 }

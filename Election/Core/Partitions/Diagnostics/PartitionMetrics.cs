@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using AspireElection.Telemetry;
@@ -7,7 +8,7 @@ namespace AspireElection.Partitions;
 /// <summary>The metrics of partitioned services. No attribute names a partition.</summary>
 internal static class PartitionMetrics
 {
-    private static readonly HashSet<PartitionNode> Nodes = [];
+    private static readonly ConcurrentDictionary<PartitionNode, bool> Nodes = [];
 
     private static readonly Counter<long> Moves = ElectionTelemetry.Meter.CreateCounter<long>(
         "election.partition.moves", "{partition}", "Number of partitions that changed their owner, by reason");
@@ -26,23 +27,15 @@ internal static class PartitionMetrics
             "Number of partitions without an owner, reported only by the planning node");
     }
 
-    public static void Register(PartitionNode node)
-    {
-        lock (Nodes)
-            Nodes.Add(node);
-    }
+    public static void Register(PartitionNode node) => Nodes[node] = true;
 
-    public static void Unregister(PartitionNode node)
-    {
-        lock (Nodes)
-            Nodes.Remove(node);
-    }
+    public static void Unregister(PartitionNode node) => Nodes.TryRemove(node, out _);
 
     public static void CountMove(PartitionService service, PartitionMove move) =>
         Moves.Add(move.Count, TagsOf(service, "reason", move.IsFailover ? "failover" : "handover"));
 
     private static IEnumerable<Measurement<long>> ObserveOwned() =>
-        from node in Snapshot()
+        from node in Nodes.Keys
         let states = node.Local.GetStates()
         from status in Statuses
         select new Measurement<long>(
@@ -50,15 +43,9 @@ internal static class PartitionMetrics
             TagsOf(node.Service, "status", status.Name));
 
     private static IEnumerable<Measurement<long>> ObserveUnowned() =>
-        from node in Snapshot()
+        from node in Nodes.Keys
         where node.IsPlanner
         select new Measurement<long>(node.Map.Partitions.Count(p => p.Owner is null), TagsOf(node.Service));
-
-    private static PartitionNode[] Snapshot()
-    {
-        lock (Nodes)
-            return [.. Nodes];
-    }
 
     private static TagList TagsOf(PartitionService service, string? key = null, string? value = null)
     {

@@ -13,10 +13,10 @@ internal sealed class PartitionRecords(ILedger ledger, string election, string s
     {
         var name = PartitionElections.Partition(PartitionElections.PrefixOf(election, service), key, map.HasFixedCount);
         var entries = await ledger.ReadAsync(name, JobState.KeyPrefix + service, cancellationToken);
-        var state = JobStateReader.ForDisplay(service, JobRecord.From(entries, service));
+        var state = RecordReader.Read(entries, service).ForDisplay(service);
         // The record of a service is current only after a failure.
         return state is null or { Schedule: JobState.ServiceSchedule, Status: not LeaderJobStatus.Failed }
             ? null
-            : JobStateReader.WithControl(state, map.IsPaused, isDisabled: false);
+            : state.WithControl(map.IsPaused, isDisabled: false);
     }
 }

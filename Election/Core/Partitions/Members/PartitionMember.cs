@@ -18,7 +18,8 @@ internal static class PartitionMembers
         PartitionMember? holder = null;
         for (var i = 0; i < members.Count; i++)
         {
-            if (members[i].Report.StateOf(slot).IsHeld() && !(holder?.ReportedAt >= members[i].ReportedAt))
+            var isLatest = holder is null || members[i].ReportedAt > holder.ReportedAt;
+            if (isLatest && members[i].Report.StateOf(slot).IsHeld())
                 holder = members[i];
         }
 

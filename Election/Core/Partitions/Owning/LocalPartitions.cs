@@ -65,9 +65,9 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         return
         [
             .. from lease in leases
-               let journal = lease.Worker.Journal
-               where journal is not null
-               select (journal.State, lease.Candidate.Leadership?.Token),
+               let job = lease.LatestWork as ScheduledJob
+               where job is not null
+               select (job.State, lease.Candidate.Leadership?.Token),
         ];
     }
 

@@ -38,6 +38,7 @@ internal sealed class PartitionLease
     private volatile Leadership? _admitted;
     private volatile Leadership? _unused;
     private volatile Exception? _error;
+    private volatile TermWork? _superseded;
 
     public PartitionLease(PartitionService service, LocalPartitions local, string key)
     {
@@ -54,7 +55,7 @@ internal sealed class PartitionLease
             },
             OnServiceChanged = local.OnChanged,
         };
-        Worker.RunRecorded += (_, _) => (Worker.IsYielding ? local.OnChanged : null)?.Invoke();
+        Slot.RunRecorded += (_, _) => (Slot.IsYielding ? local.OnChanged : null)?.Invoke();
         Candidate.Context.OnLeaseChanged = local.OnChanged;
         Candidate.Context.OnCampaignEnded = error => _error = error;
         Candidate.AddWork(RunTermAsync);
@@ -68,12 +69,15 @@ internal sealed class PartitionLease
 
     public WorkRunner Runner { get; }
 
-    public Worker Worker => Runner.Workers[0];
+    public WorkSlot Slot => Runner.Slots[0];
+
+    /// <summary>The work of the last term, unless another node is known to have taken over since.</summary>
+    public TermWork? LatestWork => Slot.Current is var work && work != _superseded ? work : null;
 
     public LeaseIntent Intent { get; private set; }
 
     /// <summary>A lease is kept while its work overruns, so that the work never runs twice in this process.</summary>
-    public bool IsFinished => IsClosed && !Worker.IsBusy;
+    public bool IsFinished => IsClosed && !Slot.IsBusy;
 
     public bool IsHeld => Candidate.IsLeader;
 
@@ -109,14 +113,14 @@ internal sealed class PartitionLease
     private bool IsClosed => Intent == LeaseIntent.Close && _closing.IsCompleted;
 
     private SlotState WorkState =>
-        !Runner.IsPlanned && !Worker.IsBusy ? SlotState.Owned
-        : (Worker.Definition is ServiceDefinition ? Worker.HasStarted : Worker.IsBusy) ? SlotState.Running
-        : Worker.Error is not null ? SlotState.Failed
-        : Worker.HasFailedEarlier ? SlotState.FailedEarlier
+        !Runner.IsPlanned && !Slot.IsBusy ? SlotState.Owned
+        : Slot.Current is { IsRunning: true } ? SlotState.Running
+        : Slot.Current?.Error is not null ? SlotState.Failed
+        : Slot.Current is ScheduledJob { HasFailedEarlier: true } ? SlotState.FailedEarlier
         : SlotState.Owned;
 
     /// <summary>Whether the work of a term that has ended is still running.</summary>
-    private bool IsOverrunning => Worker.IsBusy && _admitted?.IsTrusted == false;
+    private bool IsOverrunning => Slot.IsBusy && _admitted?.IsTrusted == false;
 
     /// <summary>A campaign that only waits has no result, so it counts as accepted once it could have failed.</summary>
     private bool IsQueued => Candidate.Loop.CampaignStartedAt <
@@ -135,7 +139,7 @@ internal sealed class PartitionLease
     public bool Campaign(long intactAt)
     {
         if (Observer.OtherLeader is not null && !IsHeld)
-            Worker.Journal = null;
+            _superseded = Slot.Current;
         if (IsOverrunning && Intent == LeaseIntent.Campaign)
             SetIntent(LeaseIntent.Observe);
         if (Intent is LeaseIntent.Campaign or LeaseIntent.Close || IsOverrunning || Observer.Last is not { } sighting)
@@ -163,11 +167,11 @@ internal sealed class PartitionLease
     /// </summary>
     public bool PrepareMove(bool isReady)
     {
-        if (Worker.Definition is ServiceDefinition)
-            return isReady && Runner.IsPlanned && !Worker.IsSuspect;
-        if (Worker.SetYielding(isReady) && !isReady && IsHeld)
+        if (Slot.Definition is ServiceDefinition)
+            return isReady && Runner.IsPlanned && !Slot.Current!.IsSuspect;
+        if (Slot.SetYielding(isReady) && !isReady && IsHeld)
             _service.Work.Commands.NotifyChanged();
-        return isReady && !Worker.IsBusy;
+        return isReady && !Slot.IsBusy;
     }
 
     public void HandOver()
@@ -211,7 +215,7 @@ internal sealed class PartitionLease
     {
         // The previous owner may have released the lease because the key was removed.
         await _local.ConfirmKeysAsync(leadership.Resigning);
-        if (Worker.IsBusy || leadership.StopReason is not null || _local.TryAdmit(Key, leadership) is not { } partition)
+        if (Slot.IsBusy || leadership.StopReason is not null || _local.TryAdmit(Key, leadership) is not { } partition)
         {
             _unused = leadership;
             _local.OnChanged();
@@ -220,7 +224,7 @@ internal sealed class PartitionLease
 
         try
         {
-            Worker.SetYielding(false);
+            Slot.SetYielding(false);
             _admitted = leadership;
             _local.OnChanged();
             var (context, key) = (_service.Context, UntrustedText.Line(Key));

@@ -65,7 +65,7 @@ internal sealed class StoreFolder
     public static string NameOf(string name) => $"e-{ValidateName(name)}~{Digest(name, 8)}";
 
     /// <summary>Validates a name. Every name must pass this check before it becomes part of a path.</summary>
-    public static string ValidateName(string name) => ElectionOptionsValidator.IsName(name)
+    public static string ValidateName(string name) => UntrustedText.IsName(name)
         ? name
         : throw new ArgumentException(
             $"'{name}' is not a valid name. Use 1 to 128 characters of A-Z a-z 0-9 . _ -", nameof(name));

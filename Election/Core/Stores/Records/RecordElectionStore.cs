@@ -244,7 +244,7 @@ public sealed class RecordElectionStore : IElectionStore, IStoreCapabilities, ID
     }
 
     private ElectionRecords CreateRecords(string election) =>
-        ElectionOptionsValidator.IsName(election)
+        UntrustedText.IsName(election)
             ? new(
                 new(_client, election, _pollPeriod), new(_client, election, _separatesEntries), new(_client, election))
             : throw new ArgumentException(

@@ -43,7 +43,7 @@ public sealed class JobDeadlineTests
             .GetOverdue(Due.AddHours(1), term));
 
     [Fact]
-    public void A_success_whose_state_was_not_written_is_not_missing() => Assert.Null(JobDeadline.GetDueSince(new()
+    public void A_success_whose_state_was_not_written_is_not_missing() => Assert.Null(RecordReader.GetDueSince(new()
     {
         Job = "report",
         Schedule = "0 2 * * * UTC",

@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Simulation.Histories;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Jobs.Rules;
 
@@ -38,8 +39,11 @@ internal sealed class JobLife
             JobRetry.Never,
             new JobRetry { MaxRetries = 3, InitialDelay = TimeSpan.FromMinutes(2), MaxDelay = TimeSpan.FromHours(1) });
         _contract = new JobContract($"seed {seed}, {_schedule}", _schedule, _policy, _now.Wall);
-        _plan = JobRules.Restore(JobRecord.None.Recover(null).History, _schedule, _policy, 0, _now);
+        _plan = JobRules.Restore(JobRecord.None.Recover(Definition).History, _schedule, _policy, 0, _now);
     }
+
+    private JobDefinition Definition => new(
+        JobNodes.Once("job", _ => { }) with { Schedule = _schedule }, "jobs", TimeProvider.System, NullLogger.Instance);
 
     public HashSet<RunReason> Run()
     {
@@ -115,7 +119,7 @@ internal sealed class JobLife
         Dictionary<string, string> entries =
             new() { ["jobs/job"] = state.ToJson(), ["jobs/job/control"] = saved.Control.ToJson() };
         _now = new(_now.Wall + Duration(0.001, 3 * 86_400), Duration(1, 86_400));
-        var history = JobRecord.From(entries, "job").Recover(null).History;
+        var history = RecordReader.Read(entries, "job").Recover(Definition).History;
         _plan = JobRules.Restore(history, _schedule, _policy, _random.Next(100), _now);
         _contract.OnTermStarted(_now.Wall);
     }

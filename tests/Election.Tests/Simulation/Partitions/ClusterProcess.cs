@@ -35,12 +35,12 @@ internal sealed class ClusterProcess
         var leaderWork = cluster.Work?.DefineLeaderWork(this) ?? [];
         if (cluster.Work is { } work)
             definitions.Add(work.DefinePartitionedJob(this, definitions[0]));
-        var context = WorkContext.Create(Candidate, [.. leaderWork, .. definitions.Select(d => d.Work)], Host.Clock);
+        var context = Candidate.Work.CreateContext([.. leaderWork, .. definitions.Select(d => d.Work)], Host.Clock);
         var runner = leaderWork.Count == 0 ? null : new WorkRunner(context, leaderWork);
         if (runner is not null)
             Candidate.AddWork(runner.RunAsync);
-        Candidate.JobClient.Attach(() => new Workload(context, null, runner, new(Candidate, context, definitions)));
-        Candidate.JobClient.Prepare();
+        Candidate.Work.Attach(() => new Workload(context, null, runner, new(Candidate, context, definitions)));
+        Candidate.Work.Prepare();
     }
 
     public Host Host { get; }
@@ -51,7 +51,7 @@ internal sealed class ClusterProcess
 
     public int Index => _node.Index;
 
-    public IReadOnlyList<PartitionNode> Services => Candidate.JobClient.Workload.Partitions!.Nodes;
+    public IReadOnlyList<PartitionNode> Services => Candidate.Work.Workload.Partitions!.Nodes;
 
     public bool IsPlanner => Services[0].IsPlanner;
 

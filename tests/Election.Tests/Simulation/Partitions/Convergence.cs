@@ -49,7 +49,7 @@ internal sealed class Convergence(Cluster cluster)
     }
 
     private bool HasSuspect() => cluster.Available.SelectMany(process => process.Services).Any(service =>
-        cluster.Keys.Any(key => service.Local.Find(key) is { IsHeld: true, Worker.IsSuspect: true }));
+        cluster.Keys.Any(key => service.Local.Find(key) is { IsHeld: true, Slot.Current.IsSuspect: true }));
 
     private string? FindNotRunning()
     {

@@ -102,7 +102,7 @@ public sealed class ScaleTests
             }
 
             var leases = cluster.Processes.SelectMany(process => cluster.Keys.Select(process.Services[0].Local.Find));
-            cluster.Require(!leases.Any(lease => lease?.Worker.IsSuspect == true), Checkers.Scenario, "a suspect");
+            cluster.Require(!leases.Any(l => l?.Slot.Current?.IsSuspect == true), Checkers.Scenario, "a suspect");
         });
 
     /// <summary>With a lease of 2 s, their reports would exceed what one record of the SQL store can take.</summary>

@@ -28,7 +28,8 @@ internal sealed class NoLostOrDuplicateJobs(History history) : Checker(history)
     {
         // A data loss between the writes of one result can leave only the job's runs or versions, which also prove it.
         if (!_hasState && key.StartsWith($"{JobState.KeyPrefix}{LeaderWork.RunOnceJob}/", StringComparison.Ordinal))
-            _isRecordedAsDone |= JobRecord.From(new Dictionary<string, string> { [key] = value }, LeaderWork.RunOnceJob)
+            _isRecordedAsDone |= RecordReader
+                .Read(new Dictionary<string, string> { [key] = value }, LeaderWork.RunOnceJob)
                 .Versions.Contains(LeaderWork.Version);
         // The ledger also holds the history of job runs; those entries do not parse as a job state.
         if (JobState.FromJson(value) is not { } state)

@@ -1,0 +1,250 @@
+using System.ComponentModel;
+using AspireElection.Jobs;
+using AspireElection.Partitions;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection;
+
+/// <summary>
+/// This node's participation in one election. A candidate campaigns for the lease, leads until it resigns or loses the
+/// lease, and then campaigns again. It also tracks the leader and the members. All members are thread-safe.
+/// </summary>
+/// <remarks>
+/// A leader trusts its term for the lease duration minus <see cref="ElectionOptions.Margin"/>, counted from when it
+/// sent the last request that the store confirmed. It therefore steps down before another node can be elected, however
+/// late a request or a response is.
+/// </remarks>
+public sealed class Candidate : ILeaderElection, IAsyncDisposable
+{
+    private readonly ElectionEventPublisher _events;
+    private readonly CandidateLifetime _lifetime;
+    private readonly CandidateStatus _status;
+
+    /// <summary>Creates a candidate. It does not campaign until it is started.</summary>
+    /// <param name="election">The election's name: 1–128 characters of <c>A-Z a-z 0-9 . _ -</c>.</param>
+    /// <param name="store">The store that holds the election. The candidate does not dispose it.</param>
+    /// <param name="options">
+    /// The election options. Callbacks and leader work are read when the candidate starts, and all other options
+    /// immediately.
+    /// </param>
+    /// <param name="logger">The logger. By default, nothing is logged.</param>
+    /// <exception cref="ArgumentException">One or more options are invalid. The message lists them all.</exception>
+    public Candidate(string election, IElectionStore store, ElectionOptions options, ILogger? logger = null)
+        : this(election, store, options, logger, ElectionRuntime.Default)
+    {
+    }
+
+    internal Candidate(
+        string election,
+        IElectionStore store,
+        ElectionOptions options,
+        ILogger? logger,
+        ElectionRuntime runtime,
+        CandidatePurpose purpose = CandidatePurpose.Application,
+        CandidateId? sharedId = null)
+    {
+        ThrowIfInvalid(election, options);
+        var times = ElectionDurations.From(options);
+        var mode = FailoverMode.Of(options, store, runtime.Threads, purpose);
+        var id = sharedId ??
+            CandidateId.Create(options.NodeId, options.InstanceId, runtime.Random, mode.LivenessSocketName);
+        var isMuted = purpose != CandidatePurpose.Application;
+        var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted);
+        var node = new LocalNode(id, options, purpose);
+        Context = new(election, store, times, runtime, NonThrowingLogger.Wrap(logger), telemetry, node);
+
+        _events = new ElectionEventPublisher(Context, options.Announcements);
+        Loop = new CandidateLoop(Context, _events, mode);
+        Work = new WorkloadController(this);
+        _lifetime = new CandidateLifetime(Context, Loop, _events, Work, options);
+        _status = new CandidateStatus(Context, Loop);
+    }
+
+    /// <inheritdoc/>
+    public string Election => Context.Election;
+
+    /// <inheritdoc/>
+    public CandidateId Id => Context.Node.Id;
+
+    /// <inheritdoc/>
+    public bool IsLeader => Context.Node.Leadership is not null;
+
+    /// <inheritdoc/>
+    public Leadership? Leadership => Context.Node.Leadership;
+
+    /// <inheritdoc/>
+    public Role Role => Loop.Role;
+
+    /// <inheritdoc/>
+    public Leader? Leader => _status.Leader;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<Member> Members => Loop.Heartbeat.Members;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<Member> LiveMembers => _status.LiveMembers;
+
+    /// <inheritdoc/>
+    public int Priority { get => Context.Node.Priority; set => Loop.SetPriority(value); }
+
+    /// <inheritdoc/>
+    public bool Standby
+    {
+        get => Context.Node.IsStandby;
+        set
+        {
+            Loop.SetStandby(value);
+            Work.Workload.Partitions?.Refresh();
+        }
+    }
+
+    /// <inheritdoc/>
+    public string? StoreError => Context.Health.Error;
+
+    /// <summary>The previous name of <see cref="StoreError"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? StoreTrouble => StoreError;
+
+    /// <summary>How long the store has been unavailable, or zero while it is available.</summary>
+    public TimeSpan StoreOutage => _status.StoreOutage;
+
+    /// <summary>
+    /// The time since the candidate's background loops last made progress. Far more than one lease duration means
+    /// that they hang. Zero if the candidate is not running.
+    /// </summary>
+    public TimeSpan TimeSinceLastLoop => _status.TimeSinceLastIteration;
+
+    /// <summary>The previous name of <see cref="TimeSinceLastLoop"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public TimeSpan LoopSilence => TimeSinceLastLoop;
+
+    /// <summary>The lease duration in use.</summary>
+    public TimeSpan LeaseDuration => Context.Times.LeaseDuration;
+
+    /// <summary>How long a member may go without a heartbeat before the leader removes it from the list.</summary>
+    public TimeSpan NodeTimeout => Context.Times.NodeTimeout;
+
+    /// <summary>The store that holds the election.</summary>
+    public IElectionStore Store => Context.Store;
+
+    /// <summary>
+    /// The in-process channel on which this node announces its leadership. Candidates of one process can share it
+    /// through <see cref="ElectionOptions.Announcements"/>.
+    /// </summary>
+    public Announcements Announcements => _events.Announcements;
+
+    internal ElectionContext Context { get; }
+
+    internal CandidateLoop Loop { get; }
+
+    internal CandidateLifetime Lifetime => _lifetime;
+
+    internal WorkloadController Work { get; }
+
+    internal ElectionTelemetry Telemetry => Context.Telemetry;
+
+    /// <summary>
+    /// Starts observing the election, sending heartbeats and, unless this node is an observer, campaigning. Does not
+    /// wait for the store.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The candidate was already started or stopped.</exception>
+    public Task StartAsync() => _lifetime.StartAsync(CancellationToken.None);
+
+    /// <inheritdoc cref="StartAsync()"/>
+    /// <param name="cancellationToken">If the token is already canceled, the candidate does not start.</param>
+    public Task StartAsync(CancellationToken cancellationToken) => _lifetime.StartAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<Leadership> CampaignAsync(CancellationToken cancellationToken = default) =>
+        Work.CampaignAsync(cancellationToken);
+
+    /// <inheritdoc cref="ResignAsync(CancellationToken)"/>
+    public Task<bool> ResignAsync() => Loop.ResignAsync(LossReason.Resigned);
+
+    /// <inheritdoc/>
+    public Task<bool> ResignAsync(CancellationToken cancellationToken) => ResignAsync().WaitAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public ElectionSnapshot Snapshot() => _status.Snapshot();
+
+    /// <summary>
+    /// Subscribes to every change that happens after this call, in order, until the candidate stops or the subscription
+    /// is disposed. <see cref="Subscription{T}.Lost"/> counts the changes that a slow reader missed.
+    /// </summary>
+    public Subscription<ElectionChange> Subscribe() => _events.Subscribe();
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<ElectionChange> ObserveAsync(CancellationToken cancellationToken = default) =>
+        CallerContext.Leave(_events.ReadChangesAsync(cancellationToken));
+
+    /// <summary>
+    /// Starts a job on this node regardless of its schedule, and returns without waiting for it. If the job is running,
+    /// it runs again afterwards. Unlike <see cref="RunJobAsync"/>, the request is not stored.
+    /// </summary>
+    /// <param name="job">The job's name.</param>
+    /// <returns>
+    /// False if this node does not lead or is resigning, or if the job is unknown, disabled or a paused service.
+    /// </returns>
+    public bool TryRunJob(string job) => Work.TryRun(job);
+
+    /// <inheritdoc/>
+    public Task WaitForJobAsync(string job, CancellationToken cancellationToken = default) =>
+        Work.WaitAsync(job, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<JobState>> GetJobsAsync(CancellationToken cancellationToken = default) =>
+        Work.Operator.GetJobsAsync(cancellationToken);
+
+    /// <inheritdoc/>
+    public Task PauseJobAsync(string job, CancellationToken cancellationToken = default) =>
+        Work.Operator.SetPausedAsync(job, isPaused: true, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task ResumeJobAsync(string job, CancellationToken cancellationToken = default) =>
+        Work.Operator.SetPausedAsync(job, isPaused: false, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>
+        Work.Operator.RunAsync(job, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<PartitionMap> GetPartitionsAsync(string service, CancellationToken cancellationToken = default) =>
+        PartitionClient.GetMapAsync(Work.Prepare().Partitions, Context, service, cancellationToken);
+
+    /// <summary>
+    /// Resigns if this node leads, leaves the member list and stops for good. Takes at most the drain limit, one lease
+    /// duration and one store request, plus up to 5 s if the node owns partitions.
+    /// </summary>
+    public Task StopAsync() => _lifetime.StopAsync();
+
+    /// <inheritdoc cref="StopAsync()"/>
+    /// <param name="cancellationToken">Cancels the wait. The candidate keeps stopping.</param>
+    public Task StopAsync(CancellationToken cancellationToken) => StopAsync().WaitAsync(cancellationToken);
+
+    /// <summary>Stops the candidate; see <see cref="StopAsync()"/>.</summary>
+    public ValueTask DisposeAsync() => new(StopAsync());
+
+    /// <inheritdoc cref="CandidateLoop.AddWork"/>
+    internal void AddWork(Func<Leadership, Task> work) => Loop.AddWork(work);
+
+    /// <inheritdoc cref="CandidateLifetime.UntilLeadingAsync"/>
+    internal Task<Leadership> UntilLeadingAsync(CancellationToken cancellationToken = default) =>
+        _lifetime.UntilLeadingAsync(cancellationToken);
+
+    private static void ThrowIfInvalid(string election, ElectionOptions options)
+    {
+        if (ElectionOptionsValidator.Problems(election, options) is { Count: > 0 } problems)
+        {
+            throw new ArgumentException(
+                string.Join("; ", problems.Select(p => $"{p.Setting} is {p.Value}; allowed: {p.Allowed}")));
+        }
+
+        if (options.Announcements is { } announcements && announcements.Election != election)
+        {
+            throw new ArgumentException(
+                $"Announcements belongs to election '{announcements.Election}'; allowed: one for '{election}'");
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Telemetry;
+
+/// <summary>Log messages about partitioned services and jobs.</summary>
+internal static partial class PartitionLog
+{
+    [LoggerMessage(
+        90, LogLevel.Information, "Election '{Election}': this node owns {Owned} of {Count} partitions of '{Service}'")]
+    public static partial void Owns(ILogger logger, string election, string service, int owned, int count);
+
+    [LoggerMessage(
+        91, LogLevel.Debug, "Election '{Election}': acquired partition '{Partition}' of '{Service}' in term {Term}")]
+    public static partial void Acquired(ILogger logger, string election, string service, string partition, long term);
+
+    [LoggerMessage(92, LogLevel.Error, "Election '{Election}': this node runs no partitions of '{Service}': {Reason}")]
+    public static partial void Refused(ILogger logger, string election, string service, string reason);
+
+    [LoggerMessage(93, LogLevel.Error,
+        "Election '{Election}': the key source of '{Service}' failed, so the keys stay as they were")]
+    public static partial void KeySourceFailed(ILogger logger, string election, string service, Exception exception);
+
+    [LoggerMessage(94, LogLevel.Warning,
+        "Election '{Election}': the store lost the plan of '{Service}', and probably its checkpoints and job " +
+        "states. The plan was re-created, and partitions with an unknown owner wait {Seconds:0.#} s")]
+    public static partial void PlanLost(ILogger logger, string election, string service, double seconds);
+
+    [LoggerMessage(95, LogLevel.Warning,
+        "Election '{Election}': this node cannot report or acquire partitions of '{Service}': {Reason}")]
+    public static partial void Unavailable(ILogger logger, string election, string service, string reason);
+
+    [LoggerMessage(96, LogLevel.Warning, "Election '{Election}': '{Service}': {Problem}")]
+    public static partial void Shortage(ILogger logger, string election, string service, string problem);
+
+    [LoggerMessage(97, LogLevel.Warning,
+        "Election '{Election}': this node lost {Count} partitions of '{Service}' without a handover, because it " +
+        "could not renew their leases")]
+    public static partial void Lost(ILogger logger, string election, string service, int count);
+
+    [LoggerMessage(98, LogLevel.Error, "Election '{Election}': updating the partitions of '{Service}' failed")]
+    public static partial void TickFailed(ILogger logger, string election, string service, Exception exception);
+}

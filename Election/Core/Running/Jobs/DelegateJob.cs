@@ -1,0 +1,9 @@
+namespace AspireElection.Jobs;
+
+/// <summary>A job that was added as a function.</summary>
+internal sealed record DelegateJob(
+    string Name, JobSchedule Schedule, JobRetry Retry, Func<JobContext, CancellationToken, Task<JobOutcome>> Run)
+    : ILeaderJob
+{
+    public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) => Run(context, stopping);
+}

@@ -1,0 +1,104 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// A job with its last valid schedule and retry policy. Both are the application's properties, which can change or
+/// throw when its configuration is reloaded.
+/// </summary>
+/// <param name="job">The application's job.</param>
+/// <param name="election">The name of the election, for log messages.</param>
+/// <param name="clock">The clock by which jobs are due.</param>
+/// <param name="logger">The election's logger.</param>
+internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvider clock, ILogger logger)
+    : WorkDefinition(job.Name)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private JobSchedule _own = job.Schedule;
+    private volatile JobSchedule? _effective;
+    private volatile JobRetry _retry = job.Retry ?? JobRetry.Default;
+    private string? _error;
+
+    public ILeaderJob Job => job;
+
+    /// <summary>Limits the concurrent runs of all partitions on this node. Null for no limit.</summary>
+    public Turnstile? RunLimit { get; init; }
+
+    public override JobSchedule Schedule => _effective ?? _own;
+
+    public override JobRetry Retry => _retry;
+
+    public override JobOverride Override { get => base.Override; set => Adopt(null, value); }
+
+    /// <summary>The timestamp at which to call <see cref="PollAsync"/>. A function's schedule cannot change.</summary>
+    public long PollAt { get; private set; } = job is DelegateJob ? long.MaxValue : clock.After(PollInterval);
+
+    /// <summary>Returns how long a success may be missing before the job is overdue.</summary>
+    public TimeSpan GetGracePeriod(DateTimeOffset now) =>
+        Override.GracePeriod ?? JobDeadline.GetDefaultGracePeriod(Schedule, now);
+
+    /// <summary>Returns the deadline while no leader has recorded the job, counted from when a node knew it.</summary>
+    public JobDeadline? GetFirstDeadline(DateTimeOffset since) =>
+        (Schedule.Expression is not null ? Schedule.NextAfter(since) : Schedule.IsManual ? null : since) is { } dueAt
+            ? new(dueAt, GetGracePeriod(since))
+            : null;
+
+    /// <summary>Reads the job's properties if that is due, and returns whether its schedule has changed.</summary>
+    public async ValueTask<bool> PollAsync()
+    {
+        if (clock.GetTimestamp() < PollAt)
+            return false;
+        PollAt = clock.After(PollInterval);
+        var previous = Schedule;
+        try
+        {
+            // A schedule that differs on each read, such as one with a random version, is not a change.
+            if (await ReloadAsync() is var own && (own == _own || own == await ReloadAsync()))
+                Adopt(own, null);
+            (_retry, _error) = (job.Retry ?? JobRetry.Default, null);
+        }
+        catch (Exception exception)
+        {
+            if (_error != exception.Message)
+                JobLog.InvalidSchedule(logger, Name, election, ScheduleText, exception);
+            _error = exception.Message;
+        }
+
+        return Schedule != previous;
+    }
+
+    private async ValueTask<JobSchedule> ReloadAsync()
+    {
+        if (job is IReloadableJob reloadable)
+            await reloadable.ReloadAsync();
+        return job.Schedule ?? throw new InvalidOperationException($"{nameof(ILeaderJob.Schedule)} returned null.");
+    }
+
+    /// <summary>Also warns about a cron expression that is valid but probably not what was meant.</summary>
+    private void Adopt(JobSchedule? own, JobOverride? configuration)
+    {
+        lock (_gate)
+        {
+            var previous = _effective;
+            var schedule = _effective = (configuration ?? Override).ApplyTo(own ?? _own);
+            (_own, base.Override) = (own ?? _own, configuration ?? Override);
+            if (schedule.Expression is not { } expression || expression == previous?.Expression)
+                return;
+            if (CronSyntax.CheckWeekdays(expression) is { } weekdays)
+                JobLog.SuspiciousSchedule(logger, Name, election, expression, weekdays);
+            if (schedule.NextAfter(clock.GetUtcNow()) is null)
+                JobLog.SuspiciousSchedule(
+                    logger, Name, election, expression, "this date never occurs, so the job runs only on request");
+        }
+    }
+}
+
+/// <summary>A job whose schedule and retry policy are copies that must be refreshed.</summary>
+internal interface IReloadableJob
+{
+    ValueTask ReloadAsync();
+}

@@ -1,0 +1,59 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Records the runs of a job, with their progress.</summary>
+internal sealed class JobJournal(
+    WorkDefinition job, WorkTerm term, JobRecord record, IReadOnlyDictionary<string, string>? stored = null)
+    : WorkJournal(job, term, record, stored)
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    private JobState? _beforeRun;
+    private long _nextProgressAt;
+
+    /// <summary>Records the start of a run, without retrying: the run matters more than its status.</summary>
+    /// <returns>The function that records the run's progress.</returns>
+    public async Task<Func<double, Task>> RecordStartAsync(DateTimeOffset now)
+    {
+        var before = _beforeRun = Current;
+        lock (Gate)
+            Start(now);
+        await Writer.TryWriteAsync();
+        return progress => RecordProgressAsync(before, progress);
+    }
+
+    public void RecordEnd(JobResult result, bool isRetry)
+    {
+        lock (Gate)
+        {
+            var outcome = result.Outcome == RunOutcome.Stopped ? PastRun.Interrupted : result.OutcomeName;
+            var run = result.Outcome == RunOutcome.Skipped ? null : AddRun(result, outcome, isRetry);
+            var ended = result.Outcome switch
+            {
+                RunOutcome.Skipped => _beforeRun!.AsSkipped(result.Text),
+                RunOutcome.Stopped => Current.AsInterrupted(),
+                RunOutcome.Failed => Finish(result),
+                _ => Finish(result) with { DoneVersion = Plan.Version, LastSuccess = run!.Ended },
+            };
+            (Current, _beforeRun, IsUnsaved) = (ended with { Progress = null }, null, true);
+        }
+    }
+
+    protected override JobState Compose() =>
+        Current.Status == LeaderJobStatus.Waiting && Versions.Contains(Plan.Version)
+            ? base.Compose() with { Status = LeaderJobStatus.Done }
+            : base.Compose();
+
+    private Task RecordProgressAsync(JobState run, double progress)
+    {
+        lock (Gate)
+        {
+            if (!ReferenceEquals(run, _beforeRun) || Term.Clock.GetTimestamp() < _nextProgressAt)
+                return Task.CompletedTask;
+            (_nextProgressAt, Current) = (Term.Clock.After(ProgressInterval), Current with { Progress = progress });
+        }
+
+        return Writer.TryWriteAsync();
+    }
+}

@@ -1,0 +1,176 @@
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Decides when a job runs. These functions have no I/O, clock or lock: <see cref="Decide"/> maps a plan to a decision,
+/// and the others map a plan and an event to the next plan. <see cref="JobScheduler"/> executes the decisions.
+/// </summary>
+internal static class JobRules
+{
+    public static JobDecision Decide(JobPlan plan, Moment now)
+    {
+        if (plan.IsRequested)
+            return new(RunReason.Request, null);
+        if (plan.Control.IsSuspended || (plan.RetryAt ?? plan.Scheduled) is not { } due)
+            return default;
+        if (plan.Scheduled is { } scheduled && now.Until(scheduled) < now.Until(due))
+            due = scheduled;
+        if (plan.HeldUntil is { } held && now.Until(held) > now.Until(due))
+            due = held;
+        return !now.HasReached(due) ? new(null, due)
+            : new(now.HasReached(plan.Scheduled) ? RunReason.Schedule : RunReason.Retry, null);
+    }
+
+    /// <summary>Continues, at the start of a term, from what the previous term recorded.</summary>
+    /// <param name="past">What the previous term recorded.</param>
+    /// <param name="schedule">The job's schedule in this build.</param>
+    /// <param name="policy">The job's retry policy.</param>
+    /// <param name="position">See <see cref="RetryState.HoldAfterCrash"/>.</param>
+    /// <param name="now">The current time.</param>
+    public static JobPlan Restore(JobHistory past, JobSchedule schedule, JobRetry policy, int position, Moment now)
+    {
+        var saved = past.Plan;
+        var retry = past.CountsAsCrash ? saved.Retry.AfterCrash() : saved.Retry;
+        var repeats = policy.Allows(retries: Math.Max(retry.ExcessCrashes, 1));
+        var plan = new JobPlan(schedule, saved.Control)
+        {
+            LastRun = past.LastRun,
+            DueSince = saved.DueSince,
+            FirstAttemptUntil = saved.FirstAttemptUntil,
+            Retry = retry,
+            RetryAt = !past.HasCrashed ? now.At(saved.RetryAt, policy.MaxDelay) : repeats ? now.After(default) : null,
+            HeldUntil = past.CountsAsCrash
+                ? retry.HoldAfterCrash(policy, position, now)
+                : now.At(saved.HeldUntil, policy.MaxDelay),
+            Request = Math.Max(saved.StartedRequest, saved.Control.RunRequest),
+            StartedRequest = saved.StartedRequest,
+            // An interrupted requested run is repeated even if the job is paused.
+            IsRequested = saved.StartedRequest > saved.Control.RunRequest && past.WasInterrupted && repeats &&
+                retry.ExcessCrashes == 0,
+        };
+        var planned = saved.Schedule == schedule.ToString() ? saved.Scheduled : null;
+        return MarkServed(Plan(plan, planned, past.Versions, now));
+    }
+
+    public static JobPlan OnScheduleChanged(
+        JobPlan plan, JobSchedule schedule, IReadOnlyList<string> succeededVersions, Moment now) =>
+        Plan(plan with { Schedule = schedule }, null, succeededVersions, now);
+
+    public static JobPlan OnCommands(JobPlan plan, Commands commands, Moment now)
+    {
+        var control = plan.Control.Apply(commands, now.Wall);
+        var isRequested = plan.IsRequested || (commands.Request > plan.Request && commands.RequestApplies);
+        var next = MarkServed(plan with
+        {
+            Control = control,
+            Request = Math.Max(plan.Request, commands.Request),
+            // A request that is refused must not fire when the job is enabled again.
+            IsRequested = isRequested && !control.IsDisabled,
+        });
+        return control.ResumedAt == plan.Control.ResumedAt ? next : SkipMissedRuns(next, now);
+    }
+
+    /// <summary>One run serves everything that is due: the schedule, a retry and the requests.</summary>
+    public static JobPlan OnStarted(JobPlan plan, RunReason reason, Moment now)
+    {
+        var isScheduled = now.HasReached(plan.Scheduled);
+        // A retry or a requested run is an extra run, which does not shift the schedule.
+        var next = isScheduled ? NextAfterStart(plan, now) : plan.Scheduled;
+        return plan with
+        {
+            Scheduled = next,
+            RetryAt = null,
+            HeldUntil = null,
+            DueSince = plan.DueSince ?? (isScheduled ? plan.Scheduled?.Wall : null),
+            FirstAttemptUntil =
+                plan.DueSince is null && isScheduled ? next?.Wall ?? DateTimeOffset.MaxValue : plan.FirstAttemptUntil,
+            Retry = reason == RunReason.Retry ? plan.Retry : plan.Retry.WithoutFailures(),
+            LastRun = now.Wall,
+            IsRequested = false,
+            StartedRequest = plan.IsRequested ? plan.Request : plan.StartedRequest,
+        };
+    }
+
+    public static JobPlan OnEnded(JobPlan plan, JobResult result, JobRetry policy, Moment now)
+    {
+        // A run that repeats an interrupted one is still the first attempt.
+        plan = result.Outcome == RunOutcome.Stopped ? plan : plan with { FirstAttemptUntil = null };
+        switch (result.Outcome)
+        {
+            case RunOutcome.Failed:
+                var retry = plan.Retry.AfterFailure(result.Duration, policy);
+                DueTime? retryAt = !policy.Allows(retry.Failures) ? null : now.After(policy.GetDelay(retry.Level));
+                return MarkServed(plan with { Retry = retry, RetryAt = retryAt });
+            case RunOutcome.Stopped:
+                // A planned handover is neither a failure nor a crash. A request stays open for the next term.
+                return policy.MaxRetries == 0 ? MarkServed(plan) : plan with { RetryAt = now.After(default) };
+            default:
+                return MarkServed(plan with { Retry = default, DueSince = null });
+        }
+    }
+
+    private static JobPlan MarkServed(JobPlan plan) =>
+        plan.IsRequested ? plan : plan with { Control = plan.Control with { RunRequest = plan.Request } };
+
+    /// <summary>Plans the next run by the schedule, keeping the time that an earlier term has planned.</summary>
+    private static JobPlan Plan(JobPlan plan, DateTimeOffset? planned, IReadOnlyList<string> succeeded, Moment now)
+    {
+        // A run-once job is due in every term until it has succeeded, whatever its retry policy.
+        if (plan.Schedule.Version is { } version)
+        {
+            if (succeeded.Contains(version))
+                return plan with { Scheduled = null, RetryAt = null, DueSince = null };
+            if (plan.DueSince is null)
+                plan = plan with { DueSince = now.Wall, FirstAttemptUntil = DateTimeOffset.MaxValue };
+            return plan with { Scheduled = now.After(default), RetryAt = null };
+        }
+
+        if (plan.Schedule.IsManual)
+            plan = plan with { DueSince = null };
+        planned ??= plan.Schedule switch
+        {
+            { Expression: not null } => plan.Schedule.NextAfter(now.Wall),
+            { Period: { } period } when plan.LastRun is { } last => (now with { Wall = last }).After(period).Wall,
+            { Period: not null } => now.Wall,
+            _ => null,
+        };
+        return SkipMissedRuns(plan with { Scheduled = ToDueTime(plan.Schedule, planned, now) }, now);
+    }
+
+    /// <summary>Skips what was due before the last resume, except for a run-once job and an interrupted run.</summary>
+    private static JobPlan SkipMissedRuns(JobPlan plan, Moment now)
+    {
+        if (plan.Control.ResumedAt is not { } resumedAt)
+            return plan;
+        // The time of a resume is limited, because it may come from a node whose clock is ahead.
+        var from = resumedAt < now.Wall ? resumedAt : now.Wall;
+        if (plan.Schedule.Version is not null)
+            return plan.DueSince < from ? plan with { DueSince = from } : plan;
+        return plan with
+        {
+            DueSince = plan.DueSince < from ? null : plan.DueSince,
+            Scheduled = plan.Scheduled?.Wall is { } missed && missed < from
+                ? ToDueTime(plan.Schedule, plan.Schedule.FirstRunFrom(missed, from), now)
+                : plan.Scheduled,
+            RetryAt = plan.Retry.Failures > 0 && plan.RetryAt?.Wall < from ? null : plan.RetryAt,
+        };
+    }
+
+    /// <summary>
+    /// A period counts from when the run was due, so that delays do not accumulate. After a start that is half a period
+    /// late, it counts from the start, so that runs are never less than half a period apart.
+    /// </summary>
+    private static DueTime? NextAfterStart(JobPlan plan, Moment now)
+    {
+        if (plan.Schedule.Period is not { } period)
+            return plan.Schedule.Expression is not null && plan.Schedule.NextAfter(now.Wall) is { } next
+                ? new DueTime(next)
+                : null;
+        var lateness = -now.Until(plan.Scheduled!.Value);
+        return now.After(lateness < period / 2 ? period - lateness : period);
+    }
+
+    private static DueTime? ToDueTime(JobSchedule schedule, DateTimeOffset? time, Moment now) =>
+        schedule.Period is { } period ? now.At(time, limit: period)
+        : time is { } occurrence ? new DueTime(occurrence)
+        : null;
+}

@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Text.Json;
+using AspireElection.Stores;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The latest commands for each job, as stored in the ledger of a side election.</summary>
+/// <remarks>
+/// A run request has two keys: <c>run/{job}</c> is its ID, which is all that earlier releases read and write, and
+/// <c>request/{job}</c> is the whole <see cref="RunRequest"/>.
+/// </remarks>
+internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
+{
+    /// <summary>Larger sequence numbers and IDs are damaged. They would overflow, and block later commands.</summary>
+    public const long MaxOrder = long.MaxValue / 2;
+
+    private const string PartitionedPrefix = "partitioned/";
+    private const string ServiceKind = "service";
+
+    public static JobCommands None { get; } = new(new Dictionary<string, string>());
+
+    /// <summary>Whether a stored sequence number or ID is missing, or older than the latest one.</summary>
+    public static bool IsBehind(long? stored, long latest) => stored is null || stored < latest;
+
+    public static string ElectionOf(string election) => SideElection.NameOf(election, SideElection.JobCommands);
+
+    /// <inheritdoc cref="SideElection.TryReadAsync"/>
+    public static async Task<JobCommands?> TryReadAsync(
+        ILedger ledger, string election, CancellationToken cancellationToken) =>
+        await SideElection.TryReadAsync(ledger, ElectionOf(election), string.Empty, cancellationToken) is { } entries
+            ? new JobCommands(entries)
+            : null;
+
+    /// <summary>Returns no commands if they are unreadable. The main ledger has those that a leader applied.</summary>
+    public static async Task<JobCommands> ReadOrNoneAsync(
+        ILedger ledger, string election, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await TryReadAsync(ledger, election, cancellationToken) ?? None;
+        }
+        catch (StoreUnavailableException)
+        {
+            return None;
+        }
+    }
+
+    public static (string Key, string Value) ToEntry(string job, PauseCommand command) =>
+        ($"pause/{job}", JsonSerializer.Serialize(command, JobControlJson.Default.PauseCommand));
+
+    public static (string Key, string Value) ToEntry(string job, RunRequest request) =>
+        ($"request/{job}", JsonSerializer.Serialize(request, JobControlJson.Default.RunRequest));
+
+    public static (string Key, string Value) ToIdEntry(string job, RunRequest request) =>
+        ($"run/{job}", request.Id.ToString(CultureInfo.InvariantCulture));
+
+    public static (string Key, string Value) ToPartitionedEntry(string name, bool isService) =>
+        (PartitionedPrefix + name, isService ? ServiceKind : "job");
+
+    /// <summary>Returns the last pause or resume command for a job, or null if there was none.</summary>
+    public PauseCommand? PauseOf(string job) =>
+        entries.TryGetValue($"pause/{job}", out var json)
+            ? UntrustedJson.Parse(json, JobControlJson.Default.PauseCommand)
+            : null;
+
+    /// <summary>Returns the last run request for a job, or null if there was none.</summary>
+    public RunRequest? RunRequestOf(string job)
+    {
+        var request = entries.TryGetValue($"request/{job}", out var json)
+            ? UntrustedJson.Parse(json, JobControlJson.Default.RunRequest)
+            : null;
+        request = request?.Id is > 0 and < MaxOrder ? request : null;
+        return RequestIdOf(job) is { } id && IsBehind(request?.Id, id) ? new(id, RunRequest.UnknownKeys) : request;
+    }
+
+    /// <summary>Returns the ID of the last run request as earlier releases read it, or null.</summary>
+    public long? RequestIdOf(string job) =>
+        long.TryParse(entries.GetValueOrDefault($"run/{job}"), CultureInfo.InvariantCulture, out var id) &&
+        id < MaxOrder
+            ? id
+            : null;
+
+    /// <summary>The partitioned services and jobs that any build has run, in ordinal order.</summary>
+    public IEnumerable<string> Partitioned => entries.Keys
+        .Where(key => key.StartsWith(PartitionedPrefix, StringComparison.Ordinal))
+        .Select(key => key[PartitionedPrefix.Length..])
+        .Where(ElectionOptionsValidator.IsName)
+        .Order(StringComparer.Ordinal);
+
+    /// <summary>Returns true for a partitioned service, false for a partitioned job, and otherwise null.</summary>
+    public bool? IsPartitionedService(string name) =>
+        entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
+}

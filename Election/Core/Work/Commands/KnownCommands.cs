@@ -1,0 +1,88 @@
+using AspireElection.Telemetry;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The latest commands for one job or service that a <see cref="CommandFeed"/> has seen.</summary>
+internal sealed class KnownCommands(WorkDefinition work)
+{
+    private PauseCommand? _pause;
+    private RunRequest? _request;
+    private (bool IsPaused, bool IsDisabled, long Request) _logged;
+
+    // If the store has lost a request, it may also have lost the records which show that it was served.
+    private bool _isRequestLost;
+
+    // A request that the first read finds may have been served long ago.
+    private bool _isRequestNew;
+
+    public bool IsRegistered { get; set; }
+
+    public (long Pause, long Request) Highest => (_pause?.Order ?? 0, _request?.Id ?? 0);
+
+    /// <summary>Returns the commands for the leader or for one partition.</summary>
+    /// <inheritdoc cref="RunRequest.AppliesTo"/>
+    public Commands For(string? key, bool existed) => _request is { } request && !_isRequestLost
+        ? new(_pause, work.Override.IsDisabled, request.Id, request.AppliesTo(key, existed))
+        : new(_pause, work.Override.IsDisabled, 0, false);
+
+    /// <summary>Adopts the stored commands that are later than the known ones, and returns whether any are.</summary>
+    /// <param name="stored">The result of a read.</param>
+    /// <param name="previousRead">When the read before it started, by the clock of the jobs.</param>
+    public bool Merge(JobCommands stored, DateTimeOffset previousRead)
+    {
+        var before = (_pause, _request, _isRequestLost);
+        var pause = PauseCommand.Later(_pause, stored.PauseOf(work.Name));
+        // The previous read showed a pause, so the resume came later, whatever the clock of its node said.
+        _pause = _pause is { IsPaused: true } && pause is { IsPaused: false } && pause.At < previousRead
+            ? new(false, previousRead, pause.Order)
+            : pause;
+        var request = stored.RunRequestOf(work.Name);
+        (_isRequestLost, _isRequestNew) = (_request?.Id > (request?.Id ?? 0), previousRead != default);
+        if (!_isRequestLost && !(_request is { IsClosed: true } && _request.Id == request?.Id))
+            _request = request;
+        return before != (_pause, _request, _isRequestLost);
+    }
+
+    /// <summary>
+    /// Adopts the pause that a term has recorded. A request that the leader has served is closed, so that it stays
+    /// served without the job's records. No node knows when all partitions have served one.
+    /// </summary>
+    public bool Remember(JobControlRecord applied, bool isLeader)
+    {
+        if (isLeader && _request is { IsClosed: false } && applied.RunRequest >= _request.Id)
+            _request = _request.Close();
+        if (applied.Pause is null || applied.Pause.Order <= _pause?.Order)
+            return false;
+        _pause = applied.Pause;
+        return true;
+    }
+
+    /// <summary>Returns the entries that bring the store up to date.</summary>
+    public IEnumerable<(string Key, string Value)> FindMissing(JobCommands stored)
+    {
+        if (_pause is not null && JobCommands.IsBehind(stored.PauseOf(work.Name)?.Order, _pause.Order))
+            yield return JobCommands.ToEntry(work.Name, _pause);
+        var request = _request is null ? null : stored.RunRequestOf(work.Name);
+        if (_request?.Id > (request?.Id ?? 0) ||
+            (_request is { IsClosed: true } && request is { IsClosed: false } && request.Id == _request.Id))
+            yield return JobCommands.ToEntry(work.Name, _request.Close());
+        if (_request is not null && JobCommands.IsBehind(stored.RequestIdOf(work.Name), _request.Id))
+            yield return JobCommands.ToIdEntry(work.Name, _request);
+        if (IsRegistered && stored.IsPartitionedService(work.Name) != work.IsService)
+            yield return JobCommands.ToPartitionedEntry(work.Name, work.IsService);
+    }
+
+    /// <summary>Returns the log messages for what has changed since the last call.</summary>
+    public IEnumerable<Action<ILogger, string, string>> TakeChanges()
+    {
+        var previous = _logged;
+        _logged = (_pause?.IsPaused == true, work.Override.IsDisabled, _request?.Id ?? 0);
+        if (_logged.Request != previous.Request && _request is { IsClosed: false } && _isRequestNew)
+            yield return ControlLog.RunRequested;
+        if ((_logged.IsPaused, _logged.IsDisabled) != (previous.IsPaused, previous.IsDisabled))
+            yield return _logged.IsDisabled ? ControlLog.JobDisabled
+                : _logged.IsPaused ? ControlLog.JobPaused
+                : ControlLog.JobResumed;
+    }
+}

@@ -1,0 +1,69 @@
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Telemetry;
+
+/// <summary>Log messages about schedules, hosted services, waits and migrations.</summary>
+internal static partial class JobLog
+{
+    public const int HeldId = 53;
+    public const int RetriesExhaustedId = 72;
+
+    [LoggerMessage(
+        29,
+        LogLevel.Error,
+        "Election '{Election}': the schedule of job '{Job}' could not be read; '{Schedule}' remains in effect")]
+    public static partial void InvalidSchedule(
+        ILogger logger, string job, string election, string schedule, Exception exception);
+
+    [LoggerMessage(30, LogLevel.Warning, "Election '{Election}': job '{Job}' has the schedule '{Schedule}': {Problem}")]
+    public static partial void SuspiciousSchedule(
+        ILogger logger, string job, string election, string schedule, string problem);
+
+    [LoggerMessage(31, LogLevel.Warning,
+        "Election '{Election}': service '{Job}' returned from ExecuteAsync and will be restarted. " +
+        "To keep it alive instead, register it with AddHostedService")]
+    public static partial void ServiceReturned(ILogger logger, string job, string election);
+
+    [LoggerMessage(32, LogLevel.Information, "Election '{Election}': waiting for job '{Job}': {Reason}")]
+    public static partial void Waiting(ILogger logger, string job, string election, string reason);
+
+    [LoggerMessage(
+        33, LogLevel.Warning, "Election '{Election}': still waiting for job '{Job}' after {Seconds:0} s: {Reason}")]
+    public static partial void StillWaiting(ILogger logger, string job, string election, double seconds, string reason);
+
+    [LoggerMessage(35, LogLevel.Information, "Election '{Election}': created the missing database '{Database}'")]
+    public static partial void DatabaseCreated(ILogger logger, string election, string database);
+
+    [LoggerMessage(36, LogLevel.Information, "Election '{Election}': applied the SQL migration {File}")]
+    public static partial void SqlFileApplied(ILogger logger, string election, string file);
+
+    [LoggerMessage(
+        37,
+        LogLevel.Warning,
+        "Election '{Election}': no SQL migrations were found. Check that the build copies or embeds the .sql files")]
+    public static partial void NoSqlFiles(ILogger logger, string election);
+
+    [LoggerMessage(HeldId, LogLevel.Warning,
+        "Election '{Election}': {Crashes} nodes in a row failed while running '{Job}', which may have caused that. " +
+        "It does not start for {Seconds:0.#} s")]
+    public static partial void Held(ILogger logger, string election, string job, int crashes, double seconds);
+
+    [LoggerMessage(54, LogLevel.Error,
+        "Election '{Election}': service '{Job}' has ended and can start only once per process, so the host stops " +
+        "with exit code 1")]
+    public static partial void ServiceSpent(ILogger logger, string election, string job);
+
+    [LoggerMessage(55, LogLevel.Warning,
+        "Election '{Election}': a function passed to AddHostedServices added no hosted service. If the service was " +
+        "already registered, it runs on every node: register it only in that function")]
+    public static partial void NoServicesAdded(ILogger logger, string election);
+
+    [LoggerMessage(RetriesExhaustedId, LogLevel.Warning,
+        "Election '{Election}': '{Job}' has failed {Attempts} times in a row, and is not retried again")]
+    public static partial void RetriesExhausted(ILogger logger, string election, string job, int attempts);
+
+    [LoggerMessage(73, LogLevel.Warning,
+        "Election '{Election}': {Service} is also registered with the host, whose instance runs on every replica. " +
+        "Remove that registration, or make it inside AddHostedServices")]
+    public static partial void ServiceAlsoInHost(ILogger logger, string election, string service);
+}

@@ -1,0 +1,206 @@
+using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using AspireElection.Stores;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The cluster-wide state of a job, stored in the election's ledger.</summary>
+public sealed record JobState
+{
+    /// <summary>The prefix of the ledger keys that hold job states.</summary>
+    public const string KeyPrefix = "jobs/";
+
+    /// <summary>The maximum number of entries in <see cref="DurationsMs"/>.</summary>
+    public const int DurationsKept = 20;
+
+    /// <summary>The maximum length of <see cref="LastError"/>, in characters.</summary>
+    public const int MaxErrorLength = 4000;
+
+    /// <summary>The previous name of <see cref="MaxErrorLength"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public const int LongestError = MaxErrorLength;
+
+    internal const string Removed = "removed: the leader's build does not have this job";
+
+    internal const string ServiceSchedule = "while leading";
+
+    /// <summary>The stored form of each <see cref="LeaderJobStatus"/>, in the order of the values.</summary>
+    private static readonly string[] StatusTexts =
+        ["waiting", "running", "done", "failed", "skipped", "removed", "paused", "disabled"];
+
+    /// <summary>Gets the name of the job.</summary>
+    public required string Job { get; init; }
+
+    /// <summary>Gets a description of the schedule, for display.</summary>
+    public required string Schedule { get; init; }
+
+    /// <summary>
+    /// Gets the status for display: <c>waiting</c>, <c>running</c>, <c>done</c>, <c>failed</c>, <c>paused</c>,
+    /// <c>disabled</c>, or <c>skipped: </c> or <c>removed: </c> followed by the reason. Code should compare
+    /// <see cref="Status"/> instead.
+    /// </summary>
+    [AllowNull]
+    public string State { get; init => field = value ?? "waiting"; } = "waiting";
+
+    /// <summary>Gets the status. An unknown stored value is <see cref="LeaderJobStatus.Waiting"/>.</summary>
+    [JsonIgnore]
+    public LeaderJobStatus Status
+    {
+        get => (LeaderJobStatus)Math.Max(Array.IndexOf(StatusTexts, State.Split(':', 2)[0]), 0);
+        internal init => State = StatusTexts[(int)value];
+    }
+
+    /// <summary>
+    /// Gets a value indicating whether the job is paused. Its <see cref="Status"/> is still
+    /// <see cref="LeaderJobStatus.Running"/> until a run in progress has ended.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsPaused { get; init; }
+
+    /// <summary>
+    /// Gets the start time of the last run, by the wall clock of its node, or null before the first run.
+    /// </summary>
+    public DateTimeOffset? LastRun { get; init; }
+
+    /// <summary>
+    /// Gets the time at which the last successful run ended, by the wall clock of its node, or null if none is known.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? LastSuccess { get; init; }
+
+    /// <summary>Gets the duration of the last finished run in milliseconds, or null if no run has finished.</summary>
+    public double? LastDurationMs { get; init; }
+
+    /// <summary>
+    /// Gets the durations of up to <see cref="DurationsKept"/> recently finished runs in milliseconds, oldest first.
+    /// </summary>
+    [AllowNull]
+    public IReadOnlyList<double> DurationsMs { get; init => field = value ?? []; } = [];
+
+    /// <summary>
+    /// Gets the time at which the next run is due, by the wall clock of the node that wrote this state, or null if no
+    /// run is planned. The run starts later if there is no leader at that time.
+    /// </summary>
+    public DateTimeOffset? NextRun { get; init; }
+
+    /// <summary>Gets the term of the last run, or 0 before the first run.</summary>
+    public long LastTerm { get; init; }
+
+    /// <summary>Gets the ID of the node that executed the last run, or null before the first run.</summary>
+    public string? LastNode { get; init; }
+
+    /// <summary>
+    /// Gets the error message of the last run and that of the innermost exception, truncated to
+    /// <see cref="MaxErrorLength"/> characters, or null if the run did not fail.
+    /// </summary>
+    public string? LastError { get; init; }
+
+    /// <summary>Gets the number of finished runs across the cluster, excluding skipped and interrupted runs.</summary>
+    public long Runs { get; init; }
+
+    /// <summary>
+    /// Gets the progress that the current run reported, from 0 to 1, or null if it has reported none.
+    /// </summary>
+    public double? Progress { get; init; }
+
+    /// <summary>Gets the version that succeeded, for a run-once job.</summary>
+    public string? DoneVersion { get; init; }
+
+    /// <summary>
+    /// Gets the number of consecutive runs that were interrupted because their leader was stopped, killed or
+    /// disconnected.
+    /// </summary>
+    public int Interrupted { get; init; }
+
+    /// <summary>
+    /// Gets up to <see cref="PastRun.Kept"/> recent runs, oldest first. They are stored under a separate ledger key.
+    /// </summary>
+    [JsonIgnore]
+    public IReadOnlyList<PastRun> LastRuns { get; init; } = [];
+
+    /// <summary>The last run request for which a run has started, or 0 if there was none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long RunRequest { get; init; }
+
+    /// <summary>Null if an earlier release wrote the state, and in states that the application receives.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal SavedPlan? Plan { get; init; }
+
+    /// <summary>When the next success is expected, or null if none is.</summary>
+    internal JobDeadline? Deadline { get; init; }
+
+    /// <summary>Whether a leader is expected to record the job, and none has yet.</summary>
+    internal bool IsInitial { get; init; }
+
+    /// <summary>Reads the states of all jobs of an election from the store, ordered by name.</summary>
+    /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
+    public static Task<IReadOnlyList<JobState>> ReadAllAsync(
+        ILedger ledger, string election, CancellationToken cancellationToken) =>
+        JobStateReader.ReadAllAsync(ledger, election, [], cancellationToken);
+
+    internal static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) =>
+        time is { Year: >= 2000 and < 2200 } ? time : null;
+
+    /// <summary>
+    /// Returns the job's state after a run that finished, successfully or not, without being interrupted.
+    /// </summary>
+    internal JobState WithFinishedRun(TimeSpan duration) => this with
+    {
+        Status = LeaderJobStatus.Waiting,
+        LastDurationMs = duration.TotalMilliseconds,
+        DurationsMs = [.. DurationsMs.Append(Math.Round(duration.TotalMilliseconds, 3)).TakeLast(DurationsKept)],
+        Runs = Runs + 1,
+        Interrupted = 0,
+    };
+
+    /// <summary>Returns the state of a run-once job whose version has succeeded.</summary>
+    internal JobState AsDone(string version) =>
+        this with { State = "done", DoneVersion = version, LastError = null, Progress = null, Interrupted = 0 };
+
+    internal JobState AsInterrupted() => this with { Status = LeaderJobStatus.Waiting, Interrupted = Interrupted + 1 };
+
+    internal JobState AsSkipped(string? reason) => this with { State = $"skipped: {reason}", Interrupted = 0 };
+
+    internal JobState WithControl(bool isPaused, bool isDisabled) => !isPaused && !isDisabled ? this : this with
+    {
+        IsPaused = isPaused,
+        NextRun = null,
+        Deadline = null,
+        State = Status is LeaderJobStatus.Running or LeaderJobStatus.Removed ? State
+            : isDisabled ? "disabled" : "paused",
+    };
+
+    internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
+
+    /// <summary>
+    /// Parses a job state, or returns null if it is invalid, so that one corrupt value does not stop all of a leader's
+    /// jobs. Other applications can write to the ledger, so implausible times, which would overflow in calculations,
+    /// are discarded.
+    /// </summary>
+    internal static JobState? FromJson(string json)
+    {
+        return UntrustedJson.Parse(json, JobStateJson.Default.JobState) is { } parsed
+            ? parsed with
+            {
+                Schedule = UntrustedText.Line(parsed.Schedule),
+                State = UntrustedText.Line(parsed.State),
+                LastNode = UntrustedText.Line(parsed.LastNode),
+                LastError = UntrustedText.Lines(parsed.LastError, MaxErrorLength),
+                DurationsMs = [.. parsed.DurationsMs.TakeLast(DurationsKept)],
+                LastRun = NullIfImplausible(parsed.LastRun),
+                LastSuccess = NullIfImplausible(parsed.LastSuccess),
+                NextRun = NullIfImplausible(parsed.NextRun),
+            }
+            : null;
+    }
+}
+
+// Other applications can write to the ledger, so reject a null job name or schedule before it reaches the election
+// page.
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, RespectNullableAnnotations = true)]
+[JsonSerializable(typeof(JobState))]
+internal sealed partial class JobStateJson : JsonSerializerContext;

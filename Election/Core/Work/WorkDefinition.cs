@@ -1,0 +1,26 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Jobs;
+
+/// <summary>A job or hosted service of this build. All terms and partitions of a node share it.</summary>
+internal abstract class WorkDefinition(string name)
+{
+    public string Name => name;
+
+    /// <summary>The schedule that is in effect, or null for a service.</summary>
+    public virtual JobSchedule? Schedule => null;
+
+    public bool IsService => Schedule is null;
+
+    public string ScheduleText => Schedule?.ToString() ?? JobState.ServiceSchedule;
+
+    public JobState InitialState => new() { Job = name, Schedule = ScheduleText };
+
+    public abstract JobRetry Retry { get; }
+
+    /// <summary>The work's configuration. After a change, call <see cref="CommandFeed.NotifyChanged"/>.</summary>
+    public virtual JobOverride Override { get; set; } = JobOverride.None;
+
+    /// <summary>Creates the scope of each run. Null if the work needs none, or does not belong to a host.</summary>
+    public IServiceScopeFactory? Scopes { get; init; }
+}

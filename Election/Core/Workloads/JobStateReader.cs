@@ -1,0 +1,60 @@
+using AspireElection.Migrations;
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Combines the main ledger with those of the migrations and the job commands, for display.</summary>
+internal static class JobStateReader
+{
+    /// <param name="ledger">The store.</param>
+    /// <param name="election">The name of the main election.</param>
+    /// <param name="initial">The states to report for jobs that have no record yet.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    public static async Task<IReadOnlyList<JobState>> ReadAllAsync(
+        ILedger ledger, string election, IReadOnlyList<JobState> initial, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(ledger);
+        var entries = await ledger.ReadAsync(election, JobState.KeyPrefix, cancellationToken);
+        var states = entries.Keys.Select(key => key[JobState.KeyPrefix.Length..])
+            .Where(job => job != MigrationJob.JobName && !job.EndsWith(PastRun.KeySuffix, StringComparison.Ordinal))
+            .Select(job => RecordReader.Read(entries, job).ForDisplay(job))
+            .OfType<JobState>()
+            .ToList();
+        // A job that ran in a later term shows that the job catalog is not the current leader's.
+        if (JobCatalog.From(entries) is { } catalog && states.TrueForAll(state => state.LastTerm <= catalog.Term))
+        {
+            // No run is expected of a job that only a later build has.
+            initial = [.. initial.Select(state => state with { IsInitial = catalog.Jobs.ContainsKey(state.Job) })];
+            states = states.ConvertAll(state =>
+                catalog.Jobs.ContainsKey(state.Job)
+                    ? state
+                    : state with { State = JobState.Removed, NextRun = null, Deadline = null });
+        }
+
+        var commands = states.Count + initial.Count == 0
+            ? JobCommands.None
+            : await JobCommands.ReadOrNoneAsync(ledger, election, cancellationToken);
+        // Migrations run when a replica starts, which waits for them.
+        var migrations = (await MigrationRecord.ReadForDisplayAsync(ledger, election, entries, cancellationToken))
+            .ForDisplay(MigrationJob.JobName);
+        return
+        [
+            .. states.Append(migrations is null ? null : migrations with { Deadline = null })
+                .OfType<JobState>()
+                .Concat(initial)
+                .DistinctBy(state => state.Job)
+                .Select(state => WithControl(state, JobControlRecord.From(entries, state.Job), commands))
+                .OrderBy(state => state.Job, StringComparer.Ordinal),
+        ];
+    }
+
+    private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
+    {
+        var pause = PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job));
+        // No leader may have applied the resume yet.
+        var deadline = pause == applied.Pause ? state.Deadline : state.Deadline?.NotBefore(pause?.At);
+        return (state with { Deadline = deadline }).WithControl(pause?.IsPaused == true, applied.IsDisabled);
+    }
+}

@@ -1,0 +1,210 @@
+using AspireElection.Migrations;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Waits for a job that runs on the leader. If the leader's build does not have the job, this node requests a handover
+/// to run it, and yields leadership again if the run fails.
+/// </summary>
+internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runner, WorkDefinition job)
+{
+    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>
+    /// A leader whose build has the awaited job records its job catalog or a run of the job within this time.
+    /// </summary>
+    private static readonly TimeSpan CatalogTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
+
+    // Earlier run-once jobs run before the awaited job, so their failure also blocks it.
+    private readonly string[] _required =
+    [
+        .. runner.Slots.Select(slot => slot.Definition)
+            .TakeWhile(other => other != job)
+            .Where(other => other.Schedule?.Version is not null)
+            .Select(other => other.Name),
+        job.Name,
+    ];
+    private IDisposable? _handoverRequest;
+    private Task _yielding = Task.CompletedTask;
+    private (long Term, long Since) _leader;
+    private int _failedHandovers;
+    private long _nextRequestAt = long.MinValue;
+
+    private JobSchedule Schedule => job.Schedule ?? JobSchedule.Manual;
+
+    private ElectionContext Context => node.Context;
+
+    private string? SkipAdvice =>
+        job is JobDefinition { Job: MigrationJob }
+            ? ". SQL migrations need an NpgsqlDataSource among the host's services, " +
+              "or an election that uses UsePostgres(name)."
+            : null;
+
+    private TimeProvider Clock => Context.Clock;
+
+    /// <summary>The maximum time that a leader needs to learn of a handover request from the heartbeats.</summary>
+    private TimeSpan HandoverTime => Context.Times.LeaseDuration * 3;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        work.Admission.Admit(_required);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            while (!await HasSucceededAsync(ended.Token))
+                await Task.Delay(
+                    Context.Times.RetryPeriod < MaxPollInterval ? Context.Times.RetryPeriod : MaxPollInterval,
+                    Clock,
+                    cancellationToken);
+        }
+        finally
+        {
+            _handoverRequest?.Dispose();
+            await ended.CancelAsync();
+        }
+    }
+
+    private async Task<bool> HasSucceededAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyDictionary<string, string> entries;
+        try
+        {
+            entries = await Context.Store.ReadAsync(Context.Election, JobState.KeyPrefix, cancellationToken);
+        }
+        catch (StoreUnavailableException unavailable)
+        {
+            _log.Report($"the store is unavailable: {unavailable.Message}");
+            return false;
+        }
+
+        var record = RecordReader.Read(entries, job.Name);
+        if (Schedule.Version is { } version && record.Versions.Contains(version))
+            return true;
+        if (record.IsSkipped)
+            throw new InvalidOperationException(
+                $"The job '{job.Name}' of election '{Context.Election}' was {record.State!.State}{SkipAdvice}");
+        if (Schedule.Version is null && record.Runs is [.., { HasSucceeded: true }])
+            return true;
+        if (job.Override.IsDisabled)
+            throw new InvalidOperationException(
+                $"The job '{job.Name}' of election '{Context.Election}' is disabled by configuration, " +
+                "so the wait for it would never end.");
+        if (await IsPausedAsync(entries, cancellationToken))
+        {
+            WithdrawRequest();
+            _log.Report("it is paused");
+            return false;
+        }
+
+        _log.Report(
+            Context.Node.IsPassive
+                ? $"this node is {(Context.Node.IsObserver ? "an observer" : "on standby")}, " +
+                  $"so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
+            : node.Leadership is { } leadership ? ActAsLeader(leadership, entries, record, cancellationToken)
+            : ActAsFollower(entries, record));
+        return false;
+    }
+
+    /// <summary>Also reads the commands, because a leader that lacks the job does not record its resume.</summary>
+    private async Task<bool> IsPausedAsync(
+        IReadOnlyDictionary<string, string> entries, CancellationToken cancellationToken) =>
+        JobControlRecord.From(entries, job.Name).IsPaused &&
+        (await JobCommands.ReadOrNoneAsync(Context.Store, Context.Election, cancellationToken)).PauseOf(job.Name)
+            is not { IsPaused: false };
+
+    /// <summary>
+    /// Yields leadership if the awaited job has failed or is not due soon and this node blocks other work. Returns the
+    /// reason for waiting.
+    /// </summary>
+    private string ActAsLeader(
+        Leadership leadership,
+        IReadOnlyDictionary<string, string> entries,
+        JobRecord record,
+        CancellationToken cancellationToken)
+    {
+        var failed = Array.Find(
+            _required,
+            name =>
+                RecordReader.Read(entries, name).Runs.Any(run =>
+                    run.Term == leadership.Token && run.HasFailed));
+        var blocksOtherWork = _handoverRequest is not null || !work.Admission.AllAdmitted.IsCompleted;
+        if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted &&
+            node.Loop.HasOtherCandidate)
+        {
+            WithdrawRequest();
+            var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }
+                .GetDelay(++_failedHandovers);
+            _nextRequestAt = Clock.After(backoff);
+            _yielding = node.Lifetime.YieldLeadershipAsync(
+                failed is null ? $"job '{job.Name}' is not due yet" : $"job '{failed}' failed",
+                backoff,
+                cancellationToken);
+        }
+
+        return failed is not null && failed != job.Name
+            ? $"job '{failed}', which runs before it, failed"
+            : Describe(record);
+    }
+
+    /// <summary>
+    /// Requests a handover if the leader's build lacks the awaited job. Returns the reason for waiting.
+    /// </summary>
+    private string ActAsFollower(IReadOnlyDictionary<string, string> entries, JobRecord record)
+    {
+        if (node.Leader is not { } leader)
+            return "there is no leader";
+        if (LeaderHasJob(leader, entries, record) is not { } leaderHasJob)
+            return Describe(record);
+        if (leaderHasJob || IsDueMuchLater(record))
+        {
+            WithdrawRequest();
+            return Describe(record);
+        }
+
+        if (Clock.GetTimestamp() < _nextRequestAt)
+            return $"{Describe(record)}; this node backs off before it requests the leadership again";
+        _handoverRequest ??= node.Loop.RequestHandover();
+        return $"the build of the leader, {leader.NodeId}, does not have this job or version, " +
+            "so this node has requested a handover";
+    }
+
+    /// <summary>Returns whether the leader's build has the job, or null if it is too early to know.</summary>
+    private bool? LeaderHasJob(Leader leader, IReadOnlyDictionary<string, string> entries, JobRecord record)
+    {
+        if (_leader.Term != leader.Term)
+            _leader = (leader.Term, Clock.GetTimestamp());
+        if (JobCatalog.From(entries) is { } catalog && catalog.Term == leader.Term)
+            return catalog.Contains(job.Name, Schedule.Version);
+        if (record.State?.Status == LeaderJobStatus.Running && record.State.LastTerm == leader.Term)
+            return true;
+        return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout
+            ? null
+            : record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
+    }
+
+    /// <summary>
+    /// Whether the awaited job's next run is so far away that leading until then would needlessly block the work of
+    /// other builds.
+    /// </summary>
+    private bool IsDueMuchLater(JobRecord record) => NextRun(record) - work.Clock.GetUtcNow() > HandoverTime;
+
+    private DateTimeOffset? NextRun(JobRecord record) =>
+        Schedule.Version is not null || record.State?.Status == LeaderJobStatus.Running ? null
+        : record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString() ? planned
+        : Schedule.Expression is null ? null
+        : Schedule.NextAfter(work.Clock.GetUtcNow());
+
+    private string Describe(JobRecord record) =>
+        IsDueMuchLater(record)
+            ? $"{WaitLog.StatusOf(record.State)}; it is next due at {NextRun(record):u}"
+            : WaitLog.StatusOf(record.State);
+
+    private void WithdrawRequest()
+    {
+        _handoverRequest?.Dispose();
+        _handoverRequest = null;
+    }
+}

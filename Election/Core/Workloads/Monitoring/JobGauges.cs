@@ -1,0 +1,65 @@
+using System.Diagnostics.Metrics;
+using AspireElection.Jobs;
+
+namespace AspireElection.Telemetry;
+
+/// <summary>Defines the instruments that report, on every node, whether jobs succeed when they should.</summary>
+internal static class JobGauges
+{
+    public static void Create(Meter meter)
+    {
+        meter.CreateResettingGauge(
+            "election.job.paused",
+            () => Aggregate(
+                from node in ElectionGauges.GetRunning()
+                where node.Candidate.IsLeader
+                from job in node.Candidate.Work.Workload.Leader?.Pauses ?? []
+                select (node, job.Name, job.IsPaused ? 1L : 0L),
+                paused => paused.Sum()),
+            null,
+            "1 if the job is paused, otherwise 0, reported only by the leader");
+        // A past success remains true, whereas a zero would report that the last one was in 1970.
+        meter.CreateObservableGauge(
+            "election.job.last_success",
+            () => Observe(job => job.LastSuccess?.ToUnixTimeMilliseconds() / 1000.0, times => times.Min()),
+            "s",
+            "Unix time at which the job last succeeded");
+        meter.CreateResettingGauge(
+            "election.job.overdue",
+            () => Observe<double>(job => job.Overdue.TotalSeconds, times => times.Max()),
+            "s",
+            "Time for which a due success of the job has been missing beyond its grace period, or 0");
+        meter.CreateResettingGauge(
+            "election.partitions.overdue",
+            () => Observe<long>(job => job.OverduePartitions, counts => counts.Sum()),
+            "{partition}",
+            "Number of this node's partitions whose job is overdue");
+    }
+
+    private static IEnumerable<Measurement<T>> Observe<T>(
+        Func<JobStanding, T?> getValue, Func<IEnumerable<T>, T> aggregate)
+        where T : struct
+    {
+        var nodes = ElectionGauges.GetRunning();
+        // A callback cannot be asynchronous, and states from the previous collection would be a minute old.
+        Task.WhenAll(nodes.Select(node => node.Candidate.Work.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask))
+            .Wait(JobMonitor.MaxWait);
+        return Aggregate(
+            from node in nodes
+            from job in node.Candidate.Work.Workload.Monitor?.GetStandings() ?? []
+            let value = getValue(job)
+            where value is not null
+            select (node, job.Job, value.Value),
+            aggregate);
+    }
+
+    /// <summary>Jobs of the same name in elections that are not tagged with their name are aggregated.</summary>
+    private static IEnumerable<Measurement<T>> Aggregate<T>(
+        IEnumerable<(ElectionTelemetry Node, string Job, T Value)> values, Func<IEnumerable<T>, T> aggregate)
+        where T : struct =>
+        from each in values
+        let election = each.Node.TagsElectionName ? each.Node.Candidate.Election : null
+        group each by (election, each.Node.Store, each.Node.Candidate.Id.NodeId, each.Job) into same
+        select new Measurement<T>(
+            aggregate(same.Select(each => each.Value)), same.First().Node.CreateTags("election.job", same.Key.Job));
+}

@@ -1,0 +1,132 @@
+using AspireElection.Migrations;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Runs and awaits the jobs of a candidate, and holds back other leader work until the migrations have succeeded and
+/// the host has started.
+/// </summary>
+internal sealed class WorkloadController(Candidate candidate) : ICandidateWorkload
+{
+    private Lazy<Workload>? _workload;
+    private JobOperator? _operator;
+
+    static WorkloadController() => JobGauges.Create(ElectionTelemetry.Meter);
+
+    public JobOperator Operator =>
+        LazyInitializer.EnsureInitialized(ref _operator, () => new JobOperator(candidate.Context, this));
+
+    /// <summary>The candidate's work. It is empty until <see cref="Prepare"/> has been called.</summary>
+    public Workload Workload => _workload is { IsValueCreated: true } ? _workload.Value : Workload.None;
+
+    /// <summary>Tracks the host's startup. Null if the candidate does not belong to a host.</summary>
+    public HostStartup? Startup { get; private set; }
+
+    /// <summary>The term of the leader that this node knows, or null.</summary>
+    public long? LeaderTerm => candidate.Leadership?.Token ?? candidate.Leader?.Term;
+
+    private Migrator? Migrator => Workload.Migrator;
+
+    private JobAdmission? Admission => Workload.Context?.Admission;
+
+    /// <summary>
+    /// Sets the function that creates the workload when it is first needed. It cannot be created with the candidate,
+    /// because the application's jobs may depend on the candidate.
+    /// </summary>
+    public void Attach(Func<Workload> create, HostStartup? startup = null) =>
+        (_workload, Startup) = (new(create), startup);
+
+    /// <summary>Creates the context of the main election's work.</summary>
+    public WorkContext CreateContext(IEnumerable<WorkDefinition> work, TimeProvider clock) =>
+        new(candidate.Context, candidate.Context, clock, new(candidate.Context, Operator.Store, work, clock));
+
+    public Workload Prepare() => _workload?.Value ?? Workload.None;
+
+    /// <inheritdoc cref="Candidate.TryRunJob"/>
+    public bool TryRun(string job)
+    {
+        if (Migrator is not { } migrator || job != MigrationJob.JobName)
+            return Workload.Leader?.TryRun(job) == true;
+        if (candidate.Leadership is not { StopReason: null })
+            return false;
+        migrator.RunAgain();
+        return true;
+    }
+
+    /// <inheritdoc cref="Candidate.WaitForJobAsync"/>
+    public async Task WaitAsync(string job, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        if (BuildTool.IsRunning)
+            return;
+        var run = Prepare().Find(job) ??
+            throw new ArgumentException(
+                $"Election '{candidate.Election}' has no job '{job}' on this node", nameof(job));
+        if (Startup is { } startup)
+            await startup.SuperviseAsync(candidate, token => WaitAsync(run, token), cancellationToken);
+        else
+            await WaitAsync(run, cancellationToken);
+    }
+
+    /// <summary>Waits for a term in which the migrations are done, and holds it for the caller.</summary>
+    public async Task<Leadership> CampaignAsync(CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        while (true)
+        {
+            var held = await candidate.UntilLeadingAsync(cancellationToken);
+            if (Migrator is not { Recorded.IsCompleted: false } migrator)
+                return held.Hold();
+            await Task.WhenAny(migrator.Recorded, held.EndNotified).WaitAsync(cancellationToken);
+        }
+    }
+
+    void ICandidateWorkload.Prepare() => Prepare();
+
+    Func<Leadership, Task> ICandidateWorkload.Gate(Func<Leadership, Task> work)
+    {
+        if (Migrator is null && Admission is not { AllAdmitted.IsCompleted: false })
+            return work;
+        return async held =>
+        {
+            await Task.WhenAll(Migrator?.Recorded ?? Task.CompletedTask, Admission?.AllAdmitted ?? Task.CompletedTask)
+                .WaitAsync(held.Resigning);
+            if (held.IsTrusted)
+                await work(held);
+        };
+    }
+
+    void ICandidateWorkload.AdmitAll()
+    {
+        Admission?.AdmitAll();
+        Workload.Partitions?.Start(Migrator);
+    }
+
+    void ICandidateWorkload.OnStarted() => Migrator?.Prepare();
+
+    Task ICandidateWorkload.StopAsync() =>
+        Task.WhenAll(
+            Workload.Partitions?.StopAsync() ?? Task.CompletedTask, Migrator?.StopAsync() ?? Task.CompletedTask);
+
+    string ICandidateWorkload.DescribeRunningWork() =>
+        candidate.Context.Node.Purpose == CandidatePurpose.Partition ? "the work of this partition"
+        : Workload.Leader?.Slots.Where(slot => slot.IsBusy).ToList() is { Count: > 0 } running
+            ? string.Join(", ", running.Select(slot => $"'{slot.Definition.Name}'"))
+            : $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
+
+    private async Task WaitAsync(WorkDefinition run, CancellationToken cancellationToken)
+    {
+        // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
+        // node never appears to campaign.
+        var isMigration = run == Migrator?.Slot.Definition;
+        var migrated = Migrator?.WaitAsync(mustCheckDatabase: isMigration, cancellationToken);
+        candidate.Lifetime.TryStart(prepare: Admission!.Restrict);
+        await (migrated ?? Task.CompletedTask);
+        if (isMigration)
+            return;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, candidate.Lifetime.Stopping);
+        await new JobWait(candidate, Workload.Context!, Workload.Leader!, run).RunAsync(end.Token);
+    }
+}

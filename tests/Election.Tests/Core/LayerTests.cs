@@ -1,0 +1,55 @@
+using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Simulation;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace AspireElection.Tests.Core;
+
+/// <summary>Resolves each name in Core with the compiler, because its namespaces do not follow its folders.</summary>
+[Collection(ExclusiveCpu.Name)]
+public sealed class LayerTests
+{
+    /// <summary>The folders of Core, from the bottom up.</summary>
+    private static readonly string[] s_layers =
+    [
+        "Timing", "Stores", "Candidates", "Work", "Running", "Migrations", "Partitions", "Workloads", "Hosting",
+        "Testing",
+    ];
+
+    private static readonly string[] s_exceptions =
+    [
+        // The facade offers the job and partition commands, and forwards them.
+        "Candidate.cs uses Partitions", "Candidate.cs uses Work", "Candidate.cs uses Workloads",
+        // Its interface returns JobState and PartitionMap.
+        "ILeaderElection.cs uses Partitions", "ILeaderElection.cs uses Work",
+        // The public JobState.ReadAllAsync includes the migrations.
+        "JobState.cs uses Workloads",
+    ];
+
+    private static readonly string s_core = Path.Combine(SourceFolder.Root, "Election", "Core");
+
+    [Fact]
+    public void Each_folder_of_Core_uses_only_the_folders_below_it()
+    {
+        var core = LibraryCompiler.Core;
+        var layers = core.SyntaxTrees.Where(file => file.FilePath.StartsWith(s_core, StringComparison.Ordinal))
+            .ToDictionary(file => file, file => Array.IndexOf(s_layers, FolderOf(file)));
+        var upward =
+            from file in layers.Keys.AsParallel()
+            let model = core.GetSemanticModel(file)
+            from name in file.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
+            let symbol = model.GetSymbolInfo(name).Symbol
+            where symbol is not (null or INamespaceSymbol)
+            from declaration in symbol.DeclaringSyntaxReferences
+            where layers.GetValueOrDefault(declaration.SyntaxTree) > layers[file]
+            select $"{Path.GetFileName(file.FilePath)} uses {FolderOf(declaration.SyntaxTree)}";
+
+        Assert.Equal(s_layers.Order(), layers.Keys.Select(FolderOf).Distinct().Order());
+        var found = upward.ToHashSet();
+        Assert.Empty(found.Except(s_exceptions));
+        Assert.Empty(s_exceptions.Except(found));
+    }
+
+    private static string FolderOf(SyntaxTree file) =>
+        Path.GetRelativePath(s_core, file.FilePath).Split(Path.DirectorySeparatorChar)[0];
+}
