@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Aspire.Hosting;
 
-/// <summary>Extension methods that add an election to an Aspire project resource.</summary>
+/// <summary>Extension methods that add an election to an Aspire resource.</summary>
 public static class ElectionResourceExtensions
 {
     /// <summary>
@@ -33,14 +33,37 @@ public static class ElectionResourceExtensions
     public static IResourceBuilder<ProjectResource> WithElection(
         this IResourceBuilder<ProjectResource> project,
         string election,
+        IResourceBuilder<IResourceWithConnectionString>? store = null) =>
+        project.WithElection<ProjectResource>(election, store);
+
+    /// <summary>Configures the replicas of a resource, such as an Aspire 17 project, to elect a leader:
+    /// <c>builder.AddDotnetProject("api", "../Api/Api.csproj").WithReplicas(3).WithElection("shop", redis)</c>.
+    /// The replicas are named <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and term of
+    /// each replica, and offers the commands Resign and Pause renewals.</summary>
+    /// <remarks>
+    /// The application must register an election with the same name by calling <c>AddElection</c>. Call this method
+    /// once for each of its elections. In publish mode, and for a container, which cannot reach the AppHost's loopback
+    /// port, it only adds the reference to the store.
+    /// </remarks>
+    /// <typeparam name="T">The type of the resource.</typeparam>
+    /// <param name="project">The project, executable or container that runs the application.</param>
+    /// <param name="election">The name of the election.</param>
+    /// <param name="store">
+    /// The resource that stores the election. The application receives its connection string and waits for it.
+    /// Default: null, for an application that needs no store resource or already references it.
+    /// </param>
+    public static IResourceBuilder<T> WithElection<T>(
+        this IResourceBuilder<T> project,
+        string election,
         IResourceBuilder<IResourceWithConnectionString>? store = null)
+        where T : IResourceWithEnvironment, IResourceWithWaitSupport
     {
         ArgumentNullException.ThrowIfNull(project);
         ArgumentException.ThrowIfNullOrEmpty(election);
         if (store is not null)
             project.WithReference(store).WaitFor(store);
         var builder = project.ApplicationBuilder;
-        if (builder.ExecutionContext.IsPublishMode)
+        if (builder.ExecutionContext.IsPublishMode || project.Resource.IsContainer())
             return project;
         if (project.Resource.TryGetLastAnnotation<ProjectElections>(out var elections))
             return project.WithElection(election, elections);
@@ -72,8 +95,9 @@ public static class ElectionResourceExtensions
             .WithElection(election, elections);
     }
 
-    private static IResourceBuilder<ProjectResource> WithElection(
-        this IResourceBuilder<ProjectResource> project, string election, ProjectElections elections)
+    private static IResourceBuilder<T> WithElection<T>(
+        this IResourceBuilder<T> project, string election, ProjectElections elections)
+        where T : IResource
     {
         elections.Add(election);
         project.AddCommands(elections);

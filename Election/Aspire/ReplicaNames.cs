@@ -15,7 +15,8 @@ internal static class ReplicaNames
     private const string Aspire = "Aspire.Hosting.ApplicationModel";
 
     /// <summary>Gives each replica a name that serves as both resource name and default node ID.</summary>
-    public static IResourceBuilder<ProjectResource> WithNamedReplicas(this IResourceBuilder<ProjectResource> project)
+    public static IResourceBuilder<T> WithNamedReplicas<T>(this IResourceBuilder<T> project)
+        where T : IResourceWithEnvironment
     {
         // The number of replicas is final only when the application starts.
         project.ApplicationBuilder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
@@ -56,7 +57,7 @@ internal static class ReplicaNames
         return (IResourceAnnotation)annotation.Invoke([toImmutable.Invoke(null, [instances])]);
     }
 
-    private static void Rename(ProjectResource project)
+    private static void Rename(IResource project)
     {
         if (TryCreateInstancesAnnotation(project.Name, project.GetReplicaCount()) is not { } named)
             return;

@@ -6,7 +6,8 @@ namespace AspireElection.Resources;
 internal static class WorkerCommands
 {
     /// <summary>Adds the commands of all the project's elections. Existing ones are replaced.</summary>
-    public static void AddCommands(this IResourceBuilder<ProjectResource> project, ProjectElections elections)
+    public static void AddCommands<T>(this IResourceBuilder<T> project, ProjectElections elections)
+        where T : IResource
     {
         foreach (var election in elections.All)
         {

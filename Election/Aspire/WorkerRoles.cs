@@ -5,7 +5,7 @@ namespace AspireElection.Resources;
 
 /// <summary>Polls the connected replicas of a project, and shows their roles in the Aspire dashboard.</summary>
 internal sealed partial class WorkerRoles(
-    ProjectResource project,
+    IResource project,
     ProjectElections elections,
     ResourceNotificationService notifications,
     ResourceLoggerService loggers,

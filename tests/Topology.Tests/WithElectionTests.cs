@@ -23,6 +23,35 @@ public sealed class WithElectionTests
     }
 
     [Fact]
+    public void A_resource_that_is_not_a_ProjectResource_gets_the_commands_and_keeps_its_type()
+    {
+        var (builder, _) = Create();
+
+        ExecutableResource worker = builder.AddExecutable("worker", "dotnet", ".").WithElection("shop").Resource;
+
+        Assert.Equal(
+            ["resign", "pause-renewals"], worker.Annotations.OfType<ResourceCommandAnnotation>().Select(c => c.Name));
+    }
+
+    [Fact]
+    public void A_container_only_references_the_store_and_waits_for_it()
+    {
+        var (builder, _) = Create();
+        var store = builder.AddRedis("redis");
+        var expected = builder.AddContainer("expected", "shop").WithReference(store).WaitFor(store);
+        var container = builder.AddContainer("worker", "shop");
+        var before = (builder.Resources.Count, builder.Services.Count);
+
+        container.WithElection("shop", store);
+
+        Assert.Equal(before, (builder.Resources.Count, builder.Services.Count));
+        Assert.Equal(
+            expected.Resource.Annotations.Select(a => a.GetType()),
+            container.Resource.Annotations.Select(a => a.GetType()));
+        Assert.Same(store.Resource, Assert.Single(container.Resource.Annotations.OfType<WaitAnnotation>()).Resource);
+    }
+
+    [Fact]
     public void The_commands_name_their_election_only_if_the_project_has_several()
     {
         var (builder, project) = Create();
