@@ -140,8 +140,8 @@ internal sealed class SqlMigrationStep(
         await fenced.CommitAsync(cancellationToken);
         // A pool that does not reset connections keeps temporary tables, and relies on settings from its connection
         // initializer, which were just reset.
-        if (new NpgsqlConnectionStringBuilder(Database.ConnectionString)
-            is { NoResetOnClose: true } or { Multiplexing: true })
+        var settings = new NpgsqlConnectionStringBuilder(Database.ConnectionString);
+        if (settings.NoResetOnClose || Multiplexing.IsEnabled(settings))
             Database.Clear();
     }
 }
