@@ -53,6 +53,7 @@ tools_of() {
             packaging-update:*) echo redis postgres mariadbd ;;
             packaging-rollbacks:*) echo redis postgres mariadbd etcd kube-apiserver ;;
             packaging-alerts:*) echo redis prometheus ;;
+            packaging-newest:*) echo redis postgres mariadbd etcd kube-apiserver azurite-blob ;;
             packaging-wine:*) echo wine ;;
             packaging-*) echo redis postgres etcd kube-apiserver kubectl docker-compose ;;
             *:Topology | mutants-*) echo redis postgres etcd ;;

@@ -15,15 +15,18 @@ internal static class PackagedWorker
         name,
         "Microsoft.NET.Sdk.Worker",
         ["AspireElection", MinimumHosting, PackageFeed.Current("Microsoft.Data.Sqlite")],
-        await File.ReadAllTextAsync(
-            Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Deployment", "PackagedWorker.cs.txt")));
+        await ReadSourceAsync("PackagedWorker"));
+
+    /// <summary>Reads a <c>.cs.txt</c> file, whose path is relative to this folder and has no extension.</summary>
+    public static Task<string> ReadSourceAsync(string path) =>
+        File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Deployment", $"{path}.cs.txt"));
 
     /// <summary>
     /// Starts two workers, kills the leader, and waits until the other runs the jobs and the service in a later term.
     /// </summary>
     /// <returns>The output of the surviving worker.</returns>
     public static async Task<IReadOnlyList<string>> FailOverAsync(
-        string executable, string store, string connectionString)
+        string executable, string store, string connectionString, params IEnumerable<string> variables)
     {
         await using var first = Start();
         await using var second = Start();
@@ -49,7 +52,7 @@ internal static class PackagedWorker
 
         WorkerProcess Start() => new(
             new ProcessStartInfo(executable, store) { WorkingDirectory = Path.GetDirectoryName(executable) },
-            [$"ConnectionStrings__store={connectionString}"]);
+            [$"ConnectionStrings__store={connectionString}", .. variables]);
 
         IEnumerable<string> Later(string source) =>
             Reports(survivor, source).Where(r => r.Token > killed).Select(r => r.Detail);

@@ -1,0 +1,41 @@
+using System.Xml.Linq;
+using AspireElection.Tests.Mutants;
+
+namespace AspireElection.Stores.Tests.Deployment.Newest;
+
+/// <summary>Builds applications whose dependencies float to their newest stable versions.</summary>
+internal static class NewestApplication
+{
+    private static readonly string[] s_drivers =
+    [
+        "Microsoft.Data.SqlClient", "Microsoft.Data.Sqlite", "MySqlConnector", "Microsoft.EntityFrameworkCore.Sqlite",
+    ];
+
+    /// <summary>Every package that is not for an AppHost, its dependencies, and the SQL drivers.</summary>
+    public static IEnumerable<string> Packages =>
+        XDocument.Load(Path.Combine(SourceFolder.Root, "Election", "Package", "MinimumVersions.props"))
+            .Descendants("PackageReference")
+            .Select(reference => reference.Attribute("Update")!.Value)
+            .Except(["Aspire.Hosting"])
+            .Concat(s_drivers)
+            // Later major versions of EF Core do not support net10.0.
+            .Select(id => id.Contains("EntityFrameworkCore", StringComparison.Ordinal) ? $"{id}/10.*" : $"{id}/*")
+            .Concat(PackageContentTests.Ids.Except(["AspireElection.Aspire"]));
+
+    /// <summary>Adds <c>LibraryReferences.cs.txt</c> to a project, and builds it with warnings as errors.</summary>
+    /// <returns>The path of the executable.</returns>
+    public static async Task<string> BuildAsync(string folder, params (string Name, string? Value)[] variables)
+    {
+        await File.WriteAllTextAsync(
+            $"{folder}/LibraryReferences.cs", await PackagedWorker.ReadSourceAsync("Newest/LibraryReferences"));
+        // NU1510: a web application gets the Microsoft.Extensions packages from its framework too.
+        await Command.SucceedAsync(
+            "dotnet",
+            [
+                "build", folder, "-c", Command.Configuration, "--no-dependencies", "-v", "q", "-warnaserror",
+                "-p:NoWarn=NU1510",
+            ],
+            variables);
+        return $"{folder}/bin/{Command.Configuration}/net10.0/{Path.GetFileName(folder)}";
+    }
+}

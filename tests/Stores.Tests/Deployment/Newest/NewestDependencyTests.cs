@@ -1,0 +1,114 @@
+using AspireElection.Stores.Tests.Servers;
+using AspireElection.Workers;
+
+namespace AspireElection.Stores.Tests.Deployment.Newest;
+
+/// <summary>Runs the packages with the newest version of every dependency, on the newest runtime.</summary>
+[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+public sealed class NewestDependencyTests(PackageFeed feed)
+{
+    // The tests share the runtime and the executables, because creating them takes most of their time.
+    private static Task<(string Name, string? Value)[]>? s_runtime;
+    private static Task<string>? s_worker;
+    private static Task<string>? s_inspector;
+
+    [Fact]
+    public async Task The_applications_run_on_the_newest_runtime() =>
+        Assert.Equal($"{NewestRuntime.Version}", await InspectAsync("runtime"));
+
+    [Fact]
+    public Task The_types_and_members_that_the_packages_were_compiled_against_exist() =>
+        InspectAsync(["references", .. PackageContentTests.Ids.Except(["AspireElection", "AspireElection.Aspire"])]);
+
+    [Fact]
+    public Task The_members_that_the_packages_find_by_reflection_exist() => InspectAsync("reflection");
+
+    [Fact]
+    public Task A_web_application_serves_a_leader_only_endpoint_and_the_election_page() => InspectAsync("page");
+
+    [Theory]
+    [InlineData("file")]
+    [InlineData("sqlite")]
+    [InlineData("context")]
+    public async Task A_worker_fails_over_without_a_server(string store)
+    {
+        using var folder = new LockFolder();
+        await FailOverAsync(store, store == "file" ? folder.Path : $"Data Source={folder.Path}/elections.db");
+    }
+
+    [Theory]
+    [InlineData("redis")]
+    [InlineData("postgres")]
+    [InlineData("postgres-sql")]
+    [InlineData("mariadb")]
+    [InlineData("etcd")]
+    [InlineData("blob")]
+    public async Task A_worker_fails_over_on_a_server(string store)
+    {
+        await using RealServer server = store switch
+        {
+            "redis" => new RedisServer(),
+            "postgres" or "postgres-sql" => new PostgresServer(),
+            "mariadb" => new MariaDbServer(),
+            "etcd" => new EtcdServer(),
+            _ => new AzuriteServer(),
+        };
+        await server.StartAsync();
+        await FailOverAsync(store, server.ConnectionString);
+    }
+
+    [Fact]
+    public async Task A_worker_fails_over_on_Kubernetes()
+    {
+        using var folder = new LockFolder();
+        await using var server = new KubernetesServer();
+        await server.StartWithEtcdAsync();
+        await FailOverAsync(
+            "kubernetes",
+            KubernetesServer.Kubeconfig(folder.Path, server.Port, namespaceName: await server.NewNamespaceAsync()));
+    }
+
+    [Fact]
+    public async Task A_worker_can_read_the_private_options_and_Sentinel_connection_of_its_Redis_client()
+    {
+        await using var deployment = new SentinelDeployment();
+        await deployment.StartAsync();
+
+        Assert.Contains(
+            "The store can read the client's internals.", await FailOverAsync("sentinel", deployment.ConnectionString));
+    }
+
+    [Fact]
+    public async Task A_worker_copies_the_private_settings_of_its_data_source_and_migrates()
+    {
+        await using var postgres = new PostgresServer();
+        await postgres.StartAsync();
+
+        Assert.Contains(
+            "The initializer ran on a dedicated session.",
+            await FailOverAsync("postgres-slim", postgres.ConnectionString));
+        Assert.Equal(2L, await postgres.QueryAsync("SELECT count(*) FROM items"));
+    }
+
+    private async Task<string> InspectAsync(params string[] arguments) => await Command.SucceedAsync(
+        await (s_inspector ??= BuildAsync("Inspector", "Microsoft.NET.Sdk.Web", "Newest/Inspector")),
+        arguments,
+        await GetRuntimeAsync());
+
+    private async Task<IReadOnlyList<string>> FailOverAsync(string store, string connectionString) =>
+        await PackagedWorker.FailOverAsync(
+            await (s_worker ??= BuildAsync("NewestWorker", "Microsoft.NET.Sdk.Worker", "PackagedWorker")),
+            store,
+            connectionString,
+            (await GetRuntimeAsync()).Select(variable => $"{variable.Name}={variable.Value}"));
+
+    private async Task<(string Name, string? Value)[]> GetRuntimeAsync() =>
+        await (s_runtime ??= NewestRuntime.InstallAsync(await feed.CreateFolderAsync("Runtime")));
+
+    private async Task<string> BuildAsync(string name, string sdk, string source)
+    {
+        var program = $"#define ALL_PACKAGES\n{await PackagedWorker.ReadSourceAsync(source)}";
+        return await NewestApplication.BuildAsync(
+            await feed.CreateProjectAsync(name, sdk, NewestApplication.Packages, program));
+    }
+}
