@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 using AspireElection.Stores.Etcd;
 using AspireElection.Timing;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
