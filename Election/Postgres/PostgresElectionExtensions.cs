@@ -71,7 +71,8 @@ public static class PostgresElectionExtensions
     /// <param name="name">
     /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string
     /// (<c>ConnectionStrings:name</c>). For a connection string, a data source is created and is disposed with the
-    /// host. If it has no password and its login is refused, the host's data source for that database is used.
+    /// host. If the connection string has no credentials and its login is refused, the host's data source for that
+    /// database is used, unless the string names a different user or search path.
     /// </param>
     public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name) =>
         UseName(election, name, new PostgresStoreOptions());
@@ -149,7 +150,7 @@ public static class PostgresElectionExtensions
         return UseSharedStore(election, name, options, database.Find, mayUseHostSource: services =>
             services.GetKeyedService<NpgsqlDataSource>(name) is null &&
             services.GetService<IServiceProviderIsService>()?.IsService(typeof(NpgsqlDataSource)) == true &&
-            string.IsNullOrEmpty(new NpgsqlConnectionStringBuilder(GetConnectionString(services)).Password));
+            !DataSourceChoice.HasCredentials(new(GetConnectionString(services))));
 
         string GetConnectionString(IServiceProvider services) =>
             NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(

@@ -1,5 +1,4 @@
 using AspireElection.Migrations;
-using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;

@@ -10,9 +10,17 @@ namespace AspireElection.Stores.Postgres;
 /// <param name="findHostSource">Resolves the host's data source. Null if it must not be used.</param>
 internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlDataSource>? findHostSource = null)
 {
+    private static readonly string[] CredentialVariables = ["PGPASSWORD", "PGPASSFILE", "PGSSLCERT"];
+
     private NpgsqlDataSource? _chosen = findHostSource is null ? configured : null;
 
     public NpgsqlDataSource Current => Volatile.Read(ref _chosen) ?? configured;
+
+    /// <summary>Such a login may be refused only briefly, while other replicas keep using it.</summary>
+    public static bool HasCredentials(NpgsqlConnectionStringBuilder settings) =>
+        new[] { settings.Password, settings.Passfile, settings.SslCertificate }
+            .Concat(CredentialVariables.Select(Environment.GetEnvironmentVariable))
+            .Any(value => !string.IsNullOrEmpty(value));
 
     /// <summary>Makes <see cref="Current"/> final, or throws the error that prevents the choice.</summary>
     public async ValueTask ChooseAsync(CancellationToken cancellationToken)
@@ -47,6 +55,8 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
     {
         var named = new NpgsqlConnectionStringBuilder(configured.ConnectionString);
         return ServersOf(named).SetEquals(ServersOf(host)) &&
+            (named.Username ?? host.Username) == host.Username &&
+            (named.SearchPath ?? host.SearchPath) == host.SearchPath &&
             (named.Database ?? named.Username ?? host.Username) == (host.Database ?? host.Username);
     }
 

@@ -33,6 +33,10 @@ public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, 
     [InlineData("", "postgres", true)]
     [InlineData("", "template1", false)]
     [InlineData(";Password=wrong", "postgres", false)]
+    [InlineData(";Username=postgres", "postgres", true)]
+    [InlineData(";Username=other", "postgres", false)]
+    [InlineData(";Search Path=other", "postgres", false)]
+    [InlineData(";Passfile=/dev/null", "postgres", false)]
     public Task Postgres_uses_the_hosts_data_source_only_for_the_same_database_and_a_string_without_a_password(
         string settings, string database, bool leads)
     {
@@ -42,6 +46,7 @@ public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, 
         {
             var login = source.ConnectionStringBuilder;
             (login.Username, login.Password, login.Database) = ("postgres", null, database);
+            (login.SearchPath, login.Passfile) = (null, null);
             source.UsePasswordProvider(_ => postgres.Password, (_, _) => new(postgres.Password));
         });
         _builder.AddElection(_election).UsePostgres("shop-db");
