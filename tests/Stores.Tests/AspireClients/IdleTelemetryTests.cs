@@ -43,7 +43,7 @@ public sealed class IdleTelemetryTests(PostgresServer postgres, RedisServer redi
         {
             await host.StartAsync();
             await UntilAllHaveLedAsync(host, seconds: 3);
-            (idle.From, var lines) = (DateTime.UtcNow, log.Lines.Count());
+            (idle.From, var lines) = (DateTime.UtcNow, log.Lines.Count);
             await UntilAllHaveLedAsync(host, seconds: 15);
             Assert.Empty(log.Lines.Skip(lines));
             idle.Until = DateTime.UtcNow;
