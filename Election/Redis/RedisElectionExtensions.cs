@@ -41,8 +41,8 @@ public static class RedisElectionExtensions
     /// <param name="name">
     /// The service key of an <see cref="IConnectionMultiplexer"/>. If there is no such service, it is the name of a
     /// connection string (<c>ConnectionStrings:name</c>), for which a client is created and then disposed with the
-    /// host. If it has no password and its login is refused, the host's unkeyed client for that database is used. Null
-    /// always selects that client.
+    /// host. If the connection string has no password and its login is refused, the host's unkeyed client for that
+    /// database is used. Null always selects that client.
     /// </param>
     /// <param name="keyPrefix">The prefix of all keys and channels. See <see cref="RedisStore.KeyPrefix"/>.</param>
     /// <param name="confirmByReplicas">

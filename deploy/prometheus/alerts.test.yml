@@ -225,3 +225,47 @@ tests:
         eval_time: 41m
         exp_samples:
           - { labels: '{alertname="ElectionFailsOverOften"}', value: 1 }
+
+  - name: each term ends after a few milliseconds
+    interval: 1m
+    input_series:
+      - series: election_is_leader{election_name="shop",election_node_id="a"}
+        values: 0x10
+      - series: election_led_seconds_total{election_name="shop",election_node_id="a"}
+        values: 0+0.01x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - { labels: '{alertname="ElectionHasNoLeader"}', value: 1 }
+
+  - name: pushed, a former leader returns with the same labels and takes over
+    interval: 15s
+    input_series:
+      - series: election_is_leader{election_name="shop",election_node_id="a"}
+        values: 1 _x3 1 _x3 1 _x3 1 _x11 1 _x3 1 _x3 1 _x3 1
+      - series: election_is_leader{election_name="shop",election_node_id="b"}
+        values: _ 0 _x3 0 _x3 0 _x3 1 _x3 1 _x3 1 _x3 0 _x3 0 _x3 0
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[1h])
+        eval_time: 10m
+
+  - name: two failovers on nodes that end soon afterward
+    interval: 1m
+    input_series:
+      - series: election_failovers_total{election_name="shop",election_node_id="a"}
+        values: 0x40 1
+      - series: election_failovers_total{election_name="shop",election_node_id="b"}
+        values: 0x41 1
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[2h])
+        eval_time: 100m
+
+  - name: a failed scrape long after a stale write
+    interval: 1m
+    input_series:
+      - series: election_stale_writes_refused_total{election_name="shop",election_node_id="a"}
+        values: 1x40 stale 1x30
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[40m])
+        eval_time: 70m

@@ -11,7 +11,7 @@ groups:
       - alert: ElectionHasNoLeader
         expr: |
           max by (election_name) (election_is_leader and last_over_time(election_is_leader[90s])) == 0
-          unless on (election_name) election_led_seconds_total > election_led_seconds_total offset 1m
+          unless on (election_name) election_led_seconds_total - election_led_seconds_total offset 1m > 5
         for: 90s
         labels:
           severity: critical
@@ -25,6 +25,7 @@ groups:
           count by (election_name) (
             election_is_leader == 1
             and min_over_time(election_is_leader[90s]) == 1
+            and count_over_time(election_is_leader[2m]) > 1
             and election_is_leader offset 2m == 1
           ) > 1
         labels:
@@ -33,8 +34,8 @@ groups:
           summary: "{{ $labels.election_name }} has more than one leader"
           runbook_url: docs/guides/alerts.md#two-leaders
 
-      # increase() extrapolates, so three failovers do not give exactly 3. It misses those before a new node's first
-      # sample, which are added unless the whole election is new to Prometheus.
+      # A new node counts from zero, unless the whole election is new to Prometheus. increase() extrapolates, so it is
+      # used only for a counter that was reset.
       - alert: ElectionFailsOverOften
         expr: |
           sum by (election_name) (
@@ -43,6 +44,10 @@ groups:
               unless last_over_time(election_failovers_total[1h] offset 30m)
               unless resets(election_failovers_total[30m]) > 0
               and on (election_name) election_failovers_total offset 30m
+            )
+            or (
+              max_over_time(election_failovers_total[30m]) - min_over_time(election_failovers_total[30m])
+              unless resets(election_failovers_total[30m]) > 0
             )
             or increase(election_failovers_total[30m])
           ) > 2.5
@@ -96,7 +101,10 @@ groups:
         expr: |
           sum by (election_name) (
             increase(election_stale_writes_refused_total[10m]) > 0
-            or (election_stale_writes_refused_total unless election_stale_writes_refused_total offset 10m)
+            or (
+              election_stale_writes_refused_total
+              unless last_over_time(election_stale_writes_refused_total[1h] offset 10m)
+            )
           ) > 0
         labels:
           severity: warning

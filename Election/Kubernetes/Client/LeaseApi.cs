@@ -70,6 +70,7 @@ internal sealed class LeaseApi(IKubernetes client, string namespaceName, TimePro
     public async IAsyncEnumerable<(V1Lease Lease, bool IsDeleted)> WatchAsync(
         string name, string version, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.StartRequest();
         var ended = false;
         var events = client.CoordinationV1.WatchListNamespacedLeaseAsync(
             namespaceName,
@@ -106,6 +107,7 @@ internal sealed class LeaseApi(IKubernetes client, string namespaceName, TimePro
         CancellationToken cancellationToken)
         where T : class
     {
+        using var untraced = Untraced.StartRequest();
         using var limit = new CancellationTokenSource(timeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
         HttpOperationException? lastError = null;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -42,6 +43,8 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
         }
         catch (NpgsqlException refused) when (PostgresErrors.IsLoginRefused(refused))
         {
+            // A timer that the application's factory starts would otherwise inherit the untraced scope.
+            Activity.Current = null;
             if (findHostSource!() is var host && IsSameDatabase(new(host.ConnectionString)))
                 return host;
             throw;
@@ -57,7 +60,7 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
         return ServersOf(named).SetEquals(ServersOf(host)) &&
             (named.Username ?? host.Username) == host.Username &&
             (named.SearchPath ?? host.SearchPath) == host.SearchPath &&
-            (named.Database ?? named.Username ?? host.Username) == (host.Database ?? host.Username);
+            (named.Database ?? host.Username) == (host.Database ?? host.Username);
     }
 
     private static HashSet<string> ServersOf(NpgsqlConnectionStringBuilder settings) =>

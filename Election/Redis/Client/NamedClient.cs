@@ -28,7 +28,7 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
         NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
             $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor " +
             "a connection string of that name. Add one to the ConnectionStrings configuration section."),
-        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IConnectionMultiplexer))
+        services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) == true
             ? services.GetRequiredService<IConnectionMultiplexer>
             : null);
 

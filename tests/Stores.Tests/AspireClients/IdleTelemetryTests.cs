@@ -16,8 +16,10 @@ namespace AspireElection.Stores.Tests.AspireClients;
 /// <summary>Listens to every source of the process, with the sampler of an AppHost, so it must run alone.</summary>
 [CollectionDefinition(nameof(IdleTelemetryTests), DisableParallelization = true)]
 [Collection(nameof(IdleTelemetryTests))]
-public sealed class IdleTelemetryTests(PostgresServer postgres, RedisServer redis, EtcdServer etcd)
-    : IClassFixture<PostgresServer>, IClassFixture<RedisServer>, IClassFixture<EtcdServer>
+public sealed class IdleTelemetryTests(
+    PostgresServer postgres, RedisServer redis, EtcdServer etcd, KubernetesServer kubernetes)
+    : IClassFixture<PostgresServer>, IClassFixture<RedisServer>, IClassFixture<EtcdServer>,
+        IClassFixture<KubernetesServer>
 {
     [Fact]
     public async Task Idle_elections_export_no_span_and_log_nothing_through_instrumented_clients()
@@ -29,12 +31,14 @@ public sealed class IdleTelemetryTests(PostgresServer postgres, RedisServer redi
         builder.AddNpgsqlDataSource("db", settings => settings.ConnectionString = postgres.ConnectionString);
         builder.Services.AddOpenTelemetry().WithTracing(tracing => tracing
             .AddSource("System.Net.Http", "Grpc.Net.Client").SetSampler(new AlwaysOnSampler()).AddProcessor(spans));
+        using var client = kubernetes.Client();
         ElectionBuilder[] elections =
         [
             builder.AddElection("redis").UseRedis(),
             builder.AddElection("postgres").UsePostgres(),
             builder.AddElection("sql").UseSql(host => host.GetRequiredService<NpgsqlDataSource>().CreateConnection()),
             builder.AddElection("etcd").UseEtcd(options => options.ConnectionString = etcd.ConnectionString),
+            builder.AddElection("kubernetes").UseKubernetes(_ => client, "default"),
         ];
         Array.ForEach(elections, e => e.AddLeaderJob("report", JobSchedule.Manual, (_, _) => Task.CompletedTask));
 

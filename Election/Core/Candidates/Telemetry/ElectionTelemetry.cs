@@ -20,7 +20,7 @@ public sealed class ElectionTelemetry
     internal static readonly Meter Meter = StoreMetrics.Meter;
     private static readonly ActivitySource Source = new(Name);
 
-    /// <summary>Has every renewal. No provider listens by default, because they would bury other traces.</summary>
+    /// <summary>Emits a span for every renewal. It is opt-in, because those spans outnumber all others.</summary>
     private static readonly ActivitySource AllRenewals = new($"{Name}.Renewals");
 
     private static readonly Counter<long> Transitions = Meter.CreateCounter<long>(

@@ -10,9 +10,10 @@ internal static partial class NamedConnectionString
     /// <summary>Also tries the name that is valid in any environment variable, such as <c>shop_cache</c>.</summary>
     public static string? Find(IServiceProvider services, string name) =>
         services.GetService<IConfiguration>() is { } configuration
-            ? configuration.GetConnectionString(name) ?? configuration.GetConnectionString(Unsafe().Replace(name, "_"))
+            ? configuration.GetConnectionString(name) ??
+                configuration.GetConnectionString(NonPortablePart().Replace(name, "_"))
             : null;
 
     [GeneratedRegex("[^A-Za-z0-9]+|^(?=[0-9])")]
-    private static partial Regex Unsafe();
+    private static partial Regex NonPortablePart();
 }

@@ -40,10 +40,14 @@ internal sealed class JobJournal(
         }
     }
 
-    protected override JobState Compose() =>
-        Current.Status == LeaderJobStatus.Waiting && Versions.Contains(Plan.Version)
-            ? base.Compose() with { Status = LeaderJobStatus.Done }
-            : base.Compose();
+    protected override JobState Compose()
+    {
+        var state = base.Compose();
+        if (!Versions.Contains(Plan.Version))
+            return state;
+        state = state with { DoneVersion = state.DoneVersion ?? Plan.Version };
+        return state.Status == LeaderJobStatus.Waiting ? state with { Status = LeaderJobStatus.Done } : state;
+    }
 
     private Task RecordProgressAsync(JobState run, double progress)
     {

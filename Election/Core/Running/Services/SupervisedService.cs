@@ -99,7 +99,9 @@ internal sealed class SupervisedService : TermWork
 
     private void Report(bool hasStarted, string? error)
     {
-        (Error, StartingSince) = (error, null);
+        // Stopping an instance at the end of its term must neither clear a failure nor count as one.
+        if (!Term.IsEnding)
+            (Error, StartingSince) = (error, null);
         _hasStarted = hasStarted;
         _onChanged?.Invoke();
     }
