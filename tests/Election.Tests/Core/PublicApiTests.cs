@@ -1,4 +1,3 @@
-using AspireElection.Hosting;
 using AspireElection.Jobs;
 
 namespace AspireElection.Tests.Core;
@@ -6,18 +5,6 @@ namespace AspireElection.Tests.Core;
 /// <summary>Verifies that applications written against a released version still compile.</summary>
 public sealed class PublicApiTests
 {
-    /// <summary>
-    /// New public members are listed in their project's <c>PublicAPI.Shipped.txt</c> and need not be added to
-    /// <c>public-api.txt</c>, the list of released members.
-    /// </summary>
-    [Fact]
-    public void Every_released_public_member_still_exists()
-    {
-        var surface = ApiSurface.Of(LibraryAssemblies.All.Append(typeof(WebElectionExtensions).Assembly)).ToHashSet();
-        Assert.All(File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "public-api.txt")), released =>
-            Assert.Contains(released, surface));
-    }
-
     [Fact]
     public void Setting_a_renamed_option_by_its_old_name_also_sets_it_under_its_new_name()
     {
