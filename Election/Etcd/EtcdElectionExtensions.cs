@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 using AspireElection.Stores.Etcd;
@@ -17,6 +18,7 @@ public static class EtcdElectionExtensions
     /// </param>
     /// <param name="keyPrefix">The prefix of all keys. See <see cref="EtcdOptions.KeyPrefix"/>.</param>
     /// <exception cref="FormatException">The connection string is invalid.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ElectionBuilder UseEtcd(this ElectionBuilder election, string connectionString, string keyPrefix)
     {
         ArgumentNullException.ThrowIfNull(election);
@@ -37,6 +39,7 @@ public static class EtcdElectionExtensions
     /// <param name="options">
     /// The connection options. If they are invalid, the host fails to start with an <see cref="ArgumentException"/>.
     /// </param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ElectionBuilder UseEtcd(this ElectionBuilder election, EtcdOptions options)
     {
         ArgumentNullException.ThrowIfNull(election);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
@@ -86,6 +87,7 @@ public static class PostgresElectionExtensions
     /// The service key of an <see cref="NpgsqlDataSource"/>, or else the name of a connection string.
     /// </param>
     /// <param name="schema">See <see cref="PostgresStoreOptions.Schema"/>.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ElectionBuilder UsePostgres(this ElectionBuilder election, string name, string? schema) =>
         UseName(election, name, new PostgresStoreOptions { Schema = schema });
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using AspireElection.Stores;
 using AspireElection.Stores.Quorum;
@@ -25,6 +26,7 @@ public static class QuorumElectionExtensions
     /// Host startup fails with an <see cref="ArgumentException"/> if the options are invalid, and with a
     /// <see cref="StoreUnavailableException"/> if the data folder is unusable or in use by another process.
     /// </remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public static ElectionBuilder UseQuorum(this ElectionBuilder election, QuorumOptions options)
     {
         ArgumentNullException.ThrowIfNull(election);
@@ -60,7 +62,7 @@ public static class QuorumElectionExtensions
 
     /// <summary>
     /// Registers a quorum peer that several elections can share.
-    /// <see cref="UseQuorum(ElectionBuilder, QuorumOptions)"/> calls this for a single election.
+    /// <see cref="UseQuorum(ElectionBuilder, Action{QuorumStoreOptions})"/> does this for a single election.
     /// </summary>
     public static IServiceCollection AddQuorumPeer(this IServiceCollection services, QuorumOptions options) =>
         AddPeer(services, _ => options);

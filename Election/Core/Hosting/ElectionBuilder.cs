@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using AspireElection.Jobs;
@@ -231,6 +232,7 @@ public sealed class ElectionBuilder
     /// default is the class name.
     /// </param>
     /// <typeparam name="TService">The type of the service.</typeparam>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public ElectionBuilder AddLeaderService<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
         string? name = null)
         where TService : class, IHostedService =>
