@@ -135,8 +135,7 @@ public abstract partial class StoreConformance<TStore>
             campaigns.Remove(node);
             Assert.DoesNotContain(campaigns.Values, c => c.Granted.IsCompleted);
             Assert.Equal(RenewAnswer.Renewed, await Renew(releasing, term));
-            // A waiter may yield by leaving the queue and joining it again, and a release considers only those in it.
-            await UntilWaiting(campaigns.Count, election);
+            await AfterHandoverAsync(election, campaigns.Count);
         }
 
         return true;

@@ -80,6 +80,9 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     /// </summary>
     protected virtual Task CrashServerAsync() => Task.CompletedTask;
 
+    /// <summary>Runs after each handover in the tests of queue order, with the number of remaining waiters.</summary>
+    private protected virtual Task AfterHandoverAsync(string election, int waiters) => Task.CompletedTask;
+
     /// <summary>Creates a store client that is disposed at the end of the test.</summary>
     private protected async Task<IElectionStore> OpenStoreAsync() =>
         DisposeAfterTest(await CreateStoreAsync().WaitAsync(WaitTimeout));

@@ -25,5 +25,11 @@ public sealed class EtcdConformance(EtcdServer server)
     protected override async Task<int> CountWaitingAsync(string election) =>
         await EtcdHelpers.CountWaitingAsync(server, election);
 
+    /// <summary>
+    /// A waiter yields to a higher priority by leaving the queue and joining it again, and a release considers only
+    /// the waiters in the queue.
+    /// </summary>
+    private protected override Task AfterHandoverAsync(string election, int waiters) => UntilWaiting(waiters, election);
+
     private Task WipeAsync() => server.RestartAsync(keepData: false);
 }
