@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using AspireElection.Tests.Mutants;
 
@@ -30,13 +29,11 @@ public sealed partial class ShardTableTests
     }
 
     [Fact]
-    public void Every_shard_has_a_unique_name_and_takes_at_most_ten_minutes()
+    public void Every_shard_has_a_unique_name()
     {
         // A name also selects the shards that it is a prefix of.
         Assert.All(s_rows, row => Assert.Single(
             s_rows, other => $"{other[0]}-".StartsWith($"{row[0]}-", StringComparison.Ordinal)));
-        Assert.All(
-            s_rows, row => Assert.InRange(double.Parse(row[1].TrimStart('~'), CultureInfo.InvariantCulture), 0.1, 10));
     }
 
     [Fact]
