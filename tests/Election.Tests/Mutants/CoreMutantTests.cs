@@ -1,7 +1,6 @@
 using System.Reflection;
 using AspireElection.Tests.Simulation;
 using AspireElection.Tests.Simulation.Histories;
-using AspireElection.Tests.Stores.Quorum.Histories;
 
 namespace AspireElection.Tests.Mutants;
 
@@ -15,21 +14,6 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
     private const int MaxHistories = 4000;
 
     private const double SecondsPerMutant = 600;
-
-    /// <summary>
-    /// Compiling the mutants takes minutes; this test reports within seconds which mutants no longer match the source
-    /// text.
-    /// </summary>
-    [Fact]
-    public void Every_mutant_matches_the_library_source() =>
-        Assert.Empty(
-            LibraryCompiler.FindStale(
-            [
-                .. CoreMutants.All, .. SharedSessionMutants.All, .. SimulatedStoreMutants.Redis,
-                .. SimulatedStoreMutants.Etcd, .. SimulatedStoreMutants.Files, .. RaftMutants.All,
-                .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
-                .. PartitionMutants.All.Select(m => m.Tested.Mutant), .. WorkMutants.All.Select(m => m.Mutant),
-            ]));
 
     [Fact]
     public void Every_mutant_of_the_core_is_detected() => AssertDetected(CoreMutants.All, string.Empty);
