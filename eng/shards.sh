@@ -50,8 +50,9 @@ tools_of() {
         case $shard:$(shard_field "$shard" 3) in
             *:Election | smoke-* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
             faults-redis:* | faults-postgres:*) echo redis postgres ;;
-            packaging-update:*) echo redis postgres mariadbd ;;
-            packaging-rollbacks:*) echo redis postgres mariadbd etcd kube-apiserver ;;
+            packaging-update:*) echo redis ;;
+            packaging-partitioned:*) echo redis postgres mariadbd ;;
+            packaging-rollbacks:* | packaging-latest-release:*) echo redis postgres etcd kube-apiserver ;;
             packaging-alerts:*) echo redis prometheus ;;
             packaging-newest:*) echo redis postgres mariadbd etcd kube-apiserver azurite-blob ;;
             packaging-wine:*) echo wine ;;

@@ -25,6 +25,9 @@ internal static class EarlierRelease
     /// </summary>
     public const string Partitions = "6fa35cb";
 
+    /// <summary>The commit of the latest release.</summary>
+    public const string Latest = "7202d6c";
+
     private const string NodeProject = "tests/UpgradeNode";
 
     /// <summary>Omits everything that does not affect how the application behaves.</summary>

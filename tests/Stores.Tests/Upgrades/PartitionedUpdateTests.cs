@@ -4,27 +4,25 @@ using AspireElection.UpgradeNode;
 namespace AspireElection.Stores.Tests.Upgrades;
 
 /// <summary>
-/// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between the
-/// release that defines their formats and the current build.
+/// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between an
+/// earlier release and the current build.
 /// </summary>
 [Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
-public sealed class PartitionedUpdateTests(NodeBuilds builds) : IClassFixture<NodeBuilds>
+public abstract class PartitionedUpdateTests(string release, string store)
 {
     /// <summary>A job that is wrongly due would start with the term, so it runs before this many ticks have.</summary>
     private const int TicksToProveIdle = 3;
 
-    public static TheoryData<string> Servers => ["redis", "postgres", "mariadb"];
-
-    [Theory, MemberData(nameof(Servers))]
-    public Task A_rolling_update_keeps_single_owners_checkpoints_job_history_and_commands(string store) =>
-        UpdateAsync(store, builds.Released, NodeBuilds.Current);
+    [Fact]
+    public async Task A_rolling_update_keeps_single_owners_checkpoints_job_history_and_commands() =>
+        await UpdateAsync(await NodeBuild.OfReleaseAsync(release), NodeBuild.Current);
 
     /// <summary>Unlike in an update, the current build creates the tables and the first records.</summary>
-    [Theory, MemberData(nameof(Servers))]
-    public Task A_rollback_keeps_single_owners_checkpoints_job_history_and_commands(string store) =>
-        UpdateAsync(store, NodeBuilds.Current, builds.Released);
+    [Fact]
+    public async Task A_rollback_keeps_single_owners_checkpoints_job_history_and_commands() =>
+        await UpdateAsync(NodeBuild.Current, await NodeBuild.OfReleaseAsync(release));
 
-    private static async Task UpdateAsync(string store, NodeBuild outgoing, NodeBuild incoming)
+    private async Task UpdateAsync(NodeBuild outgoing, NodeBuild incoming)
     {
         await using var cluster = new MixedCluster(store);
         await cluster.StartAsync(outgoing, count: 2);
@@ -119,3 +117,15 @@ public sealed class PartitionedUpdateTests(NodeBuilds builds) : IClassFixture<No
     private static int CountRuns(MixedCluster cluster, string key) =>
         cluster.Journal.RunsOf(Workload.PartitionedJob).Count(run => run.Value == key);
 }
+
+public sealed class LatestReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Latest, "redis");
+
+public sealed class LatestReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Latest, "postgres");
+
+public sealed class LatestReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Latest, "mariadb");
+
+public sealed class PartitionsReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Partitions, "redis");
+
+public sealed class PartitionsReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Partitions, "postgres");
+
+public sealed class PartitionsReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Partitions, "mariadb");

@@ -34,6 +34,10 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     public static TheoryData<string> FirstStores => [.. Fault.WorkerStores.Except(["kubernetes"])];
 
     [Theory, MemberData(nameof(AllStores))]
+    public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) =>
+        UpdateAsync(EarlierRelease.Latest, store);
+
+    [Theory, MemberData(nameof(AllStores))]
     public Task A_rolling_update_with_the_first_Kubernetes_release_never_has_two_leaders(string store) =>
         UpdateAsync(EarlierRelease.Kubernetes, store);
 
