@@ -6,18 +6,38 @@ on:
 permissions:
   contents: read
 jobs:
-  all:
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 5
+    outputs:
+      suites: ${{ steps.list.outputs.suites }}
+    steps:
+      - uses: actions/checkout@v6
+      # The suite sqlserver needs a server, which ci.yml provides.
+      - id: list
+        run: |
+          source eng/common.sh
+          source eng/shards.sh
+          suites=$(shard_table | jq -Rnc '[inputs | scan("^[a-z]+")] | unique - ["sqlserver"]')
+          echo "suites=$suites" >> "$GITHUB_OUTPUT"
+
+  test:
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.list.outputs.suites) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
         with:
           # The rolling-update tests build earlier releases from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up-integration
-      - run: ./test all
+      - run: ./test ${{ matrix.suite }}
       - uses: actions/upload-artifact@v7
         if: always()
         with:
-          name: test-results
+          name: test-results-${{ matrix.suite }}
           path: artifacts/test-results
