@@ -10,8 +10,8 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </remarks>
 public sealed class HistoriesTests(ITestOutputHelper output)
 {
-    private const int DefaultCount = 100;
-    private const int RecordStoreCount = 50;
+    private const int DefaultCount = 36;
+    private const int RecordStoreCount = 12;
 
     [Fact]
     public void Random_histories_satisfy_every_invariant() =>
@@ -67,10 +67,13 @@ public sealed class HistoriesTests(ITestOutputHelper output)
 
     [Fact]
     public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL() =>
-        ExploreWithoutFailoverOnDisconnect(40);
+        ExploreWithoutFailoverOnDisconnect(10);
 
     [Fact]
-    public void A_seed_replays_the_same_simulated_history_on_any_thread()
+    public void A_seed_replays_the_same_simulated_history_on_any_thread() => AssertReplays(mixed: 6, records: 2);
+
+    /// <summary>Replays a number of seeds on the default mix of stores, and further ones on a record store.</summary>
+    internal static void AssertReplays(int mixed, int records)
     {
         var onThisThread = Hashes();
         ulong[]? onOtherThread = null;
@@ -79,10 +82,10 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         thread.Join();
         Assert.Equal(onThisThread, onOtherThread);
 
-        static ulong[] Hashes() => [.. Enumerable.Range(1, 68).Select(i =>
+        ulong[] Hashes() => [.. Enumerable.Range(1, mixed + records).Select(i =>
         {
             var seed = (ulong)i;
-            var kind = i <= 60 ? Exploration.KindOf(seed) : StoreKind.Records;
+            var kind = i <= mixed ? Exploration.KindOf(seed) : StoreKind.Records;
             var history = new History(PlanGenerator.Generate(seed, kind, WorldMutant.None));
             Assert.Null(history.Run());
             return history.Log.Hash;

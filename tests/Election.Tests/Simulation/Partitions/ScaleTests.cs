@@ -108,6 +108,7 @@ public sealed class ScaleTests
     /// <summary>With a lease of 2 s, their reports would exceed what one record of the SQL store can take.</summary>
     [Fact]
     public void Forty_nodes_share_the_partitions_with_the_fewest_moves() => Seeds.Run(
+        count: 1,
         setup => setup with { MaxNodes = 41, Partitions = 120, HasDefaultLease = true },
         cluster =>
         {

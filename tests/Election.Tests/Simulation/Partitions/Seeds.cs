@@ -18,7 +18,10 @@ internal static class Seeds
 
     /// <summary>Runs a scenario on Redis and on PostgreSQL. The histories suite sets more seeds.</summary>
     public static void Run(Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) =>
-        Run(2, seed =>
+        Run(2, configure, scenario);
+
+    public static void Run(ulong count, Func<ClusterSetup, ClusterSetup> configure, Action<Cluster> scenario) =>
+        Run(count, seed =>
         {
             using var cluster = new Cluster(configure(new ClusterSetup(seed, StoreOf(seed))));
             scenario(cluster);

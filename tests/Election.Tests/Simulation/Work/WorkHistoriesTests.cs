@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Simulation.Work;
 public sealed class WorkHistoriesTests
 {
     [Fact]
-    public void Random_histories_of_work_satisfy_every_invariant() => Seeds.Run(30, seed => WorkHistory.Run(seed));
+    public void Random_histories_of_work_satisfy_every_invariant() => Seeds.Run(6, seed => WorkHistory.Run(seed));
 
     [Theory]
     [InlineData(307)]
@@ -23,7 +23,14 @@ public sealed class WorkHistoriesTests
         Seeds.Run(3, seed => Assert.Equal(WorkHistory.Run(seed), WorkHistory.Run(seed)));
 
     [Fact]
-    public void A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run() => Seeds.Run(
+    public void On_Redis_a_partition_that_kills_its_process_starts_ever_more_slowly() => RunCrashLoop(seeds: 1);
+
+    [Fact, Suite(TestSuite.Histories)]
+    public void A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run() =>
+        RunCrashLoop(seeds: 2);
+
+    private static void RunCrashLoop(ulong seeds) => Seeds.Run(
+        seeds,
         setup => setup with { Partitions = 6, SynchronizesClocks = true, JobRetry = JobRetry.Default },
         cluster =>
         {

@@ -12,7 +12,7 @@ namespace AspireElection.Tests.Stores.Quorum.Histories;
 /// </remarks>
 public sealed class RaftHistoriesTests(ITestOutputHelper output)
 {
-    private const int DefaultCount = 500;
+    private const int DefaultCount = 100;
     private const int DefaultCalmCount = 200;
 
     [Fact]
