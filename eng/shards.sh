@@ -59,7 +59,8 @@ tools_of() {
             packaging-*) echo redis postgres etcd kube-apiserver kubectl docker-compose ;;
             *:Topology | mutants-*) echo redis postgres etcd ;;
             *:Dashboard) echo redis postgres chromium ;;
-            conformance-*) echo "$servers" azurite-blob ;;
+            conformance-variants-*) echo redis valkey-server garnet-server mysqld postgres pgbouncer ;;
+            conformance-*) echo redis postgres etcd kube-apiserver mariadbd azurite-blob ;;
             *) echo "$servers" azurite-blob kubectl ;;
         esac
     done | tr ' ' '\n' | sort -u
