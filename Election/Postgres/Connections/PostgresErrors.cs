@@ -145,7 +145,7 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
 
     private string? Advice(PostgresException refused) => refused.SqlState switch
     {
-        PostgresErrorCodes.InvalidPassword => "correct the password in the connection string",
+        PostgresErrorCodes.InvalidPassword => "correct the password in the connection string or the data source",
         PostgresErrorCodes.InvalidAuthorizationSpecification => "check the user name, SSL Mode and pg_hba.conf",
         PostgresErrorCodes.InvalidCatalogName => "create the database, or name another one",
         PostgresErrorCodes.TooManyConnections =>

@@ -12,7 +12,7 @@ internal static class ErrorResponses
         (["READONLY"], "is a read-only replica", "connect to its primary, or promote it"),
         (["NOAUTH"], NeedsPassword, "set it in the connection string"),
         (["WRONGPASS", "invalid password"], WrongPassword,
-            "correct the user and password in the connection string"),
+            "correct the user and password in the connection string or the client"),
         (["without any password configured", "but no password is set"], "has no password",
             "remove it from the connection string"),
         // Inside a script, each Redis version words a denied command differently.

@@ -136,9 +136,10 @@ internal static class RedisErrors
             .LastOrDefault(e => e.FailureType != ConnectionFailureType.UnableToResolvePhysicalConnection)?.FailureType;
         return failure == ConnectionFailureType.AuthenticationFailure
             ? $"refused the password ({Quote(Causes(exception).Last().Message, options)}); "
-                + "set the correct user and password in the connection string"
+                + "set the correct user and password in the connection string or the client"
             : $"is not reachable ({failure ?? ConnectionFailureType.UnableToConnect}); "
-                + "check that it is running, and the address, ssl and serviceName in the connection string";
+                + "check that it is running, and the address, ssl and serviceName in the connection string"
+                + (options is { Ssl: true } ? ". Over TLS, a wrong password can cause this too" : "");
     }
 
     private static IEnumerable<Exception> Causes(Exception exception)
