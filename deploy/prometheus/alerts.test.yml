@@ -95,6 +95,19 @@ tests:
           - { labels: '{alertname="ElectionStoreIsUnavailable"}', value: 1 }
           - { labels: '{alertname="ElectionJobIsOverdue"}', value: 1 }
 
+  - name: a service that keeps failing, beside a job within its grace period
+    interval: 1m
+    input_series:
+      - series: election_job_unhealthy{election_name="shop",instance="a",election_job="reader",reason="failing"}
+        values: 1x10
+      - series: election_job_unhealthy{election_name="shop",instance="a",election_job="report",reason="failed"}
+        values: 1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="ElectionWorkIsNotDone"}', value: 1 }
+
   - name: unowned partitions
     interval: 15s
     input_series:
@@ -153,6 +166,8 @@ tests:
         values: _x7 3
       - series: election_job_overdue_seconds{election_name="shop",election_node_id="a"}
         values: 0x4 5
+      - series: election_job_unhealthy{election_name="shop",election_node_id="a",reason="failing"}
+        values: _x5 1
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[1h])
         eval_time: 20m

@@ -75,6 +75,20 @@ groups:
           summary: "The job {{ $labels.election_job }} of {{ $labels.election_name }} has not succeeded in time"
           runbook_url: docs/guides/alerts.md#overdue-job
 
+      # The other reasons have their own rules. The delay outlasts the last sample of a replaced node.
+      - alert: ElectionWorkIsNotDone
+        expr: |
+          max by (election_name, election_job, reason) (
+            election_job_unhealthy{reason=~"failing|hung|blocked|missing"}
+            and last_over_time(election_job_unhealthy[90s])
+          ) > 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.election_job }} of {{ $labels.election_name }} is {{ $labels.reason }}"
+          runbook_url: docs/guides/alerts.md#work-is-not-done
+
       - alert: ElectionPartitionsAreUnowned
         expr: |
           max by (election_name, election_job) (

@@ -32,6 +32,7 @@ internal static class CandidateFactory
         var candidate = new Candidate(
             election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger, runtime);
         var lifetime = services.GetService<IHostApplicationLifetime>();
+        lifetime?.ApplicationStopping.UnsafeRegister(static _ => JobRun.OnHostStopping(), null);
         candidate.Work.Attach(
             () => WorkloadFactory.Create(services, candidate, store, options),
             new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock)

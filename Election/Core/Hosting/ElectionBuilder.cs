@@ -100,7 +100,7 @@ public sealed class ElectionBuilder
     /// <param name="schedule">When the job runs. The setting <c>Jobs:{name}:Schedule</c> overrides it.</param>
     /// <param name="run">
     /// Runs the job once. Its token is canceled when the leadership is ending or the run exceeds its time limit. If it
-    /// throws, the run has failed.
+    /// is unfinished then, it must throw the cancellation; see <see cref="ILeaderJob"/>. Other exceptions fail the run.
     /// </param>
     /// <param name="retry">The retry policy and time limit. The default is <see cref="JobRetry.Default"/>.</param>
     /// <exception cref="ArgumentNullException">An argument other than <paramref name="retry"/> is null.</exception>

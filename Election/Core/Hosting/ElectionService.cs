@@ -42,6 +42,7 @@ internal sealed class ElectionService(Elections elections, WarmUp warmUp, Config
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
+        JobRun.OnHostStopping();
         warmUp.Stop();
         try
         {

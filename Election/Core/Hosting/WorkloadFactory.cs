@@ -60,7 +60,7 @@ internal static class WorkloadFactory
             AddLeaderWork(candidate, context, leaderWork, migrator, options, throttle),
             partitions.Count == 0 ? null : new PartitionClient(candidate, context, partitions))
         {
-            Monitor = new JobMonitor(candidate, context),
+            Monitor = all.Count == 0 ? null : new JobMonitor(candidate, context, new(candidate, clock)),
         };
     }
 

@@ -24,7 +24,6 @@ internal sealed class Migrator
     private Task? _loop;
     private IDisposable? _suspension;
     private int _waiters;
-    private volatile bool _hasFailed;
 
     /// <param name="node">The candidate in the main election.</param>
     /// <param name="work">What all work of the node shares.</param>
@@ -61,7 +60,9 @@ internal sealed class Migrator
     public bool MayMigrate => !_context.Node.IsPassive;
 
     /// <summary>Whether a migration attempt of this process has failed.</summary>
-    public bool HasFailed => _hasFailed;
+    public bool HasFailed => LastError is not null;
+
+    public string? LastError { get; private set; }
 
     /// <summary>
     /// Reads the migration record ahead of a failover. This also creates the store's database on a first start, without
@@ -196,7 +197,7 @@ internal sealed class Migrator
                 return true;
             if (error == MigrationAttempt.Withdrawn)
                 break;
-            _hasFailed = true;
+            LastError = error;
             var retryAt = _context.Clock.After(Retry.GetDelay(failures));
             while (MayMigrate && _context.Clock.GetTimestamp() < retryAt &&
                 !await _runAgain.Task.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))

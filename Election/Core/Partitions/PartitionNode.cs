@@ -24,9 +24,10 @@ internal sealed class PartitionNode
     private Task? _commandPoll;
     private TaskCompletionSource? _keyConfirmation;
     private volatile Lazy<PartitionMap> _map;
-    private (PartitionPlan?, long, bool) _mappedFor;
+    private (PartitionPlan?, long, Commands) _mappedFor;
     private Member? _reported;
     private long _reportedAt;
+    private long? _disabledAt;
     private volatile bool _isLeaving;
     private volatile bool _mustReadPlan;
 
@@ -40,7 +41,7 @@ internal sealed class PartitionNode
         _departure = new Departure(Service, _wake.Set);
         _log = new NodeLog(Service);
         _records = new PartitionRecords(Context.Store, Context.Election, Service.Name);
-        _map = new(MapBuilder.Build(_records, null, [], isPaused: false));
+        _map = new(MapBuilder.Build(_records, null, [], default));
         Local = new LocalPartitions(Service, _wake.Set);
     }
 
@@ -80,6 +81,16 @@ internal sealed class PartitionNode
 
     /// <summary>Whether this node accepts partitions.</summary>
     private bool IsAvailable => !_isLeaving && Commands.HasRead && Service.IsEnabled && Refusal is null;
+
+    /// <summary>
+    /// Nodes that are starting, or reconnecting after an outage, get time to report first. If this node was disabled
+    /// long ago, other nodes are meant to run the work, and their absence is an outage.
+    /// </summary>
+    private bool IsDisabledEverywhere =>
+        IsCurrent && !_isLeaving && !_roster.HasAvailablePeer &&
+        _disabledAt is { } since && Clock.GetElapsedTime(since) < WorkDefinition.RolloutTime &&
+        Clock.GetElapsedTime(_roster.ChangedAt) >=
+        (_roster.HasUnresponsive ? Times.LeaseDuration : Times.FirstPlanDelay);
 
     /// <summary>The time of the last read that proved that no lost lease can still be trusted.</summary>
     private long IntactAt =>
@@ -162,6 +173,9 @@ internal sealed class PartitionNode
             IsCurrent = error is null;
         var isAvailable = IsAvailable;
         _planning.SetEnabled(isAvailable);
+        _disabledAt = Service.Definition.Work.Override.IsDisabled ? _disabledAt ?? Clock.GetTimestamp() : null;
+        if (isAvailable || IsDisabledEverywhere)
+            Commands.SetDisabledEverywhere(Service.Definition.Work, !isAvailable);
         if (_ledger.Plan is { } plan)
         {
             var intactAt = IntactAt;
@@ -261,11 +275,11 @@ internal sealed class PartitionNode
 
     private void Publish(Exception? error, bool isRegular)
     {
-        var (plan, members, isPaused) = (_ledger.Plan, _roster.Responsive, Service.IsPaused);
-        if ((plan, _roster.Revision, isPaused) != _mappedFor)
+        var (plan, members, commands) = (_ledger.Plan, _roster.Responsive, Commands.For(Service.Definition.Work));
+        if ((plan, _roster.Revision, commands) != _mappedFor)
         {
-            _mappedFor = (plan, _roster.Revision, isPaused);
-            _map = new(() => MapBuilder.Build(_records, plan, members, isPaused));
+            _mappedFor = (plan, _roster.Revision, commands);
+            _map = new(() => MapBuilder.Build(_records, plan, members, commands));
         }
 
         _log.OnRefusal(Refusal);

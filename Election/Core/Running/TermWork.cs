@@ -15,13 +15,19 @@ internal abstract class TermWork(WorkSlot slot, WorkTerm term)
     /// <summary>Whether a job has a run in progress, or a service has completed its start and has not ended.</summary>
     public abstract bool IsRunning { get; }
 
+    /// <summary>Whether a job's plan is recorded, or a service has started, failed or is suspended.</summary>
+    public abstract bool HasBegun { get; }
+
+    /// <summary>Whether the work keeps failing. It stays true during the next attempt.</summary>
+    public abstract bool IsFailing { get; }
+
     /// <summary>Whether the work may be what keeps crashing its nodes.</summary>
     public bool IsSuspect { get; private set; }
 
     /// <summary>Why the work is not running as it should, or null.</summary>
     public string? Error { get; protected set; }
 
-    protected WorkTerm Term => term;
+    public WorkTerm Term => term;
 
     /// <summary>Reports the crashes that a plan has counted, and the wait that they cause.</summary>
     protected void ReportCrashes(RetryState retry, DueTime? heldUntil, Moment now)

@@ -24,6 +24,10 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
     /// <summary>Whether a term is current and has planned its runs.</summary>
     public bool IsPlanned => _planned is { IsEnding: false };
 
+    /// <summary>The run-once job whose run is in progress. Work that has not begun waits for it.</summary>
+    public WorkSlot? RunningFirst =>
+        Slots.FirstOrDefault(slot => slot is { IsBusy: true, Current: ScheduledJob { RunsFirst: true } });
+
     public IEnumerable<(string Name, bool IsPaused)> Pauses =>
         Slots.Select(slot => (slot.Definition.Name, context.Commands.For(slot.Definition).IsPaused));
 
@@ -56,13 +60,16 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         var (jobs, services) = (all.OfType<ScheduledJob>().ToList(), all.OfType<SupervisedService>().ToList());
         _planned = term;
         OnPlanned?.Invoke(term.Leadership);
-        var waiting = jobs.Where(job => !job.RunsOnce)
-            .Select(job => (Names: new[] { job.Name }, Run: (Func<Task>)new JobScheduler(term, [job]).RunAsync))
-            .ToList();
+        var others = jobs.FindAll(job => !job.RunsFirst);
+        var schedulers = others.ToDictionary(job => job.Name, job => new JobScheduler(term, [job])
+        {
+            Predecessors = job.Plan.Schedule.Version is null ? [] : [.. jobs.TakeWhile(other => other != job)],
+        });
+        var waiting = schedulers.Select(s => (Names: new[] { s.Key }, Run: (Func<Task>)s.Value.RunAsync)).ToList();
         if (services.Count > 0)
             waiting.Add(([.. services.Select(s => s.Name)], new ServiceSupervisor(term, services).RunAsync));
         List<Task> running = [];
-        await new JobScheduler(term, jobs.FindAll(job => job.RunsOnce)) { OnIdle = StartOthers }.RunAsync();
+        await new JobScheduler(term, jobs.FindAll(job => job.RunsFirst)) { OnIdle = StartOthers }.RunAsync();
         await Task.WhenAll(running);
 
         void StartOthers(Func<string, bool> isAdmitted)
@@ -70,6 +77,8 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
             var admitted = waiting.FindAll(loop => loop.Names.Any(isAdmitted));
             waiting.RemoveAll(admitted.Contains);
             running.AddRange(admitted.Select(loop => RunLoggedAsync(loop.Run)));
+            foreach (var background in schedulers.Values.Where(scheduler => scheduler.Predecessors.Count > 0))
+                background.Wake();
         }
 
         // Only the application's logger or a listener can make a loop throw. The other loops keep running.

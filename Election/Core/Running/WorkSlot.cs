@@ -11,6 +11,9 @@ internal sealed class WorkSlot(WorkDefinition definition)
     private TaskCompletionSource? _run;
     private int _isRequested;
     private int _isYielding;
+    private long _timeLimitAt = long.MaxValue;
+    private long _firstTerm = -1;
+    private int _hasLostRecord;
 
     /// <summary>Raised with the number of a run and the resulting state, after that state is written.</summary>
     public event Action<int, JobState>? RunRecorded;
@@ -48,12 +51,25 @@ internal sealed class WorkSlot(WorkDefinition definition)
         RunRecorded?.Invoke(number, journal.State);
     }
 
+    /// <summary>Whether a run is still active although its time limit had passed at the timestamp.</summary>
+    public bool HasOverrun(long timestamp) => Volatile.Read(ref _timeLimitAt) < timestamp;
+
+    /// <summary>Notes the <see cref="SavedPlan.FirstTerm"/> of the stored record. A later one shows a loss.</summary>
+    public void ObserveRecord(long firstTerm)
+    {
+        var known = Volatile.Read(ref _firstTerm);
+        if (firstTerm > known && Interlocked.CompareExchange(ref _firstTerm, firstTerm, known) == known && known >= 0)
+            Volatile.Write(ref _hasLostRecord, 1);
+    }
+
+    public bool TakeRecordLoss() => Interlocked.Exchange(ref _hasLostRecord, 0) == 1;
+
     /// <summary>Completes when no run is active, or when the term's work must stop.</summary>
     public Task WhenIdleAsync(WorkTerm term) => (Volatile.Read(ref _run)?.Task ?? Task.CompletedTask)
         .CompletesWithinAsync(Timeout.InfiniteTimeSpan, term.Election.Clock, term.Stopping);
 
     /// <summary>Blocks other runs until the result is disposed. Returns null if the term ends first.</summary>
-    public async Task<IDisposable?> EnterAsync(WorkTerm term)
+    public async Task<IDisposable?> EnterAsync(WorkTerm term, TimeSpan? timeLimit = null)
     {
         var run = new TaskCompletionSource();
         while (!term.Stopping.IsCancellationRequested)
@@ -61,12 +77,19 @@ internal sealed class WorkSlot(WorkDefinition definition)
             if (Interlocked.CompareExchange(ref _run, run, null) is null)
             {
                 StartedRuns++;
-                return new Undo(() => Interlocked.Exchange(ref _run, null)!.SetResult());
+                Volatile.Write(ref _timeLimitAt, timeLimit is { } limit ? term.Clock.After(limit) : long.MaxValue);
+                return new Undo(Exit);
             }
 
             await WhenIdleAsync(term);
         }
 
         return null;
+    }
+
+    private void Exit()
+    {
+        Volatile.Write(ref _timeLimitAt, long.MaxValue);
+        Interlocked.Exchange(ref _run, null)!.SetResult();
     }
 }

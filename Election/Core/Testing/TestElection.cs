@@ -19,6 +19,12 @@ namespace AspireElection.Testing;
 /// </remarks>
 public sealed class TestElection : StoreBehind
 {
+    /// <summary>A test may block its work on purpose, and release it only after the call that waits for it.</summary>
+    private static readonly TimeSpan MaxWaitForWork = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWaitForOnceJob = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(5);
+
     private readonly TimeProvider _leaseClock;
     private readonly InProcessStore _store;
     private readonly ConcurrentDictionary<string, Term> _revokedTerms = new(StringComparer.Ordinal);
@@ -60,8 +66,13 @@ public sealed class TestElection : StoreBehind
         LazyInitializer.EnsureInitialized(ref field, () => new TestPlans(_store, _leaseClock, LoseAsync));
 
     /// <summary>
-    /// Makes a node the leader and waits until it leads. The previous leader, if any, loses its lease first.
+    /// Makes a node the leader and waits until its jobs are planned and its services have started or failed. The
+    /// previous leader, if any, loses its lease first.
     /// </summary>
+    /// <remarks>
+    /// It waits for at most 10 seconds for migrations and services, and 2 seconds for work that a running
+    /// <see cref="JobSchedule.Once"/> job holds back.
+    /// </remarks>
     /// <param name="node">
     /// The node, for example <c>host.GetElection("shop")</c>. It is started if it is not running.
     /// </param>
@@ -80,7 +91,11 @@ public sealed class TestElection : StoreBehind
         }
 
         leaderChanged.SetResult();
-        await node.UntilLeadingAsync(cancellationToken);
+        var leadership = await node.UntilLeadingAsync(cancellationToken);
+        await UntilAsync(
+            () => leadership.StopReason is not null || HasBegun(node.Work.Workload, leadership.Age),
+            MaxWaitForWork,
+            cancellationToken);
     }
 
     /// <summary>
@@ -88,7 +103,8 @@ public sealed class TestElection : StoreBehind
     /// to <see cref="LeadAsync"/>.
     /// </summary>
     /// <returns>
-    /// A task that completes when the node has stepped down and <see cref="Leadership.Lost"/> is canceled.
+    /// A task that completes when the node has stepped down, <see cref="Leadership.Lost"/> is canceled, and its work
+    /// has stopped. Work that ignores its token is awaited for the drain limit, and at most 10 seconds.
     /// </returns>
     public async Task LoseAsync(Candidate node, CancellationToken cancellationToken = default)
     {
@@ -98,6 +114,7 @@ public sealed class TestElection : StoreBehind
             _leader = _leader == node ? null : _leader;
         if (node.Leadership is not { } leadership)
             return;
+        var ended = node.Context.Node.LeaderLoop?.Completion ?? Task.CompletedTask;
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = leadership.Lost.Register(lost.SetResult);
         _revokedTerms[leadership.Term.Election] = leadership.Term;
@@ -105,6 +122,8 @@ public sealed class TestElection : StoreBehind
         node.Context.Node.Doubt();
         await lost.Task.WaitAsync(cancellationToken);
         await _store.ReleaseAsync(leadership.Term, cancellationToken);
+        var drain = node.Context.Times.DrainLimit;
+        await UntilAsync(() => ended.IsCompleted, drain < MaxWaitForWork ? drain : MaxWaitForWork, cancellationToken);
     }
 
     /// <summary>
@@ -183,7 +202,7 @@ public sealed class TestElection : StoreBehind
                         $"Node {node.Id.NodeId} is not the leader. Call {nameof(LeadAsync)} first.");
                 if (workload.Leader?.AcceptsRequests(run) == false)
                     throw new InvalidOperationException($"The job '{job}' is disabled, or is a paused service.");
-                await Task.Delay(TimeSpan.FromMilliseconds(5), _leaseClock, cancellationToken);
+                await Task.Delay(PollPeriod, _leaseClock, cancellationToken);
             }
 
             return await ended.Task.WaitAsync(cancellationToken);
@@ -234,6 +253,18 @@ public sealed class TestElection : StoreBehind
     /// <inheritdoc/>
     protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) =>
         Task.FromResult<IElectionStore>(_store);
+
+    private static bool HasBegun(Workload work, TimeSpan age) =>
+        work.Migrator is { Recorded.IsCompleted: false } migrator ? migrator.HasFailed
+        : work.Leader is not { } runner || (runner.IsPlanned &&
+            ((runner.RunningFirst is not null && age > MaxWaitForOnceJob) ||
+                runner.Slots.All(slot => slot.Current!.HasBegun)));
+
+    private async Task UntilAsync(Func<bool> condition, TimeSpan limit, CancellationToken cancellationToken)
+    {
+        for (var end = _leaseClock.After(limit); !condition() && _leaseClock.GetTimestamp() < end;)
+            await Task.Delay(PollPeriod, _leaseClock, cancellationToken);
+    }
 
     private static PartitionNode FindPartitions(Candidate node, string service, string key)
     {

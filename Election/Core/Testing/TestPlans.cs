@@ -62,8 +62,9 @@ internal sealed class TestPlans(
                 : throw new InvalidOperationException($"The node has reached the maximum of '{node.Service.Name}'.");
         }
 
-        return lease.Slot.Definition is JobDefinition
-            ? lease.State.IsHeld() && lease.Runner.IsPlanned
+        return lease.Slot.Definition is JobDefinition job
+            ? lease.State.IsHeld() && lease.Runner.IsPlanned &&
+                (lease.Slot.Current!.HasBegun || job.RunLimit?.CountWaiting() > 0)
             : lease.State is SlotState.Running or SlotState.Failed ||
                 (lease.State.IsHeld() && node.Service.IsPaused);
     }

@@ -29,6 +29,12 @@ internal sealed class Turnstile(int limit)
         return await waiter.Value.Task ? new Undo(Exit) : null;
     }
 
+    public int CountWaiting()
+    {
+        lock (_waiters)
+            return _waiters.Count;
+    }
+
     private void Withdraw(LinkedListNode<TaskCompletionSource<bool>> waiter)
     {
         lock (_waiters)

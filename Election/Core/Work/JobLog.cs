@@ -7,6 +7,7 @@ internal static partial class JobLog
 {
     public const int HeldId = 53;
     public const int RetriesExhaustedId = 72;
+    public const int ReturnedAfterCancellationId = 75;
 
     [LoggerMessage(
         29,
@@ -66,4 +67,26 @@ internal static partial class JobLog
         "Election '{Election}': {Service} is also registered with the host, whose instance runs on every replica. " +
         "Remove that registration, or make it inside AddHostedServices")]
     public static partial void ServiceAlsoInHost(ILogger logger, string election, string service);
+
+    [LoggerMessage(ReturnedAfterCancellationId, LogLevel.Warning,
+        "Election '{Election}': job '{Job}' returned after its token was canceled, so it may be unfinished. The " +
+        "run {Effect}. If it is unfinished, call ThrowIfCancellationRequested instead of returning")]
+    public static partial void ReturnedAfterCancellation(ILogger logger, string election, string job, string effect);
+
+    [LoggerMessage(76, LogLevel.Warning, "Election '{Election}': {Problem}")]
+    public static partial void Unhealthy(ILogger logger, string election, string problem);
+
+    [LoggerMessage(77, LogLevel.Information, "Election '{Election}': '{Job}' has no problem any more")]
+    public static partial void Recovered(ILogger logger, string election, string job);
+
+    [LoggerMessage(78, LogLevel.Warning, "Election '{Election}': no node runs {Jobs}. {Advice}")]
+    public static partial void LeaderLacksWork(ILogger logger, string election, string jobs, string advice);
+
+    [LoggerMessage(79, LogLevel.Error,
+        "Election '{Election}': the store has lost the job states of {Jobs}. Once jobs run again, and runs that " +
+        "were due may be missing. Check the store's persistence and eviction settings")]
+    public static partial void StatesLost(ILogger logger, string election, string jobs);
+
+    [LoggerMessage(83, LogLevel.Warning, "Election '{Election}': the state of the work could not be reported")]
+    public static partial void CheckFailed(ILogger logger, string election, Exception exception);
 }

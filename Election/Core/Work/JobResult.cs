@@ -9,6 +9,9 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     /// <inheritdoc cref="PastRun.ErrorType"/>
     public string? ErrorType { get; init; }
 
+    /// <inheritdoc cref="PastRun.ReturnedAfterCancellation"/>
+    public bool ReturnedAfterCancellation { get; init; }
+
     /// <inheritdoc cref="PastRun.TraceId"/>
     public string? TraceId { get; init; }
 

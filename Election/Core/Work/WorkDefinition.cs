@@ -5,6 +5,9 @@ namespace AspireElection.Jobs;
 /// <summary>A job or hosted service of this build. All terms and partitions of a node share it.</summary>
 internal abstract class WorkDefinition(string name)
 {
+    /// <summary>For this long, a rollout is the likely reason why nodes define their work differently.</summary>
+    public static readonly TimeSpan RolloutTime = TimeSpan.FromMinutes(15);
+
     public string Name => name;
 
     /// <summary>The schedule that is in effect, or null for a service.</summary>

@@ -20,6 +20,9 @@ internal sealed record WorkTerm(WorkContext Context, Leadership Leadership, Part
 {
     public ElectionContext Election => Context.Election;
 
+    /// <summary>A timestamp of <see cref="Clock"/>.</summary>
+    public long StartedAt { get; } = Context.Clock.GetTimestamp();
+
     public TimeProvider Clock => Context.Clock;
 
     public ILogger Logger => Election.Logger;

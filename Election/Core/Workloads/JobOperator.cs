@@ -16,10 +16,7 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
     /// <inheritdoc cref="ILeaderElection.GetJobsAsync"/>
     public Task<IReadOnlyList<JobState>> GetJobsAsync(CancellationToken cancellationToken) =>
         JobStateReader.ReadAllAsync(
-            context.Store,
-            context.Election,
-            [.. controller.Prepare().Unpartitioned.Select(work => work.InitialState with { IsInitial = true })],
-            cancellationToken);
+            context.Store, context.Election, controller.Prepare().InitialStates, cancellationToken);
 
     /// <returns>Whether the job was paused before.</returns>
     public async Task<bool> SetPausedAsync(string job, bool isPaused, CancellationToken cancellationToken)

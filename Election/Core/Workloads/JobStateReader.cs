@@ -1,20 +1,30 @@
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
+/// <summary>What the store has about an election's work.</summary>
+internal sealed record StoredWork(IReadOnlyList<JobState> Jobs, JobCatalog? Catalog, JobCommands Commands);
+
 /// <summary>Combines the main ledger with those of the migrations and the job commands, for display.</summary>
 internal static class JobStateReader
 {
-    /// <param name="ledger">The store.</param>
-    /// <param name="election">The name of the main election.</param>
-    /// <param name="initial">The states to report for jobs that have no record yet.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     public static async Task<IReadOnlyList<JobState>> ReadAllAsync(
         ILedger ledger, string election, IReadOnlyList<JobState> initial, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(ledger);
+        return (await ReadAsync(ledger, election, initial, cancellationToken)).Jobs;
+    }
+
+    /// <param name="ledger">The store.</param>
+    /// <param name="election">The name of the main election.</param>
+    /// <param name="initial">The states to report for jobs that have no record yet.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    public static async Task<StoredWork> ReadAsync(
+        ILedger ledger, string election, IReadOnlyList<JobState> initial, CancellationToken cancellationToken)
+    {
         var entries = await ledger.ReadAsync(election, JobState.KeyPrefix, cancellationToken);
         var states = entries.Keys.Select(key => key[JobState.KeyPrefix.Length..])
             .Where(job => job != MigrationJob.JobName && !job.EndsWith(PastRun.KeySuffix, StringComparison.Ordinal))
@@ -22,23 +32,25 @@ internal static class JobStateReader
             .OfType<JobState>()
             .ToList();
         // A job that ran in a later term shows that the job catalog is not the current leader's.
-        if (JobCatalog.From(entries) is { } catalog && states.TrueForAll(state => state.LastTerm <= catalog.Term))
+        var catalog = JobCatalog.From(entries);
+        if (catalog is not null && states.TrueForAll(state => state.LastTerm <= catalog.Term))
         {
             // No run is expected of a job that only a later build has.
             initial = [.. initial.Select(state => state with { IsInitial = catalog.Jobs.ContainsKey(state.Job) })];
             states = states.ConvertAll(state =>
                 catalog.Jobs.ContainsKey(state.Job)
                     ? state
-                    : state with { State = JobState.Removed, NextRun = null, Deadline = null });
+                    : state with { State = JobState.Removed, NextRun = null, Deadline = null, IsFailing = false });
         }
 
-        var commands = states.Count + initial.Count == 0
+        // A read makes quorum peers create a Raft group, which an election without work does not need.
+        var commands = states.Count + initial.Count == 0 && StoreCapabilities.Of(ledger).LedgerReadsNeedLeader
             ? JobCommands.None
             : await JobCommands.ReadOrNoneAsync(ledger, election, cancellationToken);
         // Migrations run when a replica starts, which waits for them.
         var migrations = (await MigrationRecord.ReadForDisplayAsync(ledger, election, entries, cancellationToken))
             .ForDisplay(MigrationJob.JobName);
-        return
+        List<JobState> jobs =
         [
             .. states.Append(migrations is null ? null : migrations with { Deadline = null })
                 .OfType<JobState>()
@@ -47,6 +59,7 @@ internal static class JobStateReader
                 .Select(state => WithControl(state, JobControlRecord.From(entries, state.Job), commands))
                 .OrderBy(state => state.Job, StringComparer.Ordinal),
         ];
+        return new(jobs, catalog, commands);
     }
 
     private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)

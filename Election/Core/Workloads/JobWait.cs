@@ -23,7 +23,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     [
         .. runner.Slots.Select(slot => slot.Definition)
             .TakeWhile(other => other != job)
-            .Where(other => other.Schedule?.Version is not null)
+            .Where(other => other.Schedule is { HoldsBackOtherWork: true })
             .Select(other => other.Name),
         job.Name,
     ];

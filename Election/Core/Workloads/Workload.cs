@@ -13,7 +13,7 @@ internal sealed record Workload(
 {
     public static Workload None { get; } = new(Context: null);
 
-    /// <summary>Null unless the candidate belongs to a host.</summary>
+    /// <summary>Null unless the candidate belongs to a host and has work.</summary>
     public JobMonitor? Monitor { get; init; }
 
     /// <summary>The migrations, followed by the leader's jobs and services.</summary>
@@ -21,6 +21,9 @@ internal sealed record Workload(
         Migrator is null ? Leader?.Slots ?? [] : [Migrator.Slot, .. Leader?.Slots ?? []];
 
     public IEnumerable<WorkDefinition> Unpartitioned => Slots.Select(slot => slot.Definition);
+
+    /// <summary>The states to report until a leader has recorded the work.</summary>
+    public List<JobState> InitialStates => [.. Unpartitioned.Select(w => w.InitialState with { IsInitial = true })];
 
     public IEnumerable<WorkDefinition> All =>
         Unpartitioned.Concat(Partitions?.Definitions.Select(definition => definition.Work) ?? []);

@@ -104,7 +104,12 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         Workload.Partitions?.Start(Migrator);
     }
 
-    void ICandidateWorkload.OnStarted() => Migrator?.Prepare();
+    void ICandidateWorkload.OnStarted()
+    {
+        Migrator?.Prepare();
+        if (Workload.Monitor is { } monitor)
+            _ = DetachedTask.Start(new WorkWatcher(candidate, monitor).RunAsync);
+    }
 
     Task ICandidateWorkload.StopAsync() =>
         Task.WhenAll(

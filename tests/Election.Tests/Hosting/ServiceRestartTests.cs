@@ -42,15 +42,17 @@ public sealed class ServiceRestartTests : SimulatedHostTests
         Assert.Equal([3, 6, 3], _delays);
     });
 
-    [Fact]
-    public void A_time_limit_for_a_service_fails_host_startup() => Run(async () =>
+    [Theory]
+    [InlineData(false, "a TimeLimit")]
+    [InlineData(true, "FinishOnHandover")]
+    public void A_job_option_for_a_service_fails_host_startup(bool finishes, string option) => Run(async () =>
     {
-        var retry = new JobRetry { TimeLimit = TimeSpan.FromHours(1) };
+        var retry = new JobRetry { TimeLimit = finishes ? null : TimeSpan.FromHours(1), FinishOnHandover = finishes };
         await using var replica = new Replica("a", Store, e => e.AddHostedService(_ => new Consumer(Fail([])), retry));
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(replica.StartAsync);
 
-        Assert.Contains("the service 'Consumer' has a TimeLimit", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"the service 'Consumer' has {option}", error.Message, StringComparison.Ordinal);
     });
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Reflection;
 using System.Text.RegularExpressions;
 using AspireElection.Tests.Mutants;
 using AspireElection.Tests.Simulation;
@@ -8,7 +9,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace AspireElection.Tests.Library;
 
-/// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs two of them.</summary>
+/// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs several.</summary>
 [Suite(TestSuite.Smoke), Collection(ExclusiveCpu.Name)]
 public sealed class ReadmeTests
 {
@@ -39,7 +40,8 @@ public sealed class ReadmeTests
         [
             .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
                 .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-                .Select(path => MetadataReference.CreateFromFile(path)),
+                .Select(path => MetadataReference.CreateFromFile(path)
+                .WithAliases(Path.GetFileName(path) == "WebApp.dll" ? new[] { "WebApp" } : [])),
         ]);
 
     public static IEnumerable<object[]> All =>
@@ -102,6 +104,23 @@ public sealed class ReadmeTests
                 Assert.Contains("Leader, led by node-1, alive: 1", running.Output);
                 Assert.Contains("Lost leadership: Resigned", running.Output);
             });
+
+    [Fact]
+    public async Task The_examples_of_the_testing_guide_print_what_their_comments_say()
+    {
+        foreach (var example in Programs("docs/guides/testing.md").Select(files => files[0]))
+        {
+            var test = Regex.Replace(
+                example, @"Console\.WriteLine\((.*)\); +// (\w+)", """Xunit.Assert.Equal("$2", "" + $1); //""");
+            Assert.NotEqual(example, test);
+            test = $"extern alias WebApp;\n{test.Replace("<Program>", "<WebApp::Program>", StringComparison.Ordinal)}";
+            using var assembly = new MemoryStream();
+            Assert.Empty(Compile("example", [test], assembly));
+
+            await Task.Run(() => Assembly.Load(assembly.ToArray()).EntryPoint!.Invoke(null, [Array.Empty<string>()]))
+                .WaitAsync(TimeSpan.FromMinutes(1));
+        }
+    }
 
     private static async Task RunAsync(string page, int number, Func<WorkerProcess, Task> verify)
     {

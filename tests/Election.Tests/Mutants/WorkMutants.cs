@@ -40,11 +40,16 @@ internal static class WorkMutants
                 "past.WasInterrupted ? saved.Retry.AfterCrash()")),
         InRules("the schedule overrides a crash delay", "a frequent job kills every node in turn",
             new Edit(Rules, "is { } held &&", "is { } held && !now.HasReached(plan.Scheduled) &&")),
-        InRules("only a very long run ends a backoff", "a consumer that is often disconnected waits five minutes",
-            new Edit(
-                Retry,
-                "isStable || duration / MuchLonger >= policy.GetDelay(Level)",
-                "duration > policy.MaxDelay")),
+        InRules("a slow failure ends the backoff", "a job that times out is retried every second",
+            new Edit(Rules, "plan.Retry.AfterFailure(", "plan.Retry.AfterServiceFailure(")),
+        new(
+            new("only a very long run ends a backoff", "a consumer that is often disconnected waits five minutes",
+                new Edit(
+                    Retry,
+                    "isStable || duration / MuchLonger >= policy.GetDelay(Level)",
+                    "duration > policy.MaxDelay")),
+            typeof(ServiceRestartTests),
+            nameof(ServiceRestartTests.The_delay_starts_over_after_a_run_that_lasted_much_longer)),
         InHistories("any other request is new", "a stale or restored request runs the job again",
             new Edit(Rules, "commands.Request > plan.Request &&", "commands.Request != plan.Request &&"),
             new Edit(Rules, "Math.Max(plan.Request, commands.Request)", "commands.Request"),

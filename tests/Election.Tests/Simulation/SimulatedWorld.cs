@@ -46,10 +46,10 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
         new SimulatedWorld().Run(test, limit ?? DefaultLimit, pool: null);
 
     /// <summary>Runs a test of generic hosts, including the work that they queue to the thread pool.</summary>
-    public void RunHosts(Func<Task> test)
+    public void RunHosts(Func<Task> test, TimeSpan? limit = null)
     {
         using var pool = new PrivatePoolQueue();
-        Run(_ => test(), DefaultLimit, pool);
+        Run(_ => test(), limit ?? DefaultLimit, pool);
         Assert.False(_wasPostedToFromOutside, "The test depends on another thread, so it is not repeatable.");
     }
 

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using AspireElection.Dashboard.Watching;
+using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Formatting;
 
@@ -134,21 +135,27 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
 
     private static string DescribeWarnings(MonitorSnapshot snapshot, DateTimeOffset now)
     {
-        var failed = snapshot.Jobs.Where(j => j.State == "failed").Select(j => j.Job).ToList();
+        var failed = snapshot.Jobs.Where(j => j.IsFailing).Select(j => j.Job).ToList();
         var overdue = snapshot.Jobs.Where(j => snapshot.GetOverdue(j, now) > TimeSpan.Zero).Select(j => j.Job).ToList();
         var unresponsive = snapshot.Members.Where(m => snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)
             // A restarted node is responsive even if its previous incarnation is still listed.
             .Except(snapshot.Members.Where(m => !snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)).ToList();
         var partitioned = snapshot.Partitioned.Where(s => s.NeedsAttention).Select(s => s.Name).ToList();
+        var reported = GetReports(snapshot, now).Select(r => r.Job).Except([.. failed, .. partitioned]).ToList();
         string?[] warnings =
         [
             failed.Count == 0 ? null : $"the {(failed.Count == 1 ? "job" : "jobs")} {FormatNames(failed)} failed",
             overdue.Count == 0 ? null : $"{FormatNames(overdue)} {(overdue.Count == 1 ? "is" : "are")} overdue",
             partitioned.Count == 0 ? null : $"the partitions of {FormatNames(partitioned)} need attention",
+            reported.Count == 0 ? null : $"{FormatNames(reported)} need{(reported.Count == 1 ? "s" : "")} attention",
             unresponsive.Count == 0 ? null : $"{FormatNames(unresponsive)} stopped sending heartbeats",
         ];
         return string.Join(" and ", warnings.Where(f => f is not null));
     }
+
+    /// <summary>Returns the problems that live nodes report about their work.</summary>
+    internal static IEnumerable<ProblemReport> GetReports(MonitorSnapshot snapshot, DateTimeOffset now) =>
+        snapshot.Reports.Where(r => snapshot.Members.Any(m => r.IsFrom(m.Id) && !snapshot.IsUnresponsive(m, now)));
 
     private static string FormatNames(List<string> names) => names.Count switch
     {

@@ -54,7 +54,7 @@ internal sealed class ElectionMonitor(
         : Volatile.Read(ref _snapshot) with { IsComplete = false };
 
     /// <summary>This host's candidate, which also knows the jobs that no leader has recorded yet, or null.</summary>
-    public ILeaderElection? LocalCandidate { get; init; }
+    public Candidate? LocalCandidate { get; init; }
 
     /// <summary>Completes when a read of the members and jobs that has not started yet has ended.</summary>
     public Task NextListRead => Volatile.Read(ref _nextListRead).Task;
@@ -144,19 +144,23 @@ internal sealed class ElectionMonitor(
             var read = Interlocked.Exchange(ref _nextListRead, new(TaskCreationOptions.RunContinuationsAsynchronously));
             try
             {
-                var (members, jobs) = await _reads.ReadAsync(
+                var (members, work) = await _reads.ReadAsync(
                     async timeout =>
                         (
                             await store.ListAsync(election, timeout),
-                            await (LocalCandidate?.GetJobsAsync(timeout)
-                                ?? JobState.ReadAllAsync(store, election, timeout))),
+                            await JobStateReader.ReadAsync(
+                                store, election, LocalCandidate?.Work.Prepare().InitialStates ?? [], timeout)),
                     stopping);
                 // A heartbeat far in the future is discarded, because it would make all other members look
                 // unresponsive.
                 var latest = clock.GetUtcNow() + MaxClockSkew;
                 members = WithoutOldIncarnations(
                     [.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
-                Apply(p => p with { Members = members, Jobs = jobs, HasLists = true }, ref _listError, ref _listsRead);
+                var reports = ProblemReporter.Read(work.Commands).ToList();
+                Apply(
+                    p => p with { Members = members, Jobs = work.Jobs, Reports = reports, HasLists = true },
+                    ref _listError,
+                    ref _listsRead);
             }
             catch (Exception exception)
             {

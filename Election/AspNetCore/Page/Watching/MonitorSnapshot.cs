@@ -87,6 +87,9 @@ public sealed record MonitorSnapshot(string Election, string Store)
     /// <summary>Whether the members and the jobs have ever been read.</summary>
     internal bool HasLists { get; init; }
 
+    /// <summary>The problems that nodes have reported, including nodes that have ended since.</summary>
+    internal IReadOnlyList<ProblemReport> Reports { get; init; } = [];
+
     /// <summary>Returns for how long a job's success has been missing beyond its grace period, or zero.</summary>
     internal TimeSpan GetOverdue(JobState job, DateTimeOffset now) =>
         job.Deadline?.GetOverdue(now, Leader?.Term) ?? TimeSpan.Zero;

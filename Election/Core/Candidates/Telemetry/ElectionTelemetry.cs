@@ -147,7 +147,8 @@ public sealed class ElectionTelemetry
     internal void BecameLeader(Leadership leadership, Succession succession)
     {
         Count(Transitions, CreateTags("reason", "elected"));
-        Failovers += succession is { Previous: not null, WasHandedOver: false } ? 1 : 0;
+        if (succession is { Previous: not null, WasHandedOver: false } && !Candidate.Context.Health.MayHaveEndedTerm)
+            Failovers++;
         if (succession.Leaderless is { } gap)
             Record(LeaderlessDuration, gap, Tags(TagsElectionName));
         var previousTerm = succession.Previous?.Term ?? 0;

@@ -46,9 +46,9 @@ internal static class DefaultDiagnostics
             if (services.GetKeyedServices<ServiceRegistration>(election).Any() ||
                 services.GetKeyedServices<PartitionRegistration>(election).Any() ||
                 registered?.IsKeyedService(typeof(ILeaderJob), election) != false)
-                Add(WorkCheck.NameOf(election), host => new WorkCheck(host.GetElection(election)));
+                Add($"election {election} jobs", host => new WorkCheck(host.GetElection(election), false));
             if (services.GetKeyedServices<PartitionRegistration>(election).Any())
-                Add(PartitionCheck.NameOf(election), host => new PartitionCheck(host.GetElection(election)));
+                Add($"election {election} partitions", host => new WorkCheck(host.GetElection(election), true));
         }
 
         void Add(string name, Func<IServiceProvider, IHealthCheck> create)

@@ -46,6 +46,8 @@ internal sealed record ServiceRegistration(
     {
         if (Retry?.TimeLimit is not null)
             return $"the service '{Name}' has a {nameof(JobRetry.TimeLimit)}; allowed: none, because it is not a job";
+        if (Retry is { FinishOnHandover: true })
+            return $"the service '{Name}' has {nameof(JobRetry.FinishOnHandover)}; allowed: only for a job";
         var graph = new ServiceGraph(Registrations, services);
         return Factory is null && FindSingleton(graph) is null ? graph.FindMissingDependency(Type) : null;
     }

@@ -20,7 +20,7 @@ internal static partial class PartitionLog
         "Election '{Election}': the key source of '{Service}' failed, so the keys stay as they were")]
     public static partial void KeySourceFailed(ILogger logger, string election, string service, Exception exception);
 
-    [LoggerMessage(94, LogLevel.Warning,
+    [LoggerMessage(94, LogLevel.Error,
         "Election '{Election}': the store lost the plan of '{Service}', and probably its checkpoints and job " +
         "states. The plan was re-created, and partitions with an unknown owner wait {Seconds:0.#} s")]
     public static partial void PlanLost(ILogger logger, string election, string service, double seconds);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Jobs;
 
 namespace AspireElection.Partitions;
 
@@ -6,16 +7,17 @@ namespace AspireElection.Partitions;
 internal static class MapBuilder
 {
     public static PartitionMap Build(
-        PartitionRecords records, PartitionPlan? plan, IReadOnlyList<PartitionMember> members, bool isPaused)
+        PartitionRecords records, PartitionPlan? plan, IReadOnlyList<PartitionMember> members, Commands commands)
     {
         PartitionState[] partitions = plan is null ? [] : [.. plan.OrderedSlots.Select(Describe)];
         return new PartitionMap(records.Service, partitions, plan is not { Count: 0 })
         {
-            IsPaused = isPaused,
+            IsPaused = commands.IsPaused,
             Moves = plan?.Moves ?? [],
             Nodes = members,
             Records = records,
-            Problems = plan is null ? [] : [.. FindProblems(plan, members)],
+            HasKeyError = plan?.KeyError is not null,
+            Problems = plan is null || commands.Disabling is { IsPaused: true } ? [] : [.. FindProblems(plan, members)],
         };
 
         PartitionState Describe(int slot, int index)

@@ -47,6 +47,8 @@ public sealed class PartitionMap
 
     internal PartitionRecords? Records { get; init; }
 
+    internal bool HasKeyError { get; init; }
+
     internal bool HasFixedCount => _hasFixedCount;
 
     /// <summary>

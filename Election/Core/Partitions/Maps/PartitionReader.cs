@@ -20,7 +20,7 @@ internal sealed class PartitionReader(IElectionStore store, string election, str
     {
         _roster.Update(await store.ListAsync(PartitionElections.Plan(_prefix), cancellationToken));
         await _ledger.ReadAsync(cancellationToken);
-        var isPaused = commands.PauseOf(service)?.IsPaused == true;
-        return MapBuilder.Build(new(store, election, service), _ledger.Plan, _roster.Responsive, isPaused);
+        var known = new Commands { Pause = commands.PauseOf(service), Disabling = commands.DisablingOf(service) };
+        return MapBuilder.Build(new(store, election, service), _ledger.Plan, _roster.Responsive, known);
     }
 }

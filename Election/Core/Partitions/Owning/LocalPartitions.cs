@@ -1,4 +1,3 @@
-using AspireElection.Jobs;
 using AspireElection.Timing;
 
 namespace AspireElection.Partitions;
@@ -53,22 +52,10 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
             return _leases.Values.FirstOrDefault(lease => lease.State == SlotState.Blocked)?.Error;
     }
 
-    /// <summary>
-    /// Returns the job states of the partitions that this node holds, or was the last to hold, each with the current
-    /// term if there is one.
-    /// </summary>
-    public List<(JobState State, long? Term)> GetJobStates()
+    public List<PartitionLease> GetLeases()
     {
-        List<PartitionLease> leases;
         lock (_gate)
-            leases = [.. _leases.Values.Where(lease => lease.Intent != LeaseIntent.Close)];
-        return
-        [
-            .. from lease in leases
-               let job = lease.LatestWork as ScheduledJob
-               where job is not null
-               select (job.State, lease.Candidate.Leadership?.Token),
-        ];
+            return [.. _leases.Values];
     }
 
     /// <summary>Returns the state of each slot of the plan that was last applied.</summary>

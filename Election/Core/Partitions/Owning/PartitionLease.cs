@@ -114,10 +114,14 @@ internal sealed class PartitionLease
 
     private SlotState WorkState =>
         !Runner.IsPlanned && !Slot.IsBusy ? SlotState.Owned
-        : Slot.Current is { IsRunning: true } ? SlotState.Running
-        : Slot.Current?.Error is not null ? SlotState.Failed
-        : Slot.Current is ScheduledJob { HasFailedEarlier: true } ? SlotState.FailedEarlier
-        : SlotState.Owned;
+        : Slot.Current switch
+        {
+            { IsRunning: true, IsFailing: false } => SlotState.Running,
+            { IsRunning: false } when _service.IsPaused => SlotState.Owned,
+            { Error: not null } or SupervisedService { IsFailing: true } => SlotState.Failed,
+            ScheduledJob { HasFailedEarlier: true } or { IsFailing: true } => SlotState.FailedEarlier,
+            _ => SlotState.Owned,
+        };
 
     /// <summary>Whether the work of a term that has ended is still running.</summary>
     private bool IsOverrunning => Slot.IsBusy && _admitted?.IsTrusted == false;

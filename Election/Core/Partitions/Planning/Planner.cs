@@ -82,6 +82,10 @@ internal sealed class Planner(
     {
         if (ledger.HasNewerFormat || (ledger.Plan is { } plan && plan.Count != service.Definition.Count))
             return false;
+        // While no node ran the partitions, no node followed the keys either, so the stored ones may be outdated.
+        if (ledger.IsIntact && keys is not null && listed is null &&
+            !roster.Responsive.Any(member => member.Report.States.Any(state => state.IsHeld())))
+            return false;
         _missingSince = ledger.IsIntact ? null : _missingSince ?? Clock.GetTimestamp();
         return ledger.IsIntact || (DueAt == long.MaxValue && (keys is null || listed is not null));
     }

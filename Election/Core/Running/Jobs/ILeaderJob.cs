@@ -3,9 +3,18 @@ namespace AspireElection.Jobs;
 /// <summary>A job that runs only on the leader of an election.</summary>
 /// <remarks>
 /// The token passed to <see cref="RunAsync"/> is canceled when the leader resigns, stops or loses its lease. The job
-/// must then return within <see cref="ElectionOptions.DrainLimit"/>. Once <see cref="Leadership.Lost"/> is canceled,
-/// another node may already be the leader, so every write should carry the fencing token that allows a stale write to
-/// be refused.
+/// must then end within <see cref="ElectionOptions.DrainLimit"/>. If it is unfinished, call
+/// <see cref="CancellationToken.ThrowIfCancellationRequested"/>, so that the next leader repeats it.
+/// <para>
+/// A run that returns after a cancellation keeps its result, because it may have finished; a warning is logged, and
+/// <see cref="PastRun.ReturnedAfterCancellation"/> marks it. The exception is a <see cref="JobSchedule.Once"/> job that
+/// a handover or a lost lease canceled: it is repeated, unless it has <see cref="JobRetry.Never"/> or stopped its own
+/// host.
+/// </para>
+/// <para>
+/// Once <see cref="Leadership.Lost"/> is canceled, another node may already be the leader, so every write should carry
+/// the fencing token that allows a stale write to be refused.
+/// </para>
 /// </remarks>
 public interface ILeaderJob
 {

@@ -14,11 +14,11 @@ internal sealed class JobJournal(
 
     /// <summary>Records the start of a run, without retrying: the run matters more than its status.</summary>
     /// <returns>The function that records the run's progress.</returns>
-    public async Task<Func<double, Task>> RecordStartAsync(DateTimeOffset now)
+    public async Task<Func<double, Task>> RecordStartAsync(DateTimeOffset now, bool keepsError)
     {
         var before = _beforeRun = Current;
         lock (Gate)
-            Start(now);
+            Start(now, keepsError);
         await Writer.TryWriteAsync();
         return progress => RecordProgressAsync(before, progress);
     }

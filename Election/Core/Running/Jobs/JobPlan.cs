@@ -22,6 +22,9 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
 
     public RetryState Retry { get; init; }
 
+    /// <summary>The failures since the last success. Unlike the backoff, they outlast a new run.</summary>
+    public int FailedRuns { get; init; }
+
     public DateTimeOffset? LastRun { get; init; }
 
     /// <summary>The ID of the latest run request that is known.</summary>
@@ -45,6 +48,7 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
         DueSince = DueSince,
         FirstAttemptUntil = FirstAttemptUntil,
         Retry = Retry,
+        FailedRuns = FailedRuns,
     };
 }
 

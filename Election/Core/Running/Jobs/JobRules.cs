@@ -20,6 +20,10 @@ internal static class JobRules
             : new(now.HasReached(plan.Scheduled) ? RunReason.Schedule : RunReason.Retry, null);
     }
 
+    /// <summary>Whether a job has failed several times in a row, has no retry left, or keeps crashing.</summary>
+    public static bool IsFailing(JobPlan plan, JobRetry policy) =>
+        plan.FailedRuns >= RetryState.FailuresToReport || !policy.Allows(plan.FailedRuns) || plan.HeldUntil is not null;
+
     /// <summary>Continues, at the start of a term, from what the previous term recorded.</summary>
     /// <param name="past">What the previous term recorded.</param>
     /// <param name="schedule">The job's schedule in this build.</param>
@@ -34,6 +38,7 @@ internal static class JobRules
         var plan = new JobPlan(schedule, saved.Control)
         {
             LastRun = past.LastRun,
+            FailedRuns = Math.Max(saved.FailedRuns, saved.Failures),
             DueSince = saved.DueSince,
             FirstAttemptUntil = saved.FirstAttemptUntil,
             Retry = retry,
@@ -47,13 +52,35 @@ internal static class JobRules
             IsRequested = saved.StartedRequest > saved.Control.RunRequest && past.WasInterrupted && repeats &&
                 retry.ExcessCrashes == 0,
         };
-        var planned = saved.Schedule == schedule.ToString() ? saved.Scheduled : null;
+        var planned = saved.Schedule == schedule.ToString() ? saved.Scheduled : DueByBoth(plan, saved.Scheduled, now);
         return MarkServed(Plan(plan, planned, past.Versions, now));
     }
 
     public static JobPlan OnScheduleChanged(
-        JobPlan plan, JobSchedule schedule, IReadOnlyList<string> succeededVersions, Moment now) =>
-        Plan(plan with { Schedule = schedule }, null, succeededVersions, now);
+        JobPlan plan, JobSchedule schedule, IReadOnlyList<string> succeededVersions, Moment now)
+    {
+        var changed = plan with { Schedule = schedule };
+        return Plan(changed, DueByBoth(changed, plan.Scheduled?.Wall, now), succeededVersions, now);
+    }
+
+    /// <summary>Repeats a run that was interrupted, and of which only this node still knows.</summary>
+    public static JobPlan OnRecordLost(JobPlan plan, JobPlan lost, Moment now) =>
+        plan with { RetryAt = now.After(default), DueSince = lost.DueSince };
+
+    /// <summary>Plans a cron job again if a clock that was ahead has made it skip occurrences.</summary>
+    public static JobPlan OnTime(JobPlan plan, Moment now)
+    {
+        if (plan is not { Schedule.Expression: not null, Scheduled.Wall: var planned } ||
+            plan.Schedule.NextAfter(now.Wall) is not { } next || next >= planned)
+            return plan;
+        var hasRun = plan.LastRun >= next &&
+            (plan.LastRun - now.Wall <= Moment.MaxClockSkew || plan.Schedule.NextAfter(next) == planned);
+        return hasRun ? plan : plan with
+        {
+            Scheduled = new DueTime(next),
+            DueSince = plan.DueSince > now.Wall ? now.Wall : plan.DueSince,
+        };
+    }
 
     public static JobPlan OnCommands(JobPlan plan, Commands commands, Moment now)
     {
@@ -93,7 +120,11 @@ internal static class JobRules
     public static JobPlan OnEnded(JobPlan plan, JobResult result, JobRetry policy, Moment now)
     {
         // A run that repeats an interrupted one is still the first attempt.
-        plan = result.Outcome == RunOutcome.Stopped ? plan : plan with { FirstAttemptUntil = null };
+        plan = result.Outcome == RunOutcome.Stopped ? plan : plan with
+        {
+            FirstAttemptUntil = null,
+            FailedRuns = result.Outcome == RunOutcome.Failed ? plan.FailedRuns + 1 : 0,
+        };
         switch (result.Outcome)
         {
             case RunOutcome.Failed:
@@ -108,6 +139,22 @@ internal static class JobRules
         }
     }
 
+    /// <summary>
+    /// Returns the occurrence of an edited cron schedule that replaces a run which the old schedule had due, or null.
+    /// An occurrence that is closer to the last run than to the missed one counts as served by the last run.
+    /// </summary>
+    private static DateTimeOffset? DueByBoth(JobPlan edited, DateTimeOffset? oldDue, Moment now)
+    {
+        if (edited.Schedule.Expression is null || oldDue is not { } missed || missed > now.Wall)
+            return null;
+        var from = edited.LastRun is { } last && last < missed ? last + ((missed - last) / 2) : missed.AddSeconds(-1);
+        return edited.Schedule.NextAfter(from);
+    }
+
+    /// <summary>Forgets the failures of a run that is no longer expected to succeed.</summary>
+    private static JobPlan Settle(JobPlan plan) =>
+        plan with { RetryAt = null, DueSince = null, HeldUntil = null, Retry = default, FailedRuns = 0 };
+
     private static JobPlan MarkServed(JobPlan plan) =>
         plan.IsRequested ? plan : plan with { Control = plan.Control with { RunRequest = plan.Request } };
 
@@ -118,7 +165,7 @@ internal static class JobRules
         if (plan.Schedule.Version is { } version)
         {
             if (succeeded.Contains(version))
-                return plan with { Scheduled = null, RetryAt = null, DueSince = null };
+                return Settle(plan with { Scheduled = null });
             if (plan.DueSince is null)
                 plan = plan with { DueSince = now.Wall, FirstAttemptUntil = DateTimeOffset.MaxValue };
             return plan with { Scheduled = now.After(default), RetryAt = null };

@@ -16,6 +16,9 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
     /// <summary>Called whenever no job is due, with the jobs that were admitted at that decision.</summary>
     public Action<Func<string, bool>>? OnIdle { get; init; }
 
+    /// <summary>The jobs of another scheduler that must succeed first.</summary>
+    public IReadOnlyList<ScheduledJob> Predecessors { get; init; } = [];
+
     /// <summary>Returns normally when the term's work must stop, because throwing would delay every handover.</summary>
     public async Task RunAsync()
     {
@@ -52,6 +55,8 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
         }
     }
 
+    public void Wake() => _wake.Set();
+
     private async Task RunAsync(ScheduledJob job, RunReason reason)
     {
         await job.RunAsync(reason);
@@ -63,7 +68,7 @@ internal sealed class JobScheduler(WorkTerm term, IReadOnlyList<ScheduledJob> jo
     /// <summary>A job waits for those before it to succeed, unless its run was requested.</summary>
     private IEnumerable<(ScheduledJob Job, JobDecision Decision)> Decide(Func<string, bool> isAdmitted, Moment now)
     {
-        var isBlocked = false;
+        var isBlocked = Predecessors.Any(job => job.BlocksLaterJobs);
         foreach (var job in jobs)
         {
             var decision = JobRules.Decide(job.Plan, now);

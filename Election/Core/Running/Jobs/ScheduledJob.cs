@@ -1,6 +1,5 @@
 using AspireElection.Telemetry;
 using AspireElection.Timing;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Jobs;
 
@@ -9,6 +8,8 @@ internal sealed class ScheduledJob : TermWork
 {
     private readonly JobDefinition _job;
     private readonly JobJournal _journal;
+    private readonly long _firstTerm;
+    private volatile bool _hasBegun;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
     /// <param name="term">The current term.</param>
@@ -21,12 +22,22 @@ internal sealed class ScheduledJob : TermWork
         (_job, _journal) = ((JobDefinition)slot.Definition, journal);
         var now = Moment.Of(term.Clock);
         Plan = JobRules.Restore(journal.History, _job.Schedule, _job.Retry, position, now);
+        _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
+        if (existed == false && slot.Current is ScheduledJob { IsUnfinished: true } lost && Succeeds(lost))
+            Plan = JobRules.OnRecordLost(Plan, lost.Plan, now);
         if (existed is not null)
             Plan = JobRules.OnCommands(Plan, term.ExchangeCommands(_job, Plan.Control, existed.Value), now);
         HasFailedEarlier = journal.State.Status == LeaderJobStatus.Failed;
     }
 
     public override bool IsRunning => Slot.IsBusy;
+
+    public override bool HasBegun => _hasBegun;
+
+    public override bool IsFailing => JobRules.IsFailing(Plan, _job.Retry);
+
+    /// <summary>Whether the next term has to repeat the last run, which was interrupted or has not ended.</summary>
+    public bool IsUnfinished { get; private set; }
 
     public JobState State => _journal.State;
 
@@ -38,10 +49,10 @@ internal sealed class ScheduledJob : TermWork
     /// <inheritdoc cref="JobDefinition.RunLimit"/>
     public Turnstile? RunLimit => _job.RunLimit;
 
-    public bool RunsOnce => Plan.Schedule.Version is not null;
+    public bool RunsFirst => Plan.Schedule.HoldsBackOtherWork;
 
     /// <summary>Whether this is a run-once job that has not succeeded, and is neither skipped nor disabled.</summary>
-    public bool BlocksLaterJobs => Plan.Schedule.Version is { } version && !_journal.Versions.Contains(version) &&
+    public bool BlocksLaterJobs => RunsFirst && !_journal.Versions.Contains(Plan.Schedule.Version) &&
         !Plan.Control.IsDisabled && _journal.State.Status != LeaderJobStatus.Skipped;
 
     /// <summary>When to read the job's schedule again. A node reads it once for all partitions.</summary>
@@ -57,37 +68,42 @@ internal sealed class ScheduledJob : TermWork
             Plan = JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now);
         if (Slot.TakeRunRequest())
             Plan = Plan with { IsRequested = true };
-        Plan = JobRules.OnCommands(Plan, Term.ExchangeCommands(_job, Plan.Control), now);
+        Plan = JobRules.OnCommands(JobRules.OnTime(Plan, now), Term.ExchangeCommands(_job, Plan.Control), now);
         ReportCrashes(Plan.Retry, Plan.HeldUntil, now);
     }
 
     /// <summary>Records the plan, so that a later leader catches up if there is none when the job is due.</summary>
-    public Task SaveAsync(long nextRunAt)
+    public async Task SaveAsync(long nextRunAt)
     {
         UpdateJournal();
-        return _journal.SaveAsync(nextRunAt);
+        await _journal.SaveAsync(nextRunAt);
+        OnRecorded();
     }
 
     /// <summary>Runs the job and records the result. Returns null if the term ends before the run starts.</summary>
     public async Task<JobResult?> RunAsync(RunReason reason)
     {
-        using var turn = await Slot.EnterAsync(Term);
+        using var turn = await Slot.EnterAsync(Term, _job.Retry.TimeLimit);
         if (turn is null || Slot.IsYielding)
             return null;
         var now = Moment.Of(Term.Clock);
         Plan = JobRules.OnStarted(Plan, reason, now);
         UpdateJournal();
-        var report = await _journal.RecordStartAsync(now.Wall);
+        IsUnfinished = _job.Retry.Allows(retries: 1);
+        var run = new JobRun(_job, Term, await _journal.RecordStartAsync(now.Wall, reason != RunReason.Schedule));
+        OnRecorded();
         JobResult result;
         using (var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Term.Partition?.Key))
         {
             var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
-            result = await ExecuteAsync(span, () => InvokeAsync(report), isRoutine);
+            result = await ExecuteAsync(span, run.InvokeAsync, isRoutine);
+            result = result with { ReturnedAfterCancellation = run.ReturnedAfterCancellation };
         }
 
         now = Moment.Of(Term.Clock);
         Plan = JobRules.OnEnded(Plan, result, _job.Retry, now);
         (Error, HasFailedEarlier) = (result.Outcome == RunOutcome.Failed ? result.Text : null, false);
+        IsUnfinished &= result.Outcome == RunOutcome.Stopped || !Term.Leadership.IsTrusted;
         _journal.RecordEnd(result, isRetry: reason == RunReason.Retry);
         if (result.Outcome == RunOutcome.Failed && Plan is { RetryAt: null, Retry.Failures: > 1 and var attempts })
             JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, attempts);
@@ -97,6 +113,16 @@ internal sealed class ScheduledJob : TermWork
         return result;
     }
 
+    /// <summary>Whether no other node is known to have had a term since an earlier one of this node.</summary>
+    private bool Succeeds(ScheduledJob earlier) =>
+        (Term.Leadership.Succession.Previous?.Term ?? 0) <= earlier.Term.Leadership.Token;
+
+    private void OnRecorded()
+    {
+        Slot.ObserveRecord(_firstTerm);
+        _hasBegun = true;
+    }
+
     private void UpdateJournal()
     {
         var saved = Plan.Save();
@@ -104,40 +130,10 @@ internal sealed class ScheduledJob : TermWork
         _journal.Update(saved with
         {
             FirstAttemptUntil = isLimited ? Plan.LastRun + _job.Retry.TimeLimit : saved.FirstAttemptUntil,
+            FirstTerm = _firstTerm,
+            // A configured grace period says for how long the failures of a scheduled job are tolerated.
+            IsFailing = IsFailing && (_job.Override.GracePeriod is null || Plan.Schedule.IsManual),
             GracePeriod = _job.GetGracePeriod(Plan.Scheduled?.Wall ?? Term.Clock.GetUtcNow()),
         });
-    }
-
-    private async Task<JobOutcome?> InvokeAsync(Func<double, Task> report)
-    {
-        var limit = _job.Retry.TimeLimit;
-        using var timeout = limit is null ? null : new CancellationTokenSource(limit.Value.ForTimer(), Term.Clock);
-        using var linked =
-            timeout is null ? null : CancellationTokenSource.CreateLinkedTokenSource(Term.Stopping, timeout.Token);
-        JobOutcome? outcome = null;
-        try
-        {
-            await Term.Election.Threads.StartLongRunning(async () =>
-            {
-                // Recording the start and creating the thread may have taken a long time.
-                if (Term.IsEnding)
-                    return;
-                await using var scope = _job.Scopes?.CreateAsyncScope();
-                var context = Term.CreateContext(scope?.ServiceProvider, report);
-                outcome = await _job.Job.RunAsync(context, linked?.Token ?? Term.Stopping) ??
-                    throw new InvalidOperationException($"The job returned null instead of a {nameof(JobOutcome)}.");
-            });
-            return outcome;
-        }
-        catch (OperationCanceledException) when (Term.IsEnding)
-        {
-            return null;
-        }
-        catch (OperationCanceledException canceled) when (timeout?.IsCancellationRequested == true)
-        {
-            throw new TimeoutException(
-                FormattableString.Invariant($"The run exceeded its time limit of {limit!.Value.TotalSeconds:0.###} s."),
-                canceled);
-        }
     }
 }

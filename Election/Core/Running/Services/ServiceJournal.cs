@@ -18,7 +18,7 @@ internal sealed class ServiceJournal : WorkJournal
     public Task RecordStartAsync(DateTimeOffset now)
     {
         lock (Gate)
-            Start(now);
+            Start(now, keepsError: false);
         return _wasRead ? Writer.TryWriteAsync() : Task.CompletedTask;
     }
 

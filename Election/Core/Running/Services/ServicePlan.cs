@@ -63,7 +63,7 @@ internal sealed record ServicePlan(JobControlRecord Control, RetryState Retry)
     {
         if (result.Outcome == RunOutcome.Stopped)
             return new(Control, Retry.WithoutFailures());
-        var retry = Retry.AfterFailure(result.Duration, policy);
+        var retry = Retry.AfterServiceFailure(result.Duration, policy);
         return !policy.Allows(retry.Level)
             ? new(Control, retry) { IsExhausted = true }
             : new(Control, retry) { RestartAt = now.After(policy.GetDelay(retry.Level)) };

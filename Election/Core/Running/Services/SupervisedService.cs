@@ -13,6 +13,9 @@ internal sealed class SupervisedService : TermWork
     private readonly Action? _onChanged;
     private ServicePlan _plan;
     private volatile bool _hasStarted;
+    private volatile bool _wasUpdated;
+    private volatile FailureStreak _streak = FailureStreak.None;
+    private long _startedAt;
     private Task<JobResult?>? _run;
     private Task _saving = Task.CompletedTask;
 
@@ -32,6 +35,14 @@ internal sealed class SupervisedService : TermWork
     public ServiceDefinition Definition => (ServiceDefinition)Slot.Definition;
 
     public override bool IsRunning => _hasStarted;
+
+    public override bool HasBegun => _wasUpdated && StartingSince is null;
+
+    public override bool IsFailing =>
+        _streak.IsFailing(Slot.IsBusy ? Term.Clock.GetElapsedTime(Volatile.Read(ref _startedAt)) : default);
+
+    /// <summary>The error of the last instance, also while the next one runs.</summary>
+    public string? LastError { get; private set; }
 
     /// <summary>Since when an instance whose start is expected to complete has been starting, or null.</summary>
     public long? StartingSince { get; private set; }
@@ -55,13 +66,14 @@ internal sealed class SupervisedService : TermWork
         ReportCrashes(_plan.Retry, _plan.HeldUntil, now);
         if (_plan.Control.IsSuspended)
         {
-            Error = null;
+            (Error, _streak) = (null, FailureStreak.None);
             _ = Instance?.AdvanceAsync(ServicePhase.Dispose);
         }
 
         if (Instance is not null || !_plan.MayStart || !isAdmitted)
         {
             Save(now);
+            _wasUpdated = true;
             return null;
         }
 
@@ -69,6 +81,8 @@ internal sealed class SupervisedService : TermWork
         _journal.Update(_plan.Save());
         Instance = new(Definition, Term) { MayStall = Definition.RestartsAfterReturn || Slot.IsBusy };
         StartingSince = Definition.RestartsAfterReturn ? null : Term.Election.Clock.GetTimestamp();
+        Volatile.Write(ref _startedAt, Term.Clock.GetTimestamp());
+        _wasUpdated = true;
         _run = RunAsync(Instance);
         _run.GetAwaiter().OnCompleted(wake.Set);
         return Instance;
@@ -112,6 +126,7 @@ internal sealed class SupervisedService : TermWork
         if (result is not { } end)
             return;
         _plan = _plan.OnEnded(end, Definition.Retry, now);
+        (LastError, _streak) = (end.Text, _streak.After(end));
         _journal.RecordEnd(end);
         if (_plan.IsExhausted)
             JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, _plan.Retry.Level);

@@ -74,6 +74,13 @@ internal sealed class CommandFeed(
         _ = WriteBackAsync(stopping);
     }
 
+    /// <summary>Disabled partitions have no owner that could record it, so the next poll stores it here.</summary>
+    public void SetDisabledEverywhere(WorkDefinition definition, bool isDisabled)
+    {
+        lock (_gate)
+            _known[definition.Name].SetDisabledEverywhere(isDisabled, jobClock.GetUtcNow());
+    }
+
     /// <summary>Wakes all schedulers and supervisors of this node.</summary>
     public void NotifyChanged()
     {

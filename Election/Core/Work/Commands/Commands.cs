@@ -13,6 +13,9 @@ namespace AspireElection.Jobs;
 internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, long Request, bool RequestApplies)
 {
     public bool IsPaused => Pause?.IsPaused == true;
+
+    /// <summary>The last time that partitioned work was disabled on all nodes, or enabled again, or null.</summary>
+    public PauseCommand? Disabling { get; init; }
 }
 
 /// <param name="IsPaused">True for a pause, false for a resume.</param>

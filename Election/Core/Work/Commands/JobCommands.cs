@@ -51,6 +51,9 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public static (string Key, string Value) ToEntry(string job, RunRequest request) =>
         ($"request/{job}", JsonSerializer.Serialize(request, JobControlJson.Default.RunRequest));
 
+    public static (string Key, string Value) ToDisablingEntry(string job, PauseCommand change) =>
+        ($"disabled/{job}", JsonSerializer.Serialize(change, JobControlJson.Default.PauseCommand));
+
     public static (string Key, string Value) ToIdEntry(string job, RunRequest request) =>
         ($"run/{job}", request.Id.ToString(CultureInfo.InvariantCulture));
 
@@ -58,10 +61,12 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
         (PartitionedPrefix + name, isService ? ServiceKind : "job");
 
     /// <summary>Returns the last pause or resume command for a job, or null if there was none.</summary>
-    public PauseCommand? PauseOf(string job) =>
-        entries.TryGetValue($"pause/{job}", out var json)
-            ? UntrustedJson.Parse(json, JobControlJson.Default.PauseCommand)
-            : null;
+    public PauseCommand? PauseOf(string job) => ReadPause($"pause/{job}");
+
+    /// <inheritdoc cref="Commands.Disabling"/>
+    public PauseCommand? DisablingOf(string job) => ReadPause($"disabled/{job}");
+
+    public string? Find(string key) => entries.GetValueOrDefault(key);
 
     /// <summary>Returns the last run request for a job, or null if there was none.</summary>
     public RunRequest? RunRequestOf(string job)
@@ -90,4 +95,7 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     /// <summary>Returns true for a partitioned service, false for a partitioned job, and otherwise null.</summary>
     public bool? IsPartitionedService(string name) =>
         entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
+
+    private PauseCommand? ReadPause(string key) =>
+        Find(key) is { } json ? UntrustedJson.Parse(json, JobControlJson.Default.PauseCommand) : null;
 }

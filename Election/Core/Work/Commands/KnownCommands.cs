@@ -7,6 +7,7 @@ namespace AspireElection.Jobs;
 internal sealed class KnownCommands(WorkDefinition work)
 {
     private PauseCommand? _pause;
+    private PauseCommand? _disabling;
     private RunRequest? _request;
     private (bool IsPaused, bool IsDisabled, long Request) _logged;
 
@@ -23,8 +24,14 @@ internal sealed class KnownCommands(WorkDefinition work)
     /// <summary>Returns the commands for the leader or for one partition.</summary>
     /// <inheritdoc cref="RunRequest.AppliesTo"/>
     public Commands For(string? key, bool existed) => _request is { } request && !_isRequestLost
-        ? new(_pause, work.Override.IsDisabled, request.Id, request.AppliesTo(key, existed))
-        : new(_pause, work.Override.IsDisabled, 0, false);
+        ? new(_pause, work.Override.IsDisabled, request.Id, request.AppliesTo(key, existed)) { Disabling = _disabling }
+        : new(_pause, work.Override.IsDisabled, 0, false) { Disabling = _disabling };
+
+    public void SetDisabledEverywhere(bool isDisabled, DateTimeOffset now)
+    {
+        if (isDisabled != (_disabling?.IsPaused ?? false))
+            _disabling = new(isDisabled, now, Math.Max(now.UtcTicks, (_disabling?.Order ?? 0) + 1));
+    }
 
     /// <summary>Adopts the stored commands that are later than the known ones, and returns whether any are.</summary>
     /// <param name="stored">The result of a read.</param>
@@ -32,6 +39,7 @@ internal sealed class KnownCommands(WorkDefinition work)
     public bool Merge(JobCommands stored, DateTimeOffset previousRead)
     {
         var before = (_pause, _request, _isRequestLost);
+        _disabling = PauseCommand.Later(_disabling, stored.DisablingOf(work.Name));
         var pause = PauseCommand.Later(_pause, stored.PauseOf(work.Name));
         // The previous read showed a pause, so the resume came later, whatever the clock of its node said.
         _pause = _pause is { IsPaused: true } && pause is { IsPaused: false } && pause.At < previousRead
@@ -63,6 +71,8 @@ internal sealed class KnownCommands(WorkDefinition work)
     {
         if (_pause is not null && JobCommands.IsBehind(stored.PauseOf(work.Name)?.Order, _pause.Order))
             yield return JobCommands.ToEntry(work.Name, _pause);
+        if (_disabling is not null && JobCommands.IsBehind(stored.DisablingOf(work.Name)?.Order, _disabling.Order))
+            yield return JobCommands.ToDisablingEntry(work.Name, _disabling);
         var request = _request is null ? null : stored.RunRequestOf(work.Name);
         if (_request?.Id > (request?.Id ?? 0) ||
             (_request is { IsClosed: true } && request is { IsClosed: false } && request.Id == _request.Id))

@@ -47,6 +47,9 @@ internal sealed record JobControlRecord
         var resumedAt = IsDisabled && !commands.IsDisabled ? now
             : isNewResume ? (pause!.At < now ? pause.At : now)
             : ResumedAt;
+        if (commands.Disabling is { IsPaused: false, At: var enabledAt } && enabledAt > resumedAt.GetValueOrDefault() &&
+            enabledAt - now <= Moment.MaxClockSkew)
+            resumedAt = enabledAt;
         return this with
         {
             IsPaused = pause?.IsPaused == true,

@@ -30,6 +30,10 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         Job = UntrustedText.Line(job),
         LastRuns = Runs,
         Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
+        IsFailing = State.Status != LeaderJobStatus.Done &&
+            (State.Plan?.IsFailing ?? State.Status == LeaderJobStatus.Failed),
+        FirstTerm = State.Plan?.FirstTerm ?? 0,
+        SucceededVersions = Versions,
         Plan = null,
     };
 

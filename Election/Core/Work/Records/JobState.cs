@@ -93,7 +93,8 @@ public sealed record JobState
 
     /// <summary>
     /// Gets the error message of the last run and that of the innermost exception, truncated to
-    /// <see cref="MaxErrorLength"/> characters, or null if the run did not fail.
+    /// <see cref="MaxErrorLength"/> characters, or null if the run did not fail. It stays during retries, until the job
+    /// succeeds or is next due.
     /// </summary>
     public string? LastError { get; init; }
 
@@ -133,6 +134,14 @@ public sealed record JobState
     /// <summary>When the next success is expected, or null if none is.</summary>
     internal JobDeadline? Deadline { get; init; }
 
+    /// <summary>Whether the job keeps failing, and is neither suspended nor removed.</summary>
+    internal bool IsFailing { get; init; }
+
+    /// <summary>See <see cref="SavedPlan.FirstTerm"/>. Null if the job has no record.</summary>
+    internal long? FirstTerm { get; init; }
+
+    internal IReadOnlyList<string> SucceededVersions { get; init; } = [];
+
     /// <summary>Whether a leader is expected to record the job, and none has yet.</summary>
     internal bool IsInitial { get; init; }
 
@@ -170,6 +179,7 @@ public sealed record JobState
         IsPaused = isPaused,
         NextRun = null,
         Deadline = null,
+        IsFailing = false,
         State = Status is LeaderJobStatus.Running or LeaderJobStatus.Removed ? State
             : isDisabled ? "disabled" : "paused",
     };

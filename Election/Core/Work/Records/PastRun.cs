@@ -77,6 +77,12 @@ public sealed record PastRun
     /// </summary>
     public string? FirstError { get; init; }
 
+    /// <summary>
+    /// Gets a value indicating whether the job returned after its token was canceled, so that it may be unfinished.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReturnedAfterCancellation { get; init; }
+
     internal bool HasSucceeded => Outcome == "done";
 
     /// <summary>When the run ended, or null if its stored times are implausible.</summary>

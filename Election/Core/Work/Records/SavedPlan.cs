@@ -29,7 +29,18 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? GracePeriod { get; init => field = value >= TimeSpan.Zero ? value : null; }
 
+    /// <summary>The term that created the record, or 0 if an earlier release has written it since.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long FirstTerm { get; init; }
+
+    /// <summary>Whether the job is to be reported as failing. Null for a service, and in earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsFailing { get; init; }
+
     public int Failures { get; init => field = Math.Clamp(value, 0, MaxCount); }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int FailedRuns { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
     public int Level { get; init => field = Math.Clamp(value, 0, MaxCount); }
 

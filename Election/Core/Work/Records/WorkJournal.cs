@@ -54,13 +54,13 @@ internal abstract class WorkJournal
 
     protected virtual bool NeedsSave(SavedPlan plan) => plan != Plan;
 
-    protected void Start(DateTimeOffset now) => Current = Current with
+    protected void Start(DateTimeOffset now, bool keepsError) => Current = Current with
     {
         Status = LeaderJobStatus.Running,
         LastRun = now,
         LastTerm = Term.Leadership.Token,
         LastNode = Term.Leadership.Term.Candidate.NodeId,
-        LastError = null,
+        LastError = keepsError ? Current.LastError : null,
         Progress = null,
     };
 
@@ -78,6 +78,7 @@ internal abstract class WorkJournal
             Error = ErrorText.Truncate(result.Text, PastRun.MaxErrorLength),
             ErrorType = ErrorText.Truncate(result.ErrorType, PastRun.MaxErrorLength),
             TraceId = result.TraceId,
+            ReturnedAfterCancellation = result.ReturnedAfterCancellation,
         };
         _record = _record.WithRun(run, isRetry);
         return run;

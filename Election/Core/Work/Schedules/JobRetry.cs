@@ -4,8 +4,9 @@ namespace AspireElection.Jobs;
 
 /// <summary>
 /// The retry policy of a job or hosted service, and the time limit of a job. A failed run is retried after a delay that
-/// doubles with each failure, but never later than a job's next scheduled run. The delay starts over after a run that
-/// lasted ten times as long as the last delay, or both a minute and ten times <see cref="InitialDelay"/>.
+/// doubles with each failure, but never later than a job's next scheduled run. Only a service's delay starts over
+/// earlier, after a run that lasted ten times as long as the last delay, or both a minute and ten times
+/// <see cref="InitialDelay"/>.
 /// </summary>
 public sealed record JobRetry
 {
@@ -61,6 +62,14 @@ public sealed record JobRetry
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public TimeSpan? TimeLimit { get; init => field = value is { } limit ? EnsurePositive(limit) : null; }
+
+    /// <summary>
+    /// Gets a value indicating whether a run continues in a planned stop or handover. Its token is then canceled
+    /// 1 second (at most a quarter of the limit) before <see cref="ElectionOptions.DrainLimit"/> ends, and no other
+    /// node leads until the run has ended. A lost lease still cancels it immediately. The default is false, and true is
+    /// invalid for a hosted service.
+    /// </summary>
+    public bool FinishOnHandover { get; init; }
 
     internal bool Allows(int retries) => MaxRetries is null || retries <= MaxRetries;
 

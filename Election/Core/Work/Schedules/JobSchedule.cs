@@ -40,16 +40,19 @@ public sealed record JobSchedule
     /// <summary>Gets the time zone of the cron expression, or null if this is not a cron schedule.</summary>
     public TimeZoneInfo? Zone { get; }
 
+    internal bool HoldsBackOtherWork { get; private init; }
+
     /// <summary>
     /// Creates a schedule that runs the job until it has succeeded once for the given version, under any leader. A
-    /// failed run is retried according to <see cref="ILeaderJob.Retry"/>.
+    /// failed run is retried according to <see cref="ILeaderJob.Retry"/>. A new leader starts its services and
+    /// recurring jobs only after the first attempt, unless you call <see cref="InBackground"/>.
     /// </summary>
     /// <param name="version">Identifies the work. Change it to make the job run again.</param>
     /// <exception cref="ArgumentException"><paramref name="version"/> is null or empty.</exception>
     public static JobSchedule Once(string version)
     {
         ArgumentException.ThrowIfNullOrEmpty(version);
-        return new JobSchedule(version, null);
+        return new JobSchedule(version, null) { HoldsBackOtherWork = true };
     }
 
     /// <summary>
@@ -110,6 +113,16 @@ public sealed record JobSchedule
                 invalid);
         }
     }
+
+    /// <summary>
+    /// Returns a <see cref="Once"/> schedule that holds back no other work, for a long job such as a backfill. The job
+    /// still waits until the ordinary run-once jobs that were added before it have succeeded.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">This is not a <see cref="Once"/> schedule.</exception>
+    public JobSchedule InBackground() => Version is not null
+        ? this with { HoldsBackOtherWork = false }
+        : throw new InvalidOperationException(
+            $"The schedule '{this}' holds back no other work. {nameof(InBackground)} applies only to {nameof(Once)}.");
 
     /// <summary>
     /// Returns <c>once</c>, an interval such as <c>every 10s</c>, the cron expression with its time zone, or

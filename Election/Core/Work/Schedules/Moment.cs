@@ -3,6 +3,9 @@ namespace AspireElection.Jobs;
 /// <summary>One reading of the wall clock and of the monotonic clock.</summary>
 internal readonly record struct Moment(DateTimeOffset Wall, TimeSpan Uptime)
 {
+    /// <summary>A stored time that is further ahead than this comes from a wrong clock.</summary>
+    public static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
+
     /// <summary>Keeps any delay or period from overflowing a date.</summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(36500);
 

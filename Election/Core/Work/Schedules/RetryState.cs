@@ -1,14 +1,16 @@
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// The backoff rule of all jobs and services. A delay doubles with each exception or crash, and starts over after a run
-/// that lasted much longer than the last delay.
+/// The backoff of a job or service. A delay doubles with each exception or crash.
 /// </summary>
 /// <param name="Failures">The consecutive runs that threw.</param>
 /// <param name="Level">The position of the last delay in the policy's sequence, or 0.</param>
 /// <param name="Crashes">The consecutive runs whose node failed before it recorded a result.</param>
 internal readonly record struct RetryState(int Failures, int Level, int Crashes)
 {
+    /// <summary>Work is failing after this many failures in a row.</summary>
+    public const int FailuresToReport = 3;
+
     /// <summary>Nodes also fail for unrelated reasons, so this many crashes are repeated without a delay.</summary>
     private const int ToleratedCrashes = 2;
 
@@ -20,16 +22,20 @@ internal readonly record struct RetryState(int Failures, int Level, int Crashes)
     /// <summary>The number of crashes that count as failures.</summary>
     public int ExcessCrashes => Math.Max(Crashes - ToleratedCrashes, 0);
 
-    /// <summary>A run of this length ends any backoff.</summary>
+    /// <summary>A run of this length ends the count of crashes, and a service's backoff.</summary>
     public static TimeSpan StableTime(JobRetry policy) => TimeSpan.FromSeconds(
         Math.Clamp(policy.InitialDelay.TotalSeconds * MuchLonger, 60, TimeSpan.SecondsPerDay));
 
-    /// <summary>Returns the state after a run that threw, or that should not have returned.</summary>
-    public RetryState AfterFailure(TimeSpan duration, JobRetry policy)
+    /// <summary>Returns the state after a job threw. A slow failure has achieved no more than a quick one.</summary>
+    public RetryState AfterFailure(TimeSpan duration, JobRetry policy) =>
+        new(Failures + 1, Level + 1, duration >= StableTime(policy) ? 0 : Crashes);
+
+    /// <summary>A service may have done useful work, so its delay starts over after a much longer run.</summary>
+    public RetryState AfterServiceFailure(TimeSpan duration, JobRetry policy)
     {
         var isStable = duration >= StableTime(policy);
         var startsOver = isStable || duration / MuchLonger >= policy.GetDelay(Level);
-        return new(Failures + 1, startsOver ? 1 : Level + 1, isStable ? 0 : Crashes);
+        return (startsOver ? this with { Level = 0 } : this).AfterFailure(duration, policy);
     }
 
     public RetryState AfterCrash() => this with { Crashes = Crashes + 1 };

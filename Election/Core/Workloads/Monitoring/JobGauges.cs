@@ -18,6 +18,8 @@ internal static class JobGauges
                 paused => paused.Sum()),
             null,
             "1 if the job is paused, otherwise 0, reported only by the leader");
+        meter.CreateResettingGauge(
+            "election.job.unhealthy", ObserveProblems, null, "1 while a job or service has a problem, by reason");
         // A past success remains true, whereas a zero would report that the last one was in 1970.
         meter.CreateObservableGauge(
             "election.job.last_success",
@@ -26,7 +28,7 @@ internal static class JobGauges
             "Unix time at which the job last succeeded");
         meter.CreateResettingGauge(
             "election.job.overdue",
-            () => Observe<double>(job => job.Overdue.TotalSeconds, times => times.Max()),
+            () => Observe<double>(job => job.Overdue?.TotalSeconds, times => times.Max()),
             "s",
             "Time for which a due success of the job has been missing beyond its grace period, or 0");
         meter.CreateResettingGauge(
@@ -38,19 +40,27 @@ internal static class JobGauges
 
     private static IEnumerable<Measurement<T>> Observe<T>(
         Func<JobStanding, T?> getValue, Func<IEnumerable<T>, T> aggregate)
-        where T : struct
+        where T : struct => Aggregate(
+            from each in GetStandings()
+            let value = getValue(each.Standing)
+            where value is not null
+            select (each.Node, each.Standing.Job, value.Value),
+            aggregate);
+
+    private static IEnumerable<Measurement<long>> ObserveProblems() =>
+        from each in GetStandings()
+        from reason in each.Standing.Problems.Select(p => $"{p.Reason}".ToLowerInvariant()).DefaultIfEmpty("none")
+        group (each.Node, each.Standing.Job, reason == "none" ? 0L : 1L) by reason into same
+        from measurement in Aggregate(same, values => values.Max())
+        select new Measurement<long>(measurement.Value, measurement.Tags.ToArray().Append(new("reason", same.Key)));
+
+    private static IEnumerable<(ElectionTelemetry Node, JobStanding Standing)> GetStandings()
     {
         var nodes = ElectionGauges.GetRunning();
         // A callback cannot be asynchronous, and states from the previous collection would be a minute old.
         Task.WhenAll(nodes.Select(node => node.Candidate.Work.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask))
             .Wait(JobMonitor.MaxWait);
-        return Aggregate(
-            from node in nodes
-            from job in node.Candidate.Work.Workload.Monitor?.GetStandings() ?? []
-            let value = getValue(job)
-            where value is not null
-            select (node, job.Job, value.Value),
-            aggregate);
+        return nodes.SelectMany(node => node.Candidate.Work.Workload.Monitor?.GetStandings() ?? [], ValueTuple.Create);
     }
 
     /// <summary>Jobs of the same name in elections that are not tagged with their name are aggregated.</summary>

@@ -2,31 +2,46 @@ using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Whether a job has succeeded when it should have.</summary>
-/// <param name="Job">The job's name.</param>
-/// <param name="LastSuccess">The last success. For a partitioned job, the oldest of this node's partitions.</param>
-/// <param name="Overdue">See <see cref="JobDeadline.GetOverdue"/>. For a partitioned job, the longest.</param>
-/// <param name="OverduePartitions">How many of this node's partitions are overdue. Null for a leader's job.</param>
-internal sealed record JobStanding(string Job, DateTimeOffset? LastSuccess, TimeSpan Overdue, int? OverduePartitions);
+/// <summary>One read of an election's work.</summary>
+/// <param name="Stored">What was read.</param>
+/// <param name="Term">The leader's term before the read, or null.</param>
+/// <param name="At">When the read started, by the clock of the jobs.</param>
+/// <param name="Timestamp">That clock's timestamp.</param>
+internal sealed record WorkReading(StoredWork Stored, long? Term, DateTimeOffset At, long Timestamp)
+{
+    private readonly Dictionary<string, JobState> _states = Stored.Jobs.ToDictionary(state => state.Job);
+
+    /// <summary>Whether a later read has failed.</summary>
+    public bool IsOutdated { get; init; }
+
+    /// <summary>The catalog of that term's leader, or null.</summary>
+    public JobCatalog? Catalog => Stored.Catalog?.Term == Term ? Stored.Catalog : null;
+
+    public JobState? Find(string job) => _states.GetValueOrDefault(job);
+}
 
 /// <summary>
-/// Provides the standing of all jobs to the metrics and the health check, on every node. It reads the store only on
-/// demand, and keeps evaluating the last states while the store is unavailable.
+/// Keeps the stored job states for <see cref="WorkHealth"/>, on every node. It reads the store only on demand, and
+/// keeps the last states while the store is unavailable.
 /// </summary>
-internal sealed class JobMonitor(Candidate candidate, WorkContext context)
+internal sealed class JobMonitor(Candidate candidate, WorkContext context, MissingWork missing)
 {
     /// <summary>How long after the start of a read its callers may still wait for it.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
-    private readonly DateTimeOffset _startedAt = context.Clock.GetUtcNow();
+    private readonly WorkHealth _health = new(candidate, context, missing);
     private readonly Lock _gate = new();
     private Task _reading = Task.CompletedTask;
     private (long Timestamp, DateTimeOffset Time, Inputs Inputs)? _attempt;
-    private volatile Reading? _last;
+    private volatile WorkReading? _last;
+
+    public WorkReading? Last => _last;
+
+    public MissingWork Missing => missing;
 
     private Workload Workload => candidate.Work.Workload;
 
-    private IEnumerable<WorkSlot> Slots => Workload.Leader?.Slots.Where(w => w.Definition is JobDefinition) ?? [];
+    private IReadOnlyList<WorkSlot> Slots => Workload.Leader?.Slots ?? [];
 
     private long? CurrentTerm => candidate.Work.LeaderTerm;
 
@@ -36,7 +51,7 @@ internal sealed class JobMonitor(Candidate candidate, WorkContext context)
     /// </summary>
     public Task RefreshAsync()
     {
-        if (!Slots.Any() || candidate.Lifetime.Stopping.IsCancellationRequested)
+        if (Slots.Count == 0 || candidate.Lifetime.Stopping.IsCancellationRequested)
             return Task.CompletedTask;
         var (clock, maxAge) = (context.Main.Clock, context.Main.Times.LeaseDuration / 2);
         var inputs = new Inputs(CurrentTerm, Slots.Sum(w => (long)w.RecordedRuns), context.Commands.Changed);
@@ -57,8 +72,7 @@ internal sealed class JobMonitor(Candidate candidate, WorkContext context)
         }
     }
 
-    /// <summary>Omits the leader's jobs until their states have been read.</summary>
-    public IEnumerable<JobStanding> GetStandings() => GetLeaderJobs().Concat(GetPartitionedJobs());
+    public List<JobStanding> GetStandings() => _health.Assess(_last);
 
     private async Task ReadAsync(DateTimeOffset startedAt)
     {
@@ -66,60 +80,19 @@ internal sealed class JobMonitor(Candidate candidate, WorkContext context)
         using var limit = new CancellationTokenSource(RequestTimeout.Max, context.Main.Clock);
         try
         {
-            var states = await candidate.GetJobsAsync(limit.Token).AbandonOn(limit.Token);
-            _last = new(states.ToDictionary(state => state.Job), startedAt);
+            var (term, timestamp) = (CurrentTerm, context.Clock.GetTimestamp());
+            var stored = await JobStateReader
+                .ReadAsync(candidate.Store, candidate.Election, Workload.InitialStates, limit.Token)
+                .AbandonOn(limit.Token);
+            _last = new(stored, term, startedAt, timestamp);
         }
         catch (Exception)
         {
             // The candidate reports an outage. No success can be recorded during it, so the last states remain true.
-            _last = _last is { } last ? last with { At = null } : null;
-        }
-    }
-
-    private IEnumerable<JobStanding> GetLeaderJobs()
-    {
-        if (_last is not var (states, readAt))
-            yield break;
-        // A job may have succeeded since the read, so the states say nothing about a later time while a node leads.
-        var term = CurrentTerm;
-        var now = term is not null && readAt is { } at && context.Main.Health.Error is null
-            ? at
-            : context.Clock.GetUtcNow();
-        foreach (var job in Slots.Select(slot => (JobDefinition)slot.Definition))
-        {
-            if (!states.TryGetValue(job.Name, out var state))
-                continue;
-            var deadline = job.Override.IsDisabled || state.IsPaused ? null
-                : state.IsInitial ? job.GetFirstDeadline(_startedAt)
-                : state.Deadline;
-            if (job.Override.GracePeriod is { } grace && deadline is not null)
-                deadline = deadline with { GracePeriod = grace };
-            yield return new(job.Name, state.LastSuccess, deadline?.GetOverdue(now, term) ?? default, null);
-        }
-    }
-
-    /// <summary>Each owner knows its partitions, and reading all of them would take a request for each.</summary>
-    private IEnumerable<JobStanding> GetPartitionedJobs()
-    {
-        var now = context.Clock.GetUtcNow();
-        foreach (var node in (Workload.Partitions?.Nodes ?? []).Where(n => n.Service.Definition.Work is JobDefinition))
-        {
-            var states = node.Local.GetJobStates();
-            var isSuspended = node.Service.IsPaused || node.Service.Definition.Work.Override.IsDisabled;
-            var overdue = states.ConvertAll(
-                known => isSuspended ? default : known.State.Deadline?.GetOverdue(now, known.Term) ?? default);
-            yield return new(
-                node.Service.Name,
-                states.Min(known => known.State.LastSuccess),
-                overdue.DefaultIfEmpty().Max(),
-                overdue.Count(time => time > TimeSpan.Zero));
+            _last = _last is { } last ? last with { IsOutdated = true } : null;
         }
     }
 
     /// <summary>What this node knows without a request. If it changes, so do the stored states.</summary>
     private readonly record struct Inputs(long? Term, long RecordedRuns, CancellationToken Commands);
-
-    /// <param name="States">The states by job.</param>
-    /// <param name="At">When they were read, or null if a later read has failed.</param>
-    private sealed record Reading(Dictionary<string, JobState> States, DateTimeOffset? At);
 }

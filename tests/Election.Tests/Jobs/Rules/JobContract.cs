@@ -12,7 +12,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         : start;
     private DateTimeOffset? _retryAt;
     private (DateTimeOffset Earliest, DateTimeOffset Latest) _hold;
-    private TimeSpan _lastDelay;
+    private DateTimeOffset _retryBy;
     private int _failures;
     private int _crashes;
     private bool _hasCrashed;
@@ -35,7 +35,8 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
                 : schedule.NextAfter(now);
         }
 
-        _retryAt = _failures > 0 && _retryAt < now ? null : _retryAt;
+        if (_failures > 0 && _retryAt < now)
+            (_retryAt, _retryBy) = (_retryBy < now ? null : now + (Tolerance * 2), DateTimeOffset.MaxValue);
     }
 
     public void OnIdleUntil(DateTimeOffset now)
@@ -44,7 +45,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         if (_isPaused || now <= _hold.Latest + Tolerance)
             return;
         Require(!(now > _occurrence + Tolerance), $"the run of {_occurrence:O} did not start", now);
-        Require(!(now > _retryAt + Tolerance), $"the retry of {_retryAt:O} did not start", now);
+        Require(_retryAt is null || now - Tolerance <= _retryBy, $"the retry of {_retryAt:O} did not start", now);
     }
 
     public void OnStarted(DateTimeOffset now)
@@ -58,7 +59,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         }
 
         if (_isRequested || isScheduled)
-            (_failures, _lastDelay) = (0, default);
+            _failures = 0;
         if (isScheduled)
         {
             _occurrence = schedule.Period is not { } period ? schedule.NextAfter(now)
@@ -77,20 +78,21 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         _hasCrashed = outcome is null;
         if (outcome == RunOutcome.Done)
         {
-            (_failures, _crashes, _lastDelay) = (0, 0, default);
+            (_failures, _crashes) = (0, 0);
         }
         else if (outcome == RunOutcome.Failed)
         {
             var isStable = duration >= TimeSpan.FromMinutes(1) && duration >= policy.InitialDelay * 10;
-            _lastDelay = isStable || duration >= _lastDelay * 10 ? policy.InitialDelay : Limit(_lastDelay * 2);
             _crashes = isStable ? 0 : _crashes;
-            _retryAt = ++_failures > policy.MaxRetries ? null : now + _lastDelay;
+            // The first retry is prompt. Each further failure, however slow, must relieve the failing server more.
+            _retryAt = ++_failures > policy.MaxRetries ? null : now + Limit(policy.InitialDelay * _failures);
+            _retryBy = now + (_failures == 1 ? policy.InitialDelay : policy.MaxDelay);
         }
         else
         {
             _crashes += _hasCrashed ? 1 : 0;
             var repeats = policy.MaxRetries != 0 && !(_hasCrashed && _crashes - 2 > policy.MaxRetries);
-            _retryAt = repeats ? now : null;
+            (_retryAt, _retryBy) = (repeats ? now : null, now);
             _isRequested = _wasRequested && repeats && _crashes < 3;
         }
     }
@@ -98,7 +100,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
     public void OnTermStarted(DateTimeOffset now)
     {
         if (_hasCrashed && _retryAt is not null)
-            _retryAt = now;
+            _retryAt = _retryBy = now;
         if (_hasCrashed && _crashes >= 3)
         {
             var delay = Limit(policy.InitialDelay * Math.Pow(2, Math.Min(_crashes - 3, 20)));

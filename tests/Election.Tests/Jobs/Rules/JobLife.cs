@@ -49,7 +49,7 @@ internal sealed class JobLife
     {
         for (var step = 0; step < Steps; step++)
         {
-            _plan = JobRules.OnCommands(_plan, _commands, _now);
+            _plan = JobRules.OnCommands(JobRules.OnTime(_plan, _now), _commands, _now);
             var decision = JobRules.Decide(_plan, _now);
             if (decision.Run is { } reason)
             {

@@ -63,7 +63,8 @@ public sealed class ScaleTests
                 cluster.Start(node);
             cluster.Run(4);
             cluster.Fails = (node, _) => node != 0;
-            cluster.Run(6);
+            // The node counts as recovered only after its services have lasted for five seconds.
+            cluster.Run(9);
             var most = MostOnOneNode();
 
             cluster.Fails = (_, _) => false;

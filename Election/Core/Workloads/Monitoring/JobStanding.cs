@@ -1,0 +1,40 @@
+namespace AspireElection.Jobs;
+
+/// <summary>Whether one job or service is being done. For partitioned work, it covers this node's partitions.</summary>
+/// <param name="Work">The job or service.</param>
+/// <param name="Problems">Empty if it runs as scheduled or is suspended on purpose.</param>
+internal sealed record JobStanding(WorkDefinition Work, IReadOnlyList<WorkProblem> Problems)
+{
+    public string Job => Work.Name;
+
+    public bool IsPartitioned { get; init; }
+
+    /// <summary>The last success, or the oldest one among the partitions.</summary>
+    public DateTimeOffset? LastSuccess { get; init; }
+
+    /// <summary>See <see cref="JobDeadline.GetOverdue"/>. Null for a service, and until the state is known.</summary>
+    public TimeSpan? Overdue { get; init; }
+
+    public int? OverduePartitions { get; init; }
+}
+
+/// <summary>Why work is not being done.</summary>
+/// <param name="Reason">The kind of problem.</param>
+/// <param name="Text">Whole sentences that name the work.</param>
+/// <param name="IsInStore">Whether any reader of the store can see the problem without a report of this node.</param>
+internal sealed record WorkProblem(ProblemReason Reason, string Text, bool IsInStore = false);
+
+/// <summary>The lowercase names are attribute values of a metric, on which the alert rules depend.</summary>
+internal enum ProblemReason
+{
+    /// <summary>Work without a schedule keeps failing: a service, a manual job or a key source.</summary>
+    Failing,
+
+    /// <summary>A scheduled job keeps failing. It alerts only when it is also overdue.</summary>
+    Failed,
+    Overdue,
+    Hung,
+    Blocked,
+    Missing,
+    Unowned,
+}

@@ -1,0 +1,61 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>A problem that only one node can see. It applies for as long as that incarnation is alive.</summary>
+internal sealed record ProblemReport(string NodeId, string Incarnation, string Job, string Text)
+{
+    public bool IsFrom(CandidateId node) => (NodeId, Incarnation) == (node.NodeId, node.Incarnation);
+}
+
+/// <summary>
+/// Stores this node's problems with the job commands, which any node can write. A healthy node writes nothing.
+/// </summary>
+internal sealed class ProblemReporter(Candidate node)
+{
+    private const string Key = "problems";
+    private const int MaxTextLength = 400;
+
+    /// <summary>Every poll of the commands also reads the reports, so there are few.</summary>
+    private const int MaxReports = 12;
+
+    /// <summary>Updates the figures in the texts, and restores reports that the store has lost.</summary>
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(1);
+
+    // Null after a write whose outcome is unknown.
+    private List<(string Job, ProblemReason Reason)>? _stored = [];
+    private long _refreshAt;
+
+    public static IEnumerable<ProblemReport> Read(JobCommands commands) =>
+        (UntrustedJson.Parse(commands.Find(Key) ?? "[]", ProblemsJson.Default.ProblemReportArray) ?? [])
+        .Where(report => report is { Text: not null } && UntrustedText.IsName(report.Job))
+        .Take(MaxReports)
+        .Select(report => report with { Text = UntrustedText.Line(report.Text, MaxTextLength) });
+
+    public async Task ReportAsync(List<JobStanding> standings, CancellationToken stopping)
+    {
+        var problems = standings
+            .SelectMany(job => job.Problems.Where(p => !p.IsInStore).Select(p => (job.Job, p.Reason, p.Text))).ToList();
+        var (clock, kinds) = (node.Context.Clock, problems.ConvertAll(problem => (problem.Job, problem.Reason)));
+        if (_stored?.SequenceEqual(kinds) == true && (kinds.Count == 0 || clock.GetTimestamp() < _refreshAt))
+            return;
+
+        var own = problems.Take(MaxReports / 2).Select(problem => new ProblemReport(
+            node.Id.NodeId, node.Id.Incarnation, problem.Job, UntrustedText.Line(problem.Text, MaxTextLength)));
+        _stored = null;
+        await node.Work.Operator.Store.WriteAsync((_, commands) => [(Key, Merge(own, commands))], stopping);
+        (_stored, _refreshAt) = (kinds, clock.After(RefreshInterval));
+    }
+
+    /// <summary>The newest reports come first, so those of nodes that have ended are the ones to drop out.</summary>
+    private string Merge(IEnumerable<ProblemReport> own, JobCommands commands) => JsonSerializer.Serialize(
+        [.. own.Concat(Read(commands).Where(report => !report.IsFrom(node.Id))).Take(MaxReports)],
+        ProblemsJson.Default.ProblemReportArray);
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(ProblemReport[]))]
+internal sealed partial class ProblemsJson : JsonSerializerContext;

@@ -1,0 +1,110 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Logs the problems of this node's work, and stores them for the election page.</summary>
+internal sealed class WorkWatcher(Candidate node, JobMonitor monitor)
+{
+    private const int ChecksPerRead = 3;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(15);
+
+    /// <summary>A new leader has recorded its work long before this.</summary>
+    private static readonly TimeSpan MissingWarningTime = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<(string Job, ProblemReason? Reason), long> _loggedAt = [];
+    private readonly HashSet<string> _unhealthy = [];
+    private readonly ProblemReporter _reporter = new(node);
+    private readonly LostStates _lostStates = new(node);
+    private bool _needsReads;
+    private long? _confirmedTerm;
+
+    private ElectionContext Context => node.Context;
+
+    public async Task RunAsync()
+    {
+        var stopping = node.Lifetime.Stopping;
+        for (var check = 1L; ; check++)
+        {
+            await Context.Clock.PauseAsync(Interval, stopping);
+            if (stopping.IsCancellationRequested)
+                return;
+            try
+            {
+                await CheckAsync(isReadDue: check % ChecksPerRead == 0, stopping);
+            }
+            catch (Exception exception)
+            {
+                if (!stopping.IsCancellationRequested && IsLogDue("", null))
+                    JobLog.CheckFailed(Context.Logger, Context.Election, exception);
+            }
+        }
+    }
+
+    private async Task CheckAsync(bool isReadDue, CancellationToken stopping)
+    {
+        // The candidate reports an outage, which explains everything else.
+        if (Context.Health.Error is not null)
+            return;
+        // A follower without a problem reads twice per term: the first read may precede the leader's catalog.
+        var term = node.Work.LeaderTerm;
+        var (last, isWanted) = (monitor.Last, _needsReads || node.IsLeader || term is null || term != _confirmedTerm);
+        if (last?.Term != term || (isReadDue && isWanted))
+        {
+            await monitor.RefreshAsync();
+            _confirmedTerm = ReferenceEquals(last, monitor.Last) ? _confirmedTerm : last?.Term;
+        }
+
+        var (reading, standings) = (monitor.Last, monitor.GetStandings());
+        if (reading is { IsOutdated: true } || (reading is not null && reading.Term != node.Work.LeaderTerm))
+        {
+            _needsReads = true;
+            return;
+        }
+
+        standings.ForEach(Log);
+        _needsReads = WarnAboutMissingWork(reading) || standings.Exists(job => job.Problems.Count > 0);
+        using var untraced = Untraced.Start("monitor");
+        await _lostStates.CheckAsync(reading, stopping);
+        await _reporter.ReportAsync(standings, stopping);
+    }
+
+    private void Log(JobStanding standing)
+    {
+        foreach (var problem in standing.Problems.Where(problem => IsLogDue(standing.Job, problem.Reason)))
+        {
+            _unhealthy.Add(standing.Job);
+            JobLog.Unhealthy(Context.Logger, Context.Election, problem.Text);
+        }
+
+        if (standing.Problems.Count == 0 && _unhealthy.Remove(standing.Job))
+        {
+            JobLog.Recovered(Context.Logger, Context.Election, standing.Job);
+            Array.ForEach(Enum.GetValues<ProblemReason>(), reason => _loggedAt.Remove((standing.Job, reason)));
+        }
+    }
+
+    /// <summary>Returns whether the leader lacks any work.</summary>
+    private bool WarnAboutMissingWork(WorkReading? reading)
+    {
+        var times = (node.Work.Workload.Leader?.Slots ?? [])
+            .Select(slot => (slot.Definition.Name, Time: monitor.Missing.GetTime(slot.Definition, reading))).ToList();
+        var names = string.Join(", ", times
+            .Where(job => job.Time >= MissingWarningTime && job.Time < WorkDefinition.RolloutTime)
+            .Where(job => IsLogDue(job.Name, null))
+            .Select(job => $"'{job.Name}'"));
+        if (names.Length > 0)
+            JobLog.LeaderLacksWork(Context.Logger, Context.Election, names, monitor.Missing.Explain(reading!));
+        return times.Exists(job => job.Time is not null);
+    }
+
+    private bool IsLogDue(string job, ProblemReason? reason)
+    {
+        if (_loggedAt.TryGetValue((job, reason), out var at) && Context.Clock.GetElapsedTime(at) < ReminderInterval)
+            return false;
+        _loggedAt[(job, reason)] = Context.Clock.GetTimestamp();
+        return true;
+    }
+}
