@@ -141,7 +141,8 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
             // A restarted node is responsive even if its previous incarnation is still listed.
             .Except(snapshot.Members.Where(m => !snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)).ToList();
         var partitioned = snapshot.Partitioned.Where(s => s.NeedsAttention).Select(s => s.Name).ToList();
-        var reported = GetReports(snapshot, now).Select(r => r.Job).Except([.. failed, .. partitioned]).ToList();
+        var reported = GetReports(snapshot, now).Select(r => r.Job)
+            .Except([.. failed, .. overdue, .. partitioned]).ToList();
         string?[] warnings =
         [
             failed.Count == 0 ? null : $"the {(failed.Count == 1 ? "job" : "jobs")} {FormatNames(failed)} failed",

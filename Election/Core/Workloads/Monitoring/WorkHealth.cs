@@ -81,8 +81,9 @@ internal sealed class WorkHealth(Candidate node, WorkContext context, MissingWor
         var (name, current) = (slot.Definition.Name, Workload.Leader!.IsPlanned ? slot.Current : null);
         if (current is SupervisedService service)
         {
+            var condition = service.Error is null ? "has failed repeatedly" : "is not running";
             if ((service.Error ?? (service.IsFailing ? service.LastError : null)) is { } error)
-                return new(ProblemReason.Failing, $"The service '{name}' is not running: {UntrustedText.Line(error)}");
+                return new(ProblemReason.Failing, $"The service '{name}' {condition}: {UntrustedText.Line(error)}");
             if (service.StartingSince is not null)
                 return IsSlowToStart(service) ? SlowStart(name, "") : null;
         }
