@@ -1,7 +1,9 @@
 using AspireElection.Dashboard.Tests.Browsing;
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -45,6 +47,45 @@ public sealed class PartitionMapTests(RedisRun run)
         await AspireRun.Expect(map.Locator(".marker rect")).ToHaveAttributeAsync("y", "1.7");
         await AspireRun.Expect(key).ToBeFocusedAsync();
         await AspireRun.Expect(key).ToHaveValueAsync("tenant-70");
+        page.AssertNoBrowserErrors();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_an_admin_can_run_a_tenant_from_the_key_lookup_and_cancel_it(bool isAdmin)
+    {
+        var builder = WebApplication.CreateBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddAuthorizationBuilder().AddPolicy("admins", policy => policy.RequireAssertion(_ => isAdmin));
+        builder.AddElection("tenants", options => options.NodeId = "a").UseInProcess().AddPartitionedJob(
+            "bill",
+            JobSchedule.Manual,
+            (_, _) => Task.FromResult<IEnumerable<string>>(["north", FailingKey]),
+            (_, token) => Task.Delay(Timeout.Infinite, token));
+        await using var app = builder.Build();
+        app.MapElectionDashboard(policy: "admins");
+        await app.StartAsync();
+        await using var page = await ElectionPage.OpenAsync(
+            run.Chromium, new Uri($"{app.Urls.Single()}/election/"), 1280, ColorScheme.Light, script: true);
+        var (key, answer) = (page.Page.GetByLabel("Owner of key"), page.Page.Locator(".lookup output"));
+        var button = page.Page.GetByRole(AriaRole.Button, new() { Name = "Run this partition" });
+
+        await key.FillAsync(FailingKey);
+        await AspireRun.Expect(button).ToBeHiddenAsync();
+        await key.PressAsync("Enter");
+        await AspireRun.Expect(answer).ToContainTextAsync("not running");
+        await AspireRun.Expect(button).ToBeVisibleAsync(new() { Visible = isAdmin });
+        if (isAdmin)
+        {
+            await button.ClickAsync();
+            await AspireRun.Expect(answer).ToContainTextAsync($"{FailingKey}: running on a");
+            await AspireRun.Expect(page.Page.Locator(".totals")).ToContainTextAsync("1 running");
+            await page.Page.GetByRole(AriaRole.Button, new() { Name = "Cancel run" }).ClickAsync();
+            await AspireRun.Expect(answer).ToContainTextAsync("not running");
+        }
+
         page.AssertNoBrowserErrors();
     }
 

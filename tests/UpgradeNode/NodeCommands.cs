@@ -56,6 +56,10 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
             case ["run", var job]:
                 await election.RunJobAsync(job);
                 return null;
+            case ["run-partition", var job, var key]:
+                // This file is also compiled against releases that lack the method.
+                await (Task)((dynamic)election).RunPartitionAsync(job, key);
+                return null;
             default:
                 throw new ArgumentException($"The command '{line}' is unknown.", nameof(line));
         }

@@ -57,11 +57,11 @@ internal static class AdminEndpoints
                 ? await AdminJobCommands.ListAsync(candidate)
                 : AdminCommands.UnknownElection(name);
         });
-        foreach (var command in new[] { AdminJobCommands.Run, AdminJobCommands.Pause, AdminJobCommands.Resume })
+        foreach (var command in AdminJobCommands.All)
         {
             election.MapPost($"/jobs/{{job}}/{command}", async (HttpContext http, string name, string job) =>
                 FindCandidate(http) is { } candidate
-                    ? (await AdminJobCommands.ExecuteAsync(http, candidate, command, job)).ToResponse()
+                    ? (await AdminJobCommands.ExecuteAsync(http, candidate, command, job, KeyOf(http))).ToResponse()
                     : AdminCommands.UnknownElection(name));
         }
     }
@@ -80,4 +80,6 @@ internal static class AdminEndpoints
         http.RequestServices.GetRequiredService<Elections>().Find(ElectionName(http));
 
     private static string ElectionName(HttpContext http) => $"{http.GetRouteValue("name")}";
+
+    private static string? KeyOf(HttpContext http) => http.Request.Query["key"] is [var key] ? key : null;
 }

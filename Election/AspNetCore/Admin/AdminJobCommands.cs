@@ -1,3 +1,5 @@
+using AspireElection.Stores;
+
 namespace AspireElection.AspNetCore.Admin;
 
 /// <summary>
@@ -5,22 +7,31 @@ namespace AspireElection.AspNetCore.Admin;
 /// </summary>
 internal static class AdminJobCommands
 {
-    public const string Run = "run", Pause = "pause", Resume = "resume";
+    public const string Run = "run", Pause = "pause", Resume = "resume", Cancel = "cancel";
+
+    /// <summary>The route is separate, because an earlier release would ignore a key and run every partition.</summary>
+    public const string RunPartition = "partitions/run";
 
     /// <summary>Shorter than common proxy timeouts, so that the caller receives the reason for a failure.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
 
-    /// <summary>Stores a command, which is <see cref="Run"/>, <see cref="Pause"/> or <see cref="Resume"/>.</summary>
+    public static IReadOnlyList<string> All { get; } = [Run, Pause, Resume, Cancel, RunPartition];
+
+    /// <summary>Stores a command, and logs its user. Only <see cref="RunPartition"/> has a key.</summary>
     public static async Task<CommandResult> ExecuteAsync(
-        HttpContext http, Candidate election, string command, string job)
+        HttpContext http, Candidate election, string command, string job, string? key)
     {
-        var result = await ExecuteAsync(election, command, job);
+        key = command == RunPartition ? key : null;
+        if (command == RunPartition && key is null)
+            return new(StatusCodes.Status400BadRequest, "the query must have exactly one parameter 'key'");
+        var result = await StoreAsync(election, command, job, key, CommandAudit.UserOf(http));
         if (result.IsAccepted)
-            CommandAudit.Log(http, election, command, job);
+            CommandAudit.Log(http, election, command, key is null ? job : $"{job} {UntrustedText.Line(key)}");
         return result;
     }
 
-    private static async Task<CommandResult> ExecuteAsync(Candidate election, string command, string job)
+    private static async Task<CommandResult> StoreAsync(
+        Candidate election, string command, string job, string? key, string user)
     {
         // A client that disconnects does not cancel its command, which would leave the outcome unknown.
         using var timeout = new CancellationTokenSource(TimeLimit);
@@ -31,6 +42,19 @@ internal static class AdminJobCommands
                 await election.RunJobAsync(job, timeout.Token).WaitAsync(timeout.Token);
                 return new(
                     StatusCodes.Status202Accepted, election.IsLeader ? $"running {job}" : $"requested a run of {job}");
+            }
+
+            if (key is not null)
+            {
+                await election.RunPartitionAsync(job, key, timeout.Token).WaitAsync(timeout.Token);
+                return new(StatusCodes.Status202Accepted, $"requested a run of one partition of {job}");
+            }
+
+            if (command == Cancel)
+            {
+                return await election.Work.Operator.CancelAsync(job, user, timeout.Token).WaitAsync(timeout.Token)
+                    ? new(StatusCodes.Status202Accepted, $"canceling {job}")
+                    : new(StatusCodes.Status409Conflict, $"{job} is not running or waiting for a retry");
             }
 
             // Repeating a pause or a resume is no error, because a deployment script may do that.
@@ -51,9 +75,10 @@ internal static class AdminJobCommands
                 return new(StatusCodes.Status202Accepted, $"running {job}");
             return Unavailable("the store is unavailable, and the command may or may not have been stored", exception);
         }
-        catch (ArgumentException)
+        catch (ArgumentException unknown)
         {
-            return new(StatusCodes.Status404NotFound, $"unknown job '{job}'");
+            var what = key is null ? "job" : unknown.ParamName == nameof(key) ? "key of the job" : "partitioned job";
+            return new(StatusCodes.Status404NotFound, $"unknown {what} '{job}'");
         }
         catch (InvalidOperationException exception)
         {

@@ -7,15 +7,15 @@ namespace AspireElection.AspNetCore.Admin;
 /// <summary>Logs which user has given a command.</summary>
 internal static class CommandAudit
 {
-    public static void Log(HttpContext http, Candidate candidate, string command, string? job = null)
+    public static void Log(HttpContext http, Candidate candidate, string command, string? job = null) =>
+        ControlLog.CommandAccepted(
+            candidate.Context.Logger, candidate.Election, job is null ? command : $"{command} {job}", UserOf(http));
+
+    public static string UserOf(HttpContext http)
     {
         var name = http.User.Identity is { IsAuthenticated: true } identity
             ? identity.Name ?? (http.User.FindFirst(ClaimTypes.NameIdentifier) ?? http.User.FindFirst("sub"))?.Value
             : null;
-        ControlLog.CommandAccepted(
-            candidate.Context.Logger,
-            candidate.Election,
-            job is null ? command : $"{command} {job}",
-            name is null ? "a client without a user name" : $"'{UntrustedText.Line(name)}'");
+        return name is null ? "a client without a user name" : $"'{UntrustedText.Line(name)}'";
     }
 }

@@ -195,7 +195,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task<IReadOnlyList<JobState>> GetJobsAsync(CancellationToken cancellationToken = default) =>
-        Work.Operator.GetJobsAsync(cancellationToken);
+        Work.Operator.Jobs.GetJobsAsync(cancellationToken);
 
     /// <inheritdoc/>
     public Task PauseJobAsync(string job, CancellationToken cancellationToken = default) =>
@@ -207,7 +207,15 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>
-        Work.Operator.RunAsync(job, cancellationToken);
+        Work.Operator.RunAsync(job, time: null, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task RunPartitionAsync(string job, string key, CancellationToken cancellationToken = default) =>
+        Work.Operator.RunPartitionAsync(job, key, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<bool> CancelJobAsync(string job, CancellationToken cancellationToken = default) =>
+        Work.Operator.CancelAsync(job, user: null, cancellationToken);
 
     /// <inheritdoc/>
     public Task<PartitionMap> GetPartitionsAsync(string service, CancellationToken cancellationToken = default) =>

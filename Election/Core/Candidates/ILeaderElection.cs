@@ -189,6 +189,51 @@ public interface ILeaderElection
     Task RunJobAsync(string job, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Requests one run of a partitioned job for one key, regardless of its schedule and even if it is paused. Any node
+    /// can call it, and requests for different keys do not replace each other.
+    /// </summary>
+    /// <remarks>
+    /// The call returns when the request is stored, and the owner applies it within
+    /// <see cref="ElectionOptions.RetryPeriod"/>.
+    /// </remarks>
+    /// <param name="job">The name of the partitioned job.</param>
+    /// <param name="key">A key that the key source lists or, with a fixed count, an index such as <c>"3"</c>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
+    /// <exception cref="ArgumentException">There is no such partitioned job or key.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The job is disabled, its key source fails, or requests for 100 other keys have not started yet.
+    /// </exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The store is unavailable. The command may still have been stored.
+    /// </exception>
+    /// <exception cref="NotSupportedException">Another implementation of this interface lacks this method.</exception>
+    Task RunPartitionAsync(string job, string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RunPartitionAsync)}.");
+
+    /// <summary>
+    /// Cancels the run of a job that is in progress, and its retries, in all partitions. Any node can call it. No later
+    /// leader repeats the run, and no later run is affected.
+    /// </summary>
+    /// <remarks>
+    /// The call returns when the command is stored, and the run's token is canceled within
+    /// <see cref="ElectionOptions.RetryPeriod"/>. A canceled <see cref="JobSchedule.Once"/> job stays unfinished until
+    /// <see cref="RunJobAsync"/> requests it.
+    /// </remarks>
+    /// <param name="job">The name of the job.</param>
+    /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
+    /// <returns>False if nothing is running or waiting for a retry.</returns>
+    /// <exception cref="ArgumentException">Neither this node nor the store knows a job with that name.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The job is a hosted service or <c>migrations</c>, or runs on a release that cannot cancel it.
+    /// </exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The store is unavailable. The command may still have been stored.
+    /// </exception>
+    /// <exception cref="NotSupportedException">Another implementation of this interface lacks this method.</exception>
+    Task<bool> CancelJobAsync(string job, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(CancelJobAsync)}.");
+
+    /// <summary>
     /// Returns which node owns each partition of a service or job. A node that runs it responds from memory, and any
     /// other node reads the store.
     /// </summary>

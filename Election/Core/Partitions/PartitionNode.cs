@@ -123,8 +123,8 @@ internal sealed class PartitionNode
         if (_reported is not null)
             await TryAsync(LeaveAsync, RequestTimeout.Cleanup, CancellationToken.None);
 
-        Task LeaveAsync(CancellationToken limit) =>
-            Context.Store.LeaveAsync(Service.PlanElection, Service.Self, limit).AsTask();
+        async Task LeaveAsync(CancellationToken limit) =>
+            await Context.Store.LeaveAsync(Service.PlanElection, Service.Self, limit);
     }
 
     private async Task RunAsync(Task ready)

@@ -29,6 +29,11 @@ internal abstract class TermWork(WorkSlot slot, WorkTerm term)
 
     public WorkTerm Term => term;
 
+    protected string? Key => term.Partition?.Key;
+
+    /// <summary>Whether an operator has canceled the current run, which then has no other outcome.</summary>
+    protected virtual bool IsCanceled => false;
+
     /// <summary>Reports the crashes that a plan has counted, and the wait that they cause.</summary>
     protected void ReportCrashes(RetryState retry, DueTime? heldUntil, Moment now)
     {
@@ -49,6 +54,7 @@ internal abstract class TermWork(WorkSlot slot, WorkTerm term)
     protected async Task<JobResult> ExecuteAsync(Activity? span, Func<Task<JobOutcome?>> run, bool isRoutine = true)
     {
         var (telemetry, (election, _, token)) = (term.Context.Main.Telemetry, term.Leadership.Term);
+        using var scope = term.Logger.BeginScope(new WorkLogScope(term.Context.Main.Election, Name, Key));
         var startedAt = term.Clock.GetTimestamp();
         telemetry.JobStarted(Name);
         JobResult result;
@@ -68,6 +74,7 @@ internal abstract class TermWork(WorkSlot slot, WorkTerm term)
             result = new(RunOutcome.Failed, default, ErrorText.Of(error)) { ErrorType = error.GetType().FullName };
         }
 
+        result = IsCanceled ? new(RunOutcome.Canceled, default) : result;
         var duration = term.Clock.GetElapsedTime(startedAt);
         span?.SetTag("outcome", result.OutcomeName);
         telemetry.JobEnded(Name, result.OutcomeName, duration);

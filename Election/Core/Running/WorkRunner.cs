@@ -114,8 +114,8 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         // The records have just been read, so a second failure is specific to the commands, such as a permission that
         // does not cover their election. The work then runs by the commands that the last leader recorded.
         await ReadAgainIfFailedAsync().CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
-        // A handover does not wait for a poll in progress.
-        _ = context.Commands.PollAsync(term.Stopping);
+        // A run that finishes during a handover can still be canceled. The handover does not wait for a poll.
+        _ = context.Commands.PollAsync(term.Leadership.Lost);
         return entries;
 
         async Task<bool> ReadAgainIfFailedAsync() =>
@@ -130,9 +130,11 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         if (definition is ServiceDefinition)
             return term.Leadership.Succession.WasHandedOver ? null : await ReadRecordsAsync(term);
         var entries = await ReadRecordsAsync(term);
-        // A served request also appears to be open if the store has lost data since the last poll.
+        // Since the last poll, a run may have been canceled, or the store may have lost that a request was served.
         var commands = context.Commands.For(definition, term.Partition!.Key);
-        if (commands.RequestApplies && commands.Request > JobControlRecord.From(entries, definition.Name).RunRequest)
+        var record = RecordReader.Read(entries, definition.Name);
+        if ((commands.RequestApplies && commands.Request > record.Control.RunRequest) ||
+            commands.KeyRequest?.Id > record.KeyRequest || record.State?.Plan?.Unfinished is not null)
             await context.Commands.RefreshAsync()
                 .CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
         return entries;

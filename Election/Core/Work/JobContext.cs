@@ -26,6 +26,23 @@ public sealed class JobContext
         _report = report ?? (static _ => Task.CompletedTask);
     }
 
+    /// <summary>Gets the job's name. In a context that a test creates, the default is empty.</summary>
+    public string Name { get; init; } = "";
+
+    /// <summary>
+    /// Gets the time that this run is for, which stays the same across retries, handovers and crashes. For a cron job,
+    /// it is the occurrence, with the offset of its time zone, and the latest one if several were missed. A request
+    /// that serves an unfinished occurrence keeps its time.
+    /// </summary>
+    /// <remarks>
+    /// For other runs, it is when they became due or were requested, so a unique key does not deduplicate them. In a
+    /// context that a test creates, the default is <see cref="DateTimeOffset.UnixEpoch"/>.
+    /// </remarks>
+    public DateTimeOffset ScheduledTime { get; init; } = DateTimeOffset.UnixEpoch;
+
+    /// <summary>Gets the number of this start for its <see cref="ScheduledTime"/>, counted from 1.</summary>
+    public int Attempt { get; init; } = 1;
+
     /// <summary>Gets the leadership under which the job runs. Pass its fencing token with every write.</summary>
     public Leadership Leadership { get; }
 
@@ -57,8 +74,14 @@ public sealed class JobContext
         return double.IsNaN(progress) ? Task.CompletedTask : _report(Math.Clamp(progress, 0, 1));
     }
 
-    internal JobContext WithServices(IServiceProvider services) =>
-        new(Leadership, Ledger, _report) { Services = services, Partition = Partition };
+    internal JobContext WithServices(IServiceProvider services) => new(Leadership, Ledger, _report)
+    {
+        Services = services,
+        Partition = Partition,
+        Name = Name,
+        ScheduledTime = ScheduledTime,
+        Attempt = Attempt,
+    };
 
     private sealed class NoServices : IServiceProvider
     {

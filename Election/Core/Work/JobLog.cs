@@ -8,6 +8,8 @@ internal static partial class JobLog
     public const int HeldId = 53;
     public const int RetriesExhaustedId = 72;
     public const int ReturnedAfterCancellationId = 75;
+    public const int MissedId = 84;
+    public const int CanceledId = 85;
 
     [LoggerMessage(
         29,
@@ -89,4 +91,13 @@ internal static partial class JobLog
 
     [LoggerMessage(83, LogLevel.Warning, "Election '{Election}': the state of the work could not be reported")]
     public static partial void CheckFailed(ILogger logger, string election, Exception exception);
+
+    [LoggerMessage(MissedId, LogLevel.Warning,
+        "Election '{Election}': job '{Job}' missed its run of {Time:u}, which may start only within {Window}")]
+    public static partial void Missed(
+        ILogger logger, string election, string job, DateTimeOffset time, TimeSpan window);
+
+    [LoggerMessage(CanceledId, LogLevel.Warning,
+        "Election '{Election}': the run of job '{Job}' for {Time:u} was canceled by {User}")]
+    public static partial void Canceled(ILogger logger, string election, string job, DateTimeOffset time, string user);
 }

@@ -21,6 +21,7 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
         RunOutcome.Done => "done",
         RunOutcome.Skipped => "skipped",
         RunOutcome.Stopped => "stopped",
+        RunOutcome.Canceled => PastRun.Canceled,
         _ => "failed",
     };
 }
@@ -33,4 +34,7 @@ internal enum RunOutcome
     /// <summary>The term ended, or a service was paused or disabled.</summary>
     Stopped,
     Failed,
+
+    /// <summary>An operator has canceled the run.</summary>
+    Canceled,
 }

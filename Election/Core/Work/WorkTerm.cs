@@ -42,11 +42,4 @@ internal sealed record WorkTerm(WorkContext Context, Leadership Leadership, Part
         Context.Commands.Remember(work, applied, isLeader: Partition is null);
         return Context.Commands.For(work, Partition?.Key, existed);
     }
-
-    /// <summary>Creates the context of one run, and provides the partition in its scope.</summary>
-    public JobContext CreateContext(IServiceProvider? scope, Func<double, Task>? report = null)
-    {
-        PartitionScope.Enter(scope, Partition);
-        return new JobContext(Leadership, Context.Ledger, report) { Services = scope, Partition = Partition };
-    }
 }

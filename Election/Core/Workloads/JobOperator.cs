@@ -1,5 +1,4 @@
 using AspireElection.Migrations;
-using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -11,30 +10,27 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
 {
     public JobCommandStore Store { get; } = new(context);
 
+    public JobDirectory Jobs { get; } = new(context, controller);
+
     private Workload Workload => controller.Workload;
 
-    /// <inheritdoc cref="ILeaderElection.GetJobsAsync"/>
-    public Task<IReadOnlyList<JobState>> GetJobsAsync(CancellationToken cancellationToken) =>
-        JobStateReader.ReadAllAsync(
-            context.Store, context.Election, controller.Prepare().InitialStates, cancellationToken);
+    private DateTimeOffset Now => (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
 
     /// <returns>Whether the job was paused before.</returns>
     public async Task<bool> SetPausedAsync(string job, bool isPaused, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        var (state, _) = await FindAsync(job, cancellationToken);
-        var own = Workload.Find(job);
-        if (job == MigrationJob.JobName && own is null or JobDefinition { Job: MigrationJob })
+        var (state, _) = await Jobs.FindAsync(job, cancellationToken);
+        if (IsMigration(job))
             throw new InvalidOperationException(
                 $"The migrations of election '{context.Election}' cannot be paused or resumed. " +
                 $"To keep a node from migrating, set {nameof(ElectionOptions.Standby)}.");
-        var clock = StoreCapabilities.Of(context.Store).JobClock ?? context.Clock;
         await WriteAsync(
             isPaused ? "pause" : "resume",
             job,
             (_, commands) =>
             {
-                var (stored, now) = (commands.PauseOf(job), clock.GetUtcNow());
+                var (stored, now) = (commands.PauseOf(job), Now);
                 var order = Math.Max(now.UtcTicks, Math.Max(stored?.Order ?? 0, HighestOf(job).Pause) + 1);
                 // Resuming a job that is not paused must not skip a run that is due. The command is still written,
                 // because the leader may remember a pause that the store has lost.
@@ -45,20 +41,18 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         return state.IsPaused;
     }
 
-    public async Task RunAsync(string job, CancellationToken cancellationToken)
+    /// <summary>Requests a run for the given <see cref="JobContext.ScheduledTime"/>, or else for now.</summary>
+    public async Task RunAsync(string job, DateTimeOffset? time, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        var (state, isPartitioned) = await FindAsync(job, cancellationToken);
+        var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
         if (job == MigrationJob.JobName && (Workload.Migrator is not null || Workload.Find(job) is null))
         {
             RunMigrations();
             return;
         }
 
-        if (state.Status == LeaderJobStatus.Disabled)
-            throw new InvalidOperationException(
-                $"The job '{job}' of election '{context.Election}' is disabled. " +
-                "Enable it in the leader's configuration first.");
+        ThrowIfDisabled(state);
         var isService = state.Schedule == JobState.ServiceSchedule;
         if (state.IsPaused && isService)
             throw new InvalidOperationException(
@@ -71,7 +65,9 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             throw new InvalidOperationException(
                 $"The service '{job}' of election '{context.Election}' is already running. " +
                 "To restart it, pause and resume it.");
-        var keys = !isPartitioned ? null : isService ? RunRequest.AllKeys : await ListKeysAsync(job, cancellationToken);
+        var keys = !isPartitioned ? null
+            : isService || Jobs.FindOwn(job) is { Count: > 0 } ? RunRequest.AllKeys
+            : RunRequest.Describe(await Jobs.ListKeysAsync(job, cancellationToken));
         // The request keeps its ID if its writes are repeated, because the first of them may have been served.
         RunRequest? request = null;
         await WriteAsync(
@@ -79,40 +75,90 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             job,
             (term, commands) =>
             {
-                var known = Math.Max(commands.RunRequestOf(job)?.Id ?? 0, HighestOf(job).Request);
-                request = request?.Id == known ? request : new RunRequest(Math.Max(term.Token, known + 1), keys);
+                var stored = commands.RunRequestOf(job)?.Id ?? 0;
+                request = request?.Id == stored ? request : new(NextId(job, term, stored), keys) { At = time ?? Now };
                 return [JobCommands.ToEntry(job, request), JobCommands.ToIdEntry(job, request)];
             },
             cancellationToken);
     }
 
-    private (long Pause, long Request) HighestOf(string job) => Workload.Context?.Commands.HighestOf(job) ?? default;
-
-    /// <summary>Describes the keys that a request covers. A node without the key source uses the plan's keys.</summary>
-    private async Task<string> ListKeysAsync(string job, CancellationToken cancellationToken)
+    /// <inheritdoc cref="ILeaderElection.RunPartitionAsync"/>
+    public async Task RunPartitionAsync(string job, string key, CancellationToken cancellationToken)
     {
-        var own = Workload.Partitions?.Definitions.FirstOrDefault(definition => definition.Name == job);
-        if (own is { Count: > 0 })
-            return RunRequest.AllKeys;
-        if (own is null || StoreCapabilities.Of(context.Store).PlansPartitions)
-        {
-            var map = await new PartitionReader(context.Store, context.Election, job, context.Clock)
-                .ReadAsync(JobCommands.None, cancellationToken);
-            return RunRequest.Describe(map.Partitions.Select(partition => partition.Key));
-        }
+        using var detached = CallerContext.Leave();
+        ArgumentNullException.ThrowIfNull(key);
+        var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
+        if (!isPartitioned || state.Schedule == JobState.ServiceSchedule)
+            throw new ArgumentException($"Election '{context.Election}' has no partitioned job '{job}'.", nameof(job));
+        ThrowIfDisabled(state);
+        var keys = (await Jobs.ListKeysAsync(job, cancellationToken)).ToList();
+        if (!keys.Contains(key))
+            throw new ArgumentException($"The job '{job}' has no partition '{UntrustedText.Line(key)}'.", nameof(key));
+        var earlier = (await Store.ReadAsync(cancellationToken)).KeyRequestsOf(job);
+        var served = await Jobs.FindServedAsync(job, earlier, keys, cancellationToken);
+        RunRequest? request = null;
+        await WriteAsync("run one partition of", job, Add, cancellationToken);
 
-        try
+        List<(string Key, string Value)> Add(Term term, JobCommands commands)
         {
-            return RunRequest.Describe(await KeySource.ListAsync(own, own.MaxKeys, context, null, cancellationToken));
-        }
-        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw new InvalidOperationException(
-                $"The job '{job}' of election '{context.Election}' was not requested, because its key source " +
-                $"failed: {UntrustedText.Line(exception.Message)}",
-                exception);
+            var stored = commands.KeyRequestsOf(job);
+            // A write that is repeated may already have been served.
+            if (stored.Requests.Contains(request))
+                return [];
+            request = new(NextId(job, term, stored.Id), RunRequest.Hash(key)) { At = Now };
+            List<RunRequest> open = [.. stored.Requests.Except(served).Where(r => r.Keys != request.Keys), request];
+            return open.Count <= KeyRequests.MaxCount
+                ? [JobCommands.ToEntry(job, new KeyRequests(request.Id, open))]
+                : throw new InvalidOperationException(
+                    $"{KeyRequests.MaxCount} requested partitions of the job '{job}' have not started yet, which is " +
+                    "the limit. Try again later, or run the whole job.");
         }
     }
+
+    /// <summary>Returns false if there is nothing to cancel. The user's name, if any, is for the log.</summary>
+    public async Task<bool> CancelAsync(string job, string? user, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
+        var refusal = $"'{job}' of election '{context.Election}' cannot be canceled";
+        if (state.Schedule == JobState.ServiceSchedule)
+            throw new InvalidOperationException($"The service {refusal}. Pause it instead.");
+        if (IsMigration(job))
+            throw new InvalidOperationException($"The job {refusal}. Stop the node that migrates instead.");
+        var states = isPartitioned ? await Jobs.ReadPartitionsAsync(job, _ => true, cancellationToken) : [state];
+        var runs = RunRequest.Describe(states.Select(each => each.ActiveRun?.Id).OfType<string>().Distinct());
+        if (runs.Length == 0)
+        {
+            return states.Exists(each => each.Status == LeaderJobStatus.Running)
+                ? throw new InvalidOperationException($"The job {refusal}, because an earlier release runs it.")
+                : false;
+        }
+
+        var by = $"{user ?? "a caller"} on {context.Node.Id.NodeId}";
+        await WriteAsync(
+            "cancel",
+            job,
+            (term, commands) =>
+                [JobCommands.ToEntry(job, new CancelCommand(NextId(job, term, commands.CancelOf(job)?.Id), runs, by))],
+            cancellationToken);
+        return true;
+    }
+
+    private bool IsMigration(string job) =>
+        job == MigrationJob.JobName && Workload.Find(job) is null or JobDefinition { Job: MigrationJob };
+
+    private void ThrowIfDisabled(JobState state)
+    {
+        if (state.Status == LeaderJobStatus.Disabled)
+            throw new InvalidOperationException(
+                $"The job '{state.Job}' of election '{context.Election}' is disabled. " +
+                "Enable it in the leader's configuration first.");
+    }
+
+    private long NextId(string job, Term term, long? stored) =>
+        Math.Max(term.Token, Math.Max(stored ?? 0, HighestOf(job).Request) + 1);
+
+    private (long Pause, long Request) HighestOf(string job) => Workload.Context?.Commands.HighestOf(job) ?? default;
 
     /// <summary>Migrations run under their own lease on any node, so they need no request to the leader.</summary>
     private void RunMigrations()
@@ -137,37 +183,5 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             await feed.TryReadAsync(cancellationToken)
                 .CompletesWithinAsync(RequestTimeout.Max, context.Clock, cancellationToken);
         Workload.Partitions?.Find(job)?.Refresh();
-    }
-
-    /// <summary>Finds a job of this build or, for a node of another build, one that the store lists.</summary>
-    private async Task<(JobState State, bool IsPartitioned)> FindAsync(string job, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(job);
-        var jobs = await GetJobsAsync(cancellationToken);
-        var recorded = jobs.FirstOrDefault(state => state.Job == job);
-        // A job that has become partitioned still has its old record, which a later leader marks as removed.
-        if (recorded is { Status: not LeaderJobStatus.Removed } &&
-            Workload.Partitions?.Definitions.Any(definition => definition.Name == job) != true)
-            return (recorded, false);
-        var partitioned = (await GetPartitionedAsync(cancellationToken)).ToList();
-        if (partitioned.Find(state => state.Job == job) is { } found)
-            return (found, true);
-        var names = partitioned.Concat(jobs).Select(state => state.Job).Distinct().DefaultIfEmpty("none");
-        return recorded is not null ? (recorded, false) : throw new ArgumentException(
-            $"Election '{context.Election}' has no job '{job}'; it has: {string.Join(", ", names)}", nameof(job));
-    }
-
-    /// <summary>Describes the partitioned services and jobs, as far as commands need it.</summary>
-    private async Task<IEnumerable<JobState>> GetPartitionedAsync(CancellationToken cancellationToken)
-    {
-        var commands = await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
-        var own = Workload.Partitions?.Definitions.Select(d => (d.Name, d.Work is ServiceDefinition)) ?? [];
-        return own.Concat(commands.Partitioned.Select(name => (name, commands.IsPartitionedService(name) == true)))
-            .Select(((string Name, bool IsService) work) => new JobState
-            {
-                Job = work.Name,
-                Schedule = work.IsService ? JobState.ServiceSchedule : JobSchedule.Manual.ToString(),
-                IsPaused = commands.PauseOf(work.Name)?.IsPaused == true,
-            });
     }
 }

@@ -74,6 +74,31 @@ public sealed class AdminApiTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Only_an_admin_can_run_one_partition_and_cancel_it()
+    {
+        const string Run = "shop/jobs/sync/partitions/run", Cancel = "shop/jobs/sync/cancel";
+        var started = new TaskCompletionSource<(string Key, CancellationToken Token)>();
+        _replicas.Extend = election => election.AddPartitionedJob("sync", JobSchedule.Manual, 3, (context, token) =>
+        {
+            started.SetResult((context.Partition!.Key, token));
+            return Task.Delay(Timeout.Infinite, token);
+        });
+        var replica = await _replicas.StartLeaderAsync("one");
+        await _replicas.SignInAsync(replica, "customer");
+        Assert.Equal((403, 403), (await PostAsync($"{Run}?key=2"), await PostAsync(Cancel)));
+
+        await _replicas.SignInAsync(replica);
+        Assert.Equal((400, 404, 409), (await PostAsync(Run), await PostAsync($"{Run}?key=3"), await PostAsync(Cancel)));
+        Assert.Equal(202, await PostAsync($"{Run}?key=2"));
+        await Wait.UntilAsync(() => started.Task.IsCompleted, "the partition runs");
+        var run = await started.Task;
+        Assert.Equal(("2", 202), (run.Key, await PostAsync(Cancel)));
+        await Wait.UntilAsync(() => run.Token.IsCancellationRequested, "the run is canceled");
+
+        async Task<int> PostAsync(string path) => (await _replicas.PostAsync(replica, path)).Status;
+    }
+
+    [Fact]
     public async Task Requests_must_satisfy_the_policy_and_must_not_come_from_another_origin()
     {
         const string Pause = "shop/jobs/report/pause";

@@ -95,7 +95,7 @@ public sealed class OptionsConfigurationTests
     [InlineData("shop:Jobs:cleanup:Enable=false", "shop:Jobs:cleanup:Enable", "Did you mean 'Enabled'?")]
     [InlineData(
         "Jobs:cleanup:Password=secret", "Jobs:cleanup:Password",
-        "Known here: Enabled, Schedule, TimeZone, GracePeriod.")]
+        "Known here: Enabled, Schedule, TimeZone, StartWithin, GracePeriod.")]
     [InlineData(
         "Jobs:cleanup=false",
         "Jobs:cleanup",

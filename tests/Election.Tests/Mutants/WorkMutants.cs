@@ -10,6 +10,7 @@ namespace AspireElection.Tests.Mutants;
 internal static class WorkMutants
 {
     private const string Rules = "Core/Running/Jobs/JobRules.cs";
+    private const string Occurrences = "Core/Running/Jobs/JobRules.Occurrences.cs";
     private const string Retry = "Core/Work/Schedules/RetryState.cs";
     private const string Known = "Core/Work/Commands/KnownCommands.cs";
     private const string Commands = "Core/Work/Commands/Commands.cs";
@@ -40,6 +41,12 @@ internal static class WorkMutants
                 "past.WasInterrupted ? saved.Retry.AfterCrash()")),
         InRules("the schedule overrides a crash delay", "a frequent job kills every node in turn",
             new Edit(Rules, "is { } held &&", "is { } held && !now.HasReached(plan.Scheduled) &&")),
+        InRules("a new term forgets the occurrence", "a repeated run covers another day",
+            new Edit(Rules, "saved.Unfinished ?? InferUnfinished(past, schedule)", "null")),
+        InRules("a retry ignores the window", "a morning job runs at night",
+            new Edit(Occurrences, "- failed.Time > window)", "- failed.Time > window * 1000)")),
+        InRules("a cancel covers any run", "an old command drops a later retry",
+            new Edit(Occurrences, "&& cancel.Covers(plan.Unfinished))", ")")),
         InRules("a slow failure ends the backoff", "a job that times out is retried every second",
             new Edit(Rules, "plan.Retry.AfterFailure(", "plan.Retry.AfterServiceFailure(")),
         new(
@@ -53,11 +60,11 @@ internal static class WorkMutants
         InHistories("any other request is new", "a stale or restored request runs the job again",
             new Edit(Rules, "commands.Request > plan.Request &&", "commands.Request != plan.Request &&"),
             new Edit(Rules, "Math.Max(plan.Request, commands.Request)", "commands.Request"),
-            new Edit(Known, "is { } request && !_isRequestLost", "is { } request")),
+            new Edit(Known, "_isRequestLost ? null : _request;", "_request;")),
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
             new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
-            new Edit("Core/Workloads/JobOperator.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
+            new Edit("Core/Workloads/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
                 new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),

@@ -22,6 +22,28 @@ public abstract class PartitionedUpdateTests(string release, string store)
     public async Task A_rollback_keeps_single_owners_checkpoints_job_history_and_commands() =>
         await UpdateAsync(NodeBuild.Current, await NodeBuild.OfReleaseAsync(release));
 
+    [Fact]
+    public async Task An_earlier_release_neither_repeats_nor_widens_a_request_for_one_key()
+    {
+        var (key, earlier) = (Workload.Keys[0], await NodeBuild.OfReleaseAsync(release));
+        await using var cluster = new MixedCluster(store);
+        await cluster.StartAsync(NodeBuild.Current, count: 2);
+        await cluster.UntilBalancedAsync();
+        await RequestRunsAsync(cluster, cluster.Nodes[0], request: 1);
+        await cluster.Nodes[0].SendAsync($"run-partition {Workload.PartitionedJob} {key}");
+        await cluster.UntilAsync("the key has run again", () => CountRuns(cluster, key) == 2);
+
+        foreach (var build in new[] { earlier, NodeBuild.Current })
+        {
+            foreach (var node in cluster.Nodes.ToList())
+                await cluster.ReplaceAsync(node, build);
+            await cluster.UntilBalancedAsync();
+        }
+
+        await cluster.StopAsync();
+        Assert.Equal([2, 1], Workload.Keys.Select(each => CountRuns(cluster, each)));
+    }
+
     private async Task UpdateAsync(NodeBuild outgoing, NodeBuild incoming)
     {
         await using var cluster = new MixedCluster(store);

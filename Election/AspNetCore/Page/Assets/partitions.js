@@ -18,11 +18,19 @@
     marker.append(frame);
   }
 
+  function offerRun(form, id) {
+    const offer = form.querySelector(".run-partition");
+    if (!offer) return;
+    offer.hidden = id === null;
+    offer.querySelector("button").value = id ?? "";
+  }
+
   async function refresh(form) {
     const query = queries.get(form);
     if (!query || query.isPending) return;
     let text = "The server of the election page did not respond.";
     let index = null;
+    let id = null;
     query.isPending = true;
     try {
       const response = await fetch(query.url, { signal: AbortSignal.timeout(10000) });
@@ -30,6 +38,7 @@
       const isAnswer = response.headers.get("Content-Type")?.startsWith("text/plain");
       text = isAnswer ? (await response.text()).trim() : "The request was rejected. Reload the page.";
       index = response.headers.get("Partition-Index");
+      id = response.headers.get("Partition-Id");
     } catch {
       // The default text reports the failure.
     }
@@ -39,12 +48,14 @@
     const output = form.querySelector("output");
     if (output.textContent !== text) output.textContent = text;
     markCell(form, index);
+    offerRun(form, id);
   }
 
   function lookUp(form, parameter) {
     const { election, service } = form.elements;
     const search = new URLSearchParams({ election: election.value, service: service.value, ...parameter });
     queries.set(form, { url: `${form.getAttribute("action")}?${search}` });
+    offerRun(form, null);
     refresh(form);
   }
 

@@ -13,6 +13,7 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
 
     public string Text =>
         Job is null ? $"The leader of {Election} accepted the request to resign."
+        : Kind == DrillKind.RunPartition ? $"The request to run one partition of {Job} was accepted."
         : $"The request to {Kind.JobCommand} {Job} was accepted.";
 
     /// <summary>

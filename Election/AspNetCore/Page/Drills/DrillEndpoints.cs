@@ -142,7 +142,7 @@ internal static class DrillEndpoints
         var result = submission switch
         {
             { Kind.JobCommand: { } command, Job: { } job } =>
-                await AdminJobCommands.ExecuteAsync(http, candidate, command, job),
+                await AdminJobCommands.ExecuteAsync(http, candidate, command, job, submission.PartitionKey),
             _ when submission.Kind == DrillKind.Resign => await ResignAsync(submission, page),
             _ => new(StatusCodes.Status400BadRequest, "this page does not inject faults"),
         };

@@ -15,6 +15,8 @@ internal sealed record DrillRun
     /// <summary>The job that the command applies to, or null if the failover test injects a fault.</summary>
     public string? Job { get; init; }
 
+    public string? PartitionKey { get; init; }
+
     /// <summary>The duration of the injected fault, if this kind of failover test has one.</summary>
     public TimeSpan? Duration { get; init; }
 

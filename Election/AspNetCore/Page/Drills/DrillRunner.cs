@@ -39,6 +39,7 @@ internal sealed class DrillRunner(
             Kind = submission.Kind,
             Duration = submission.Duration,
             Job = submission.Job,
+            PartitionKey = submission.PartitionKey,
             Node = target?.Item1.NodeId,
             PreviousTerm = previous?.Term ?? 0,
             PreviousLeader = leader?.NodeId,

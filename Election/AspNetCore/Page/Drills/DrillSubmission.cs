@@ -1,5 +1,6 @@
 using System.Globalization;
 using AspireElection.Dashboard.Watching;
+using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Drills;
 
@@ -21,12 +22,20 @@ internal sealed record DrillSubmission(
     /// <summary>The value of the form's node field that makes a failover test target the current leader.</summary>
     public const string CurrentLeader = "leader";
 
+    public string? PartitionKey { get; init; }
+
+    private string? Subject =>
+        Job is null ? null : Kind.Name + (PartitionKey is null ? Job : IdOf(Job, PartitionKey));
+
+    /// <summary>Identifies a partition in a form, which would alter some keys. Its index can change.</summary>
+    public static string IdOf(string job, string key) => $"{job}/{RunRequest.Hash(key)}";
+
     /// <summary>
     /// Records the submission, and returns whether it repeats an earlier one. Pausing and resuming are idempotent and
     /// never count as duplicates, so they also work from a page that the browser restored from its history.
     /// </summary>
     public bool IsDuplicate(FormNonces nonces) =>
-        Kind != DrillKind.PauseJob && Kind != DrillKind.ResumeJob && !nonces.TryUse(Nonce + Job);
+        Kind != DrillKind.PauseJob && Kind != DrillKind.ResumeJob && !nonces.TryUse(Nonce + Subject);
 
     /// <summary>
     /// Parses the failover test form. Returns null if it is invalid or the selected member has left the election.
@@ -42,6 +51,14 @@ internal sealed record DrillSubmission(
         var nonce = (string?)form[NonceField];
         if (snapshot is null || kind is null || nonce is null || !FormNonces.IsWellFormed(nonce))
             return null;
+        if (kind == DrillKind.RunPartition)
+        {
+            var map = snapshot.Partitioned.FirstOrDefault(work => work.Name == jobName?.Split('/')[0])?.Map;
+            return map?.Partitions.FirstOrDefault(each => IdOf(map.Service, each.Key) == jobName) is { } partition
+                ? new(snapshot.Election, kind, null, null, nonce, map.Service) { PartitionKey = partition.Key }
+                : null;
+        }
+
         if (kind.JobCommand is not null)
             return snapshot.HasJob(jobName) ? new(snapshot.Election, kind, null, null, nonce, jobName) : null;
         TimeSpan? length = null;

@@ -63,12 +63,15 @@ internal sealed class JobCommandSender(
             return ($"not sent: {error}", true);
         try
         {
-            var path = $"jobs/{Uri.EscapeDataString(command.Job!)}/{command.Kind.JobCommand}";
+            var path = $"jobs/{Uri.EscapeDataString(command.Job!)}/{command.Kind.JobCommand}" +
+                (command.PartitionKey is { } key ? $"?key={Uri.EscapeDataString(key)}" : "");
             var status = await nodes.SendCommandAsync(
                 baseUrl, command.Election, path, node, settings.Admin.Workers!, stopping);
             return status switch
             {
                 HttpStatusCode.Accepted => (null, false),
+                HttpStatusCode.Conflict when command.Kind == DrillKind.CancelJob =>
+                    ("rejected: nothing that can be canceled is running or waiting for a retry (409)", false),
                 HttpStatusCode.Conflict => (
                     "rejected: the job's state does not allow this command, " +
                     "or the node cannot run the job and is not the leader (409)",

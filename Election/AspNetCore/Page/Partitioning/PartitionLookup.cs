@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
@@ -13,6 +14,9 @@ internal static class PartitionLookup
 {
     /// <summary>The response header from which partitions.js learns which cell to mark.</summary>
     private const string IndexHeader = "Partition-Index";
+
+    /// <summary>The response header with the value of the button that runs the partition.</summary>
+    private const string IdHeader = "Partition-Id";
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(2);
 
@@ -53,6 +57,7 @@ internal static class PartitionLookup
             if (partition is null)
                 return Text($"{note}There is no such partition.");
             http.Response.Headers[IndexHeader] = partition.Index.ToString(CultureInfo.InvariantCulture);
+            http.Response.Headers[IdHeader] = DrillSubmission.IdOf(map.Service, partition.Key);
             return Text(note + Line(map, label, partition) + await DescribeRunsAsync(map, partition, http));
         }
     }

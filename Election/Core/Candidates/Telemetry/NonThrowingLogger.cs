@@ -17,7 +17,18 @@ internal sealed class NonThrowingLogger : ILogger
         logger is null or NullLogger ? NullLogger.Instance : new NonThrowingLogger(logger);
 
     public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => _logger.BeginScope(state);
+        where TState : notnull
+    {
+        try
+        {
+            return _logger.BeginScope(state);
+        }
+        catch (Exception)
+        {
+            // The work matters more than its scope.
+            return null;
+        }
+    }
 
     public bool IsEnabled(LogLevel logLevel)
     {

@@ -13,8 +13,9 @@ internal static class JobConfiguration
     public const string Schedule = "Schedule";
     public const string TimeZone = "TimeZone";
     public const string GracePeriod = "GracePeriod";
+    public const string StartWithin = "StartWithin";
 
-    public static IReadOnlyList<string> Keys { get; } = [Enabled, Schedule, TimeZone, GracePeriod];
+    public static IReadOnlyList<string> Keys { get; } = [Enabled, Schedule, TimeZone, StartWithin, GracePeriod];
 
     /// <summary>Returns the configuration of each job by name.</summary>
     /// <param name="configuration">The host's configuration.</param>
@@ -64,7 +65,25 @@ internal static class JobConfiguration
             problems.Add(grace.Problem("no value, because a service is never overdue"));
         else if (grace is not null && gracePeriod is null or { Ticks: < 0 })
             problems.Add(grace.Problem("a duration up to 366 days such as 90s, 15m or 02:00:00"));
-        return new JobOverride(!isEnabled, schedule?.Text, zone?.Text) { GracePeriod = gracePeriod };
+        return new JobOverride(!isEnabled, schedule?.Text, zone?.Text)
+        {
+            GracePeriod = gracePeriod,
+            StartWithin = ReadWindow(sections.Find(StartWithin), job, hasSchedule: schedule is not null, problems),
+        };
+    }
+
+    /// <summary>A configured schedule may replace a cron expression for a while, so it keeps a window valid.</summary>
+    private static TimeSpan? ReadWindow(
+        ConfiguredValue? value, WorkDefinition job, bool hasSchedule, List<ElectionOptionsProblem> problems)
+    {
+        if (value is null)
+            return null;
+        var window = DurationText.ParseUpTo(value.Text, JobOverride.MaxInterval);
+        if (window is null or { Ticks: <= 0 })
+            problems.Add(value.Problem("a positive duration up to 366 days such as 90s, 15m or 02:00:00"));
+        else if (!hasSchedule && job is not JobDefinition { OwnSchedule.Expression: not null })
+            problems.Add(value.Problem("no value, because it applies only to a cron schedule"));
+        return window;
     }
 
     private static string? ErrorOf(JobOverride candidate)

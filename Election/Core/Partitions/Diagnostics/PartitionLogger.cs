@@ -28,7 +28,8 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
         // The other errors without an exception are those of the store, which affect all partitions alike.
         var isSpecific =
             eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId
-                or JobLog.RetriesExhaustedId or JobLog.ReturnedAfterCancellationId ||
+                or JobLog.RetriesExhaustedId or JobLog.ReturnedAfterCancellationId or JobLog.MissedId
+                or JobLog.CanceledId ||
             (logLevel >= LogLevel.Error && exception is not null);
         if (!isSpecific)
             return;

@@ -49,6 +49,10 @@ public sealed class PartitionMap
 
     internal bool HasKeyError { get; init; }
 
+    /// <summary>Whether a partition runs, or has failed and may wait for a retry.</summary>
+    internal bool MayHaveActiveRun =>
+        Partitions.Any(p => p.Status is PartitionStatus.Running or PartitionStatus.Failed);
+
     internal bool HasFixedCount => _hasFixedCount;
 
     /// <summary>

@@ -28,6 +28,9 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
     /// <summary>Limits the concurrent runs of all partitions on this node. Null for no limit.</summary>
     public Turnstile? RunLimit { get; init; }
 
+    /// <summary>The schedule of the job's code, before the configuration is applied.</summary>
+    public JobSchedule OwnSchedule => _own;
+
     public override JobSchedule Schedule => _effective ?? _own;
 
     public override JobRetry Retry => _retry;

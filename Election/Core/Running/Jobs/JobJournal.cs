@@ -33,10 +33,23 @@ internal sealed class JobJournal(
             {
                 RunOutcome.Skipped => _beforeRun!.AsSkipped(result.Text),
                 RunOutcome.Stopped => Current.AsInterrupted(),
-                RunOutcome.Failed => Finish(result),
+                RunOutcome.Failed or RunOutcome.Canceled => Finish(result),
                 _ => Finish(result) with { DoneVersion = Plan.Version, LastSuccess = run!.Ended },
             };
             (Current, _beforeRun, IsUnsaved) = (ended with { Progress = null }, null, true);
+        }
+    }
+
+    /// <summary>Records that a run or a retry which was waiting does not start.</summary>
+    public void RecordDropped(string outcome, DateTimeOffset now)
+    {
+        var (_, candidate, token) = Term.Leadership.Term;
+        lock (Gate)
+        {
+            AddRun(new() { Started = now, Node = candidate.NodeId, Term = token, Outcome = outcome, DurationMs = 0 });
+            if (outcome == PastRun.Canceled)
+                Current = Current with { Status = LeaderJobStatus.Waiting, LastError = null, Interrupted = 0 };
+            IsUnsaved = true;
         }
     }
 

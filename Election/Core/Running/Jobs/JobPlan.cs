@@ -36,6 +36,15 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>Whether a requested run has yet to start.</summary>
     public bool IsRequested { get; init; }
 
+    /// <summary>The ID and time of that run, unless it only repeats an interrupted one.</summary>
+    public Occurrence? NewRequest { get; init; }
+
+    /// <summary>The IDs of the latest of the <see cref="KeyRequests"/> that is known, and that has started.</summary>
+    public (long Known, long Started) KeyRequest { get; init; }
+
+    /// <summary>The last occurrence, if it has not succeeded.</summary>
+    public Occurrence? Unfinished { get; init; }
+
     public SavedPlan Save() => new()
     {
         Schedule = Schedule.ToString(),
@@ -48,6 +57,8 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
         DueSince = DueSince,
         FirstAttemptUntil = FirstAttemptUntil,
         Retry = Retry,
+        KeyRequest = KeyRequest.Started,
+        Unfinished = Unfinished,
         FailedRuns = FailedRuns,
     };
 }

@@ -4,7 +4,7 @@ namespace AspireElection.Jobs;
 /// Decides when a job runs. These functions have no I/O, clock or lock: <see cref="Decide"/> maps a plan to a decision,
 /// and the others map a plan and an event to the next plan. <see cref="JobScheduler"/> executes the decisions.
 /// </summary>
-internal static class JobRules
+internal static partial class JobRules
 {
     public static JobDecision Decide(JobPlan plan, Moment now)
     {
@@ -35,6 +35,8 @@ internal static class JobRules
         var saved = past.Plan;
         var retry = past.CountsAsCrash ? saved.Retry.AfterCrash() : saved.Retry;
         var repeats = policy.Allows(retries: Math.Max(retry.ExcessCrashes, 1));
+        var wasRequested = saved.StartedRequest > saved.Control.RunRequest ||
+            saved.Unfinished?.Id == Occurrence.IdOfRequest(saved.KeyRequest, isForKey: true);
         var plan = new JobPlan(schedule, saved.Control)
         {
             LastRun = past.LastRun,
@@ -49,8 +51,9 @@ internal static class JobRules
             Request = Math.Max(saved.StartedRequest, saved.Control.RunRequest),
             StartedRequest = saved.StartedRequest,
             // An interrupted requested run is repeated even if the job is paused.
-            IsRequested = saved.StartedRequest > saved.Control.RunRequest && past.WasInterrupted && repeats &&
-                retry.ExcessCrashes == 0,
+            IsRequested = wasRequested && past.WasInterrupted && repeats && retry.ExcessCrashes == 0,
+            KeyRequest = (saved.KeyRequest, saved.KeyRequest),
+            Unfinished = saved.Unfinished ?? InferUnfinished(past, schedule),
         };
         var planned = saved.Schedule == schedule.ToString() ? saved.Scheduled : DueByBoth(plan, saved.Scheduled, now);
         return MarkServed(Plan(plan, planned, past.Versions, now));
@@ -60,12 +63,14 @@ internal static class JobRules
         JobPlan plan, JobSchedule schedule, IReadOnlyList<string> succeededVersions, Moment now)
     {
         var changed = plan with { Schedule = schedule };
+        if (schedule with { StartWindow = plan.Schedule.StartWindow } == plan.Schedule)
+            return changed;
         return Plan(changed, DueByBoth(changed, plan.Scheduled?.Wall, now), succeededVersions, now);
     }
 
     /// <summary>Repeats a run that was interrupted, and of which only this node still knows.</summary>
     public static JobPlan OnRecordLost(JobPlan plan, JobPlan lost, Moment now) =>
-        plan with { RetryAt = now.After(default), DueSince = lost.DueSince };
+        plan with { RetryAt = now.After(default), DueSince = lost.DueSince, Unfinished = lost.Unfinished };
 
     /// <summary>Plans a cron job again if a clock that was ahead has made it skip occurrences.</summary>
     public static JobPlan OnTime(JobPlan plan, Moment now)
@@ -85,16 +90,27 @@ internal static class JobRules
     public static JobPlan OnCommands(JobPlan plan, Commands commands, Moment now)
     {
         var control = plan.Control.Apply(commands, now.Wall);
-        var isRequested = plan.IsRequested || (commands.Request > plan.Request && commands.RequestApplies);
+        if (commands.Request > plan.Request && commands.RequestApplies)
+            plan = OnRequested(plan, Occurrence.IdOfRequest(commands.Request), commands.RequestedAt ?? now.Wall);
+        if (commands.KeyRequest is { } own && own.Id > plan.KeyRequest.Known)
+        {
+            plan = plan with { KeyRequest = (own.Id, plan.KeyRequest.Started) };
+            plan = OnRequested(plan, Occurrence.IdOfRequest(own.Id, isForKey: true), own.At ?? now.Wall);
+        }
+
         var next = MarkServed(plan with
         {
             Control = control,
             Request = Math.Max(plan.Request, commands.Request),
             // A request that is refused must not fire when the job is enabled again.
-            IsRequested = isRequested && !control.IsDisabled,
+            IsRequested = plan.IsRequested && !control.IsDisabled,
+            NewRequest = control.IsDisabled ? null : plan.NewRequest,
         });
         return control.ResumedAt == plan.Control.ResumedAt ? next : SkipMissedRuns(next, now);
     }
+
+    public static JobPlan OnRequested(JobPlan plan, string id, DateTimeOffset time) =>
+        plan with { IsRequested = true, NewRequest = new(id, time) };
 
     /// <summary>One run serves everything that is due: the schedule, a retry and the requests.</summary>
     public static JobPlan OnStarted(JobPlan plan, RunReason reason, Moment now)
@@ -112,7 +128,10 @@ internal static class JobRules
                 plan.DueSince is null && isScheduled ? next?.Wall ?? DateTimeOffset.MaxValue : plan.FirstAttemptUntil,
             Retry = reason == RunReason.Retry ? plan.Retry : plan.Retry.WithoutFailures(),
             LastRun = now.Wall,
+            Unfinished = NextAttempt(plan, now),
             IsRequested = false,
+            NewRequest = null,
+            KeyRequest = (plan.KeyRequest.Known, plan.KeyRequest.Known),
             StartedRequest = plan.IsRequested ? plan.Request : plan.StartedRequest,
         };
     }
@@ -134,8 +153,10 @@ internal static class JobRules
             case RunOutcome.Stopped:
                 // A planned handover is neither a failure nor a crash. A request stays open for the next term.
                 return policy.MaxRetries == 0 ? MarkServed(plan) : plan with { RetryAt = now.After(default) };
+            case RunOutcome.Canceled:
+                return Cancel(plan);
             default:
-                return MarkServed(plan with { Retry = default, DueSince = null });
+                return MarkServed(plan with { Retry = default, DueSince = null, Unfinished = null });
         }
     }
 
@@ -161,10 +182,12 @@ internal static class JobRules
     /// <summary>Plans the next run by the schedule, keeping the time that an earlier term has planned.</summary>
     private static JobPlan Plan(JobPlan plan, DateTimeOffset? planned, IReadOnlyList<string> succeeded, Moment now)
     {
-        // A run-once job is due in every term until it has succeeded, whatever its retry policy.
+        if (plan.Unfinished?.Version != plan.Schedule.Version)
+            plan = plan with { Unfinished = null };
+        // A run-once job is due in every term until it has succeeded or is canceled, whatever its retry policy.
         if (plan.Schedule.Version is { } version)
         {
-            if (succeeded.Contains(version))
+            if (succeeded.Contains(version) || plan.Unfinished?.DroppedAs is not null)
                 return Settle(plan with { Scheduled = null });
             if (plan.DueSince is null)
                 plan = plan with { DueSince = now.Wall, FirstAttemptUntil = DateTimeOffset.MaxValue };

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Jobs;
 
 /// <summary>One call of the application's job: its scope, its token, and what a cancellation means.</summary>
-internal sealed class JobRun(JobDefinition job, WorkTerm term, Func<double, Task> report)
+internal sealed class JobRun(JobDefinition job, WorkTerm term, Occurrence occurrence, Func<double, Task> report)
 {
     /// <summary>The time that a run which finishes on a handover has to react to its token.</summary>
     private static readonly TimeSpan MaxStopTime = TimeSpan.FromSeconds(1);
@@ -20,6 +20,9 @@ internal sealed class JobRun(JobDefinition job, WorkTerm term, Func<double, Task
     /// <inheritdoc cref="PastRun.ReturnedAfterCancellation"/>
     public bool ReturnedAfterCancellation { get; private set; }
 
+    /// <summary>Whether an operator has canceled the run before it finished.</summary>
+    public bool IsCanceled { get; private set; }
+
     /// <summary>Must be called in the execution context of the code that stops the host.</summary>
     public static void OnHostStopping() => Current.Value?._hasStoppedHost = true;
 
@@ -28,22 +31,25 @@ internal sealed class JobRun(JobDefinition job, WorkTerm term, Func<double, Task
     {
         var limit = _policy.TimeLimit ?? Timeout.InfiniteTimeSpan;
         using var timeout = new CancellationTokenSource(limit.ForTimer(), term.Clock);
-        using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
+        using var stop = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
         using var whenDraining =
-            _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => drain.CancelAfter(DrainTime), null) : default;
-        using var linked = _policy is { FinishOnHandover: false, TimeLimit: null } ? null
-            : CancellationTokenSource.CreateLinkedTokenSource(
-                _policy.FinishOnHandover ? term.Leadership.Lost : term.Stopping, drain.Token, timeout.Token);
-        var token = linked?.Token ?? term.Stopping;
+            _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => stop.CancelAfter(DrainTime), null) : default;
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(
+            _policy.FinishOnHandover ? term.Leadership.Lost : term.Stopping, stop.Token, timeout.Token);
+        var token = linked.Token;
         // The callback that is registered last runs first, so the timeout has not yet canceled the run's token.
         using var whenTimedOut = timeout.Token.Register(() => _hasTimedOutFirst = !token.IsCancellationRequested);
         try
         {
             JobOutcome? outcome = null;
-            await term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
-            return ReturnedAfterCancellation ? Doubt(outcome) : outcome;
+            var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
+            if (IsCanceled = await WaitForCancelAsync(call))
+                term.Election.Threads.Cancel(stop);
+            await call;
+            IsCanceled &= outcome is null || ReturnedAfterCancellation;
+            return ReturnedAfterCancellation && !IsCanceled ? Doubt(outcome) : outcome;
         }
-        catch (Exception exception) when (term.IsEnding && !_hasTimedOutFirst && IsCancellation(exception))
+        catch (Exception error) when ((IsCanceled || (term.IsEnding && !_hasTimedOutFirst)) && IsCancellation(error))
         {
             return null;
         }
@@ -63,6 +69,20 @@ internal sealed class JobRun(JobDefinition job, WorkTerm term, Func<double, Task
     private static bool IsCancellation(Exception? exception) =>
         exception is OperationCanceledException || (exception is not null && IsCancellation(exception.InnerException));
 
+    /// <summary>Returns false if the call ends first.</summary>
+    private async Task<bool> WaitForCancelAsync(Task call)
+    {
+        while (!call.IsCompleted)
+        {
+            var changed = term.Context.Commands.Changed;
+            if (term.Context.Commands.For(job).Cancel?.Covers(occurrence) == true)
+                return true;
+            await call.CompletesWithinAsync(Timeout.InfiniteTimeSpan, term.Election.Clock, changed);
+        }
+
+        return false;
+    }
+
     private async Task<JobOutcome?> CallAsync(CancellationToken token)
     {
         // Recording the start and creating the thread may have taken a long time.
@@ -70,7 +90,16 @@ internal sealed class JobRun(JobDefinition job, WorkTerm term, Func<double, Task
             return null;
         Current.Value = this;
         await using var scope = job.Scopes?.CreateAsyncScope();
-        var outcome = await job.Job.RunAsync(term.CreateContext(scope?.ServiceProvider, report), token) ??
+        PartitionScope.Enter(scope?.ServiceProvider, term.Partition);
+        var context = new JobContext(term.Leadership, term.Context.Ledger, report)
+        {
+            Services = scope?.ServiceProvider,
+            Partition = term.Partition,
+            Name = job.Name,
+            ScheduledTime = TimeZoneInfo.ConvertTime(occurrence.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc),
+            Attempt = occurrence.Attempts,
+        };
+        var outcome = await job.Job.RunAsync(context, token) ??
             throw new InvalidOperationException($"The job returned null instead of a {nameof(JobOutcome)}.");
         ReturnedAfterCancellation = token.IsCancellationRequested;
         return outcome;

@@ -10,6 +10,7 @@ internal sealed class ScheduledJob : TermWork
     private readonly JobJournal _journal;
     private readonly long _firstTerm;
     private volatile bool _hasBegun;
+    private JobRun? _run;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
     /// <param name="term">The current term.</param>
@@ -58,6 +59,8 @@ internal sealed class ScheduledJob : TermWork
     /// <summary>When to read the job's schedule again. A node reads it once for all partitions.</summary>
     public long PollAt => Term.Partition is null ? _job.PollAt : long.MaxValue;
 
+    protected override bool IsCanceled => _run!.IsCanceled;
+
     /// <summary>Applies the latest schedule and commands.</summary>
     public async ValueTask UpdateAsync()
     {
@@ -67,8 +70,16 @@ internal sealed class ScheduledJob : TermWork
         if (_job.Schedule is var schedule && schedule != Plan.Schedule)
             Plan = JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now);
         if (Slot.TakeRunRequest())
-            Plan = Plan with { IsRequested = true };
-        Plan = JobRules.OnCommands(JobRules.OnTime(Plan, now), Term.ExchangeCommands(_job, Plan.Control), now);
+            Plan = JobRules.OnRequested(Plan, $"local-{Term.Leadership.Token}-{Slot.StartedRuns}", now.Wall);
+        var commands = Term.ExchangeCommands(_job, Plan.Control);
+        Plan = JobRules.OnCommands(JobRules.OnTime(Plan, now), commands, now);
+        while (JobRules.TryDrop(Plan, commands.Cancel, now) is var (plan, dropped))
+        {
+            (Plan, IsUnfinished) = (plan, false);
+            _journal.RecordDropped(dropped.DroppedAs!, now.Wall);
+            OnDropped(dropped);
+        }
+
         ReportCrashes(Plan.Retry, Plan.HeldUntil, now);
     }
 
@@ -90,10 +101,11 @@ internal sealed class ScheduledJob : TermWork
         Plan = JobRules.OnStarted(Plan, reason, now);
         UpdateJournal();
         IsUnfinished = _job.Retry.Allows(retries: 1);
-        var run = new JobRun(_job, Term, await _journal.RecordStartAsync(now.Wall, reason != RunReason.Schedule));
+        var report = await _journal.RecordStartAsync(now.Wall, keepsError: reason != RunReason.Schedule);
+        var run = _run = new JobRun(_job, Term, Plan.Unfinished!, report);
         OnRecorded();
         JobResult result;
-        using (var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Term.Partition?.Key))
+        using (var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Key))
         {
             var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
             result = await ExecuteAsync(span, run.InvokeAsync, isRoutine);
@@ -105,12 +117,27 @@ internal sealed class ScheduledJob : TermWork
         (Error, HasFailedEarlier) = (result.Outcome == RunOutcome.Failed ? result.Text : null, false);
         IsUnfinished &= result.Outcome == RunOutcome.Stopped || !Term.Leadership.IsTrusted;
         _journal.RecordEnd(result, isRetry: reason == RunReason.Retry);
+        if (result.Outcome == RunOutcome.Canceled)
+            OnDropped(Plan.Unfinished!);
         if (result.Outcome == RunOutcome.Failed && Plan is { RetryAt: null, Retry.Failures: > 1 and var attempts })
             JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, attempts);
         var next = JobRules.Decide(Plan, now);
         await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), Term.Clock));
         Slot.NotifyRunRecorded(Slot.StartedRuns, _journal);
         return result;
+    }
+
+    private void OnDropped(Occurrence run)
+    {
+        var election = Term.Context.Main.Election;
+        if (run.DroppedAs == PastRun.Missed)
+        {
+            JobLog.Missed(Term.Logger, election, Name, run.Time, Plan.Schedule.StartWindow!.Value);
+            return;
+        }
+
+        (Error, HasFailedEarlier) = (null, false);
+        JobLog.Canceled(Term.Logger, election, Name, run.Time, Term.Context.Commands.For(_job).Cancel!.By);
     }
 
     /// <summary>Whether no other node is known to have had a term since an earlier one of this node.</summary>
@@ -133,7 +160,10 @@ internal sealed class ScheduledJob : TermWork
             FirstTerm = _firstTerm,
             // A configured grace period says for how long the failures of a scheduled job are tolerated.
             IsFailing = IsFailing && (_job.Override.GracePeriod is null || Plan.Schedule.IsManual),
-            GracePeriod = _job.GetGracePeriod(Plan.Scheduled?.Wall ?? Term.Clock.GetUtcNow()),
+            // No retry follows a miss, so there is nothing to wait for.
+            GracePeriod = Plan.Unfinished?.DroppedAs == PastRun.Missed
+                ? _job.Override.GracePeriod ?? TimeSpan.Zero
+                : _job.GetGracePeriod(Plan.Scheduled?.Wall ?? Term.Clock.GetUtcNow()),
         });
     }
 }

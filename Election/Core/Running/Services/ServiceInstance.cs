@@ -121,7 +121,9 @@ internal sealed class ServiceInstance(ServiceDefinition definition, WorkTerm ter
         var token = _start.Token;
         await CallAsync(ServicePhase.Create, () =>
         {
-            (_service, _isShared) = definition.Create(term.CreateContext(scope));
+            PartitionScope.Enter(scope, term.Partition);
+            (_service, _isShared) = definition.Create(
+                new(term.Leadership, term.Context.Ledger) { Services = scope, Partition = term.Partition });
             return Task.CompletedTask;
         });
         await CallAsync(ServicePhase.Starting, Lifecycle is null ? null : () => Lifecycle.StartingAsync(token));

@@ -44,7 +44,7 @@ internal sealed class CommandFeed(
             return _known[definition.Name].For(key, existed);
     }
 
-    /// <summary>Returns the latest known order of a job's pauses and ID of its requests, or zeros.</summary>
+    /// <summary>Returns the latest known order of a job's pauses and ID of its other commands, or zeros.</summary>
     public (long Pause, long Request) HighestOf(string job)
     {
         lock (_gate)

@@ -16,6 +16,14 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
 
     /// <summary>The last time that partitioned work was disabled on all nodes, or enabled again, or null.</summary>
     public PauseCommand? Disabling { get; init; }
+
+    /// <summary>When <see cref="Request"/> was made. Earlier releases do not store that.</summary>
+    public DateTimeOffset? RequestedAt { get; init; }
+
+    /// <summary>The latest request for this partition alone, or null.</summary>
+    public RunRequest? KeyRequest { get; init; }
+
+    public CancelCommand? Cancel { get; init; }
 }
 
 /// <param name="IsPaused">True for a pause, false for a resume.</param>
@@ -49,6 +57,9 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 
     private const int HashBytes = 6;
 
+    /// <summary>The <see cref="JobContext.ScheduledTime"/> of a run that serves no unfinished occurrence.</summary>
+    public DateTimeOffset? At { get; init => field = JobState.NullIfImplausible(value); }
+
     /// <summary>Hashes the keys, because every node reads the request with each poll.</summary>
     public static string Describe(IEnumerable<string> keys) => string.Concat(keys.Select(Hash));
 
@@ -63,6 +74,6 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
 
     public RunRequest Close() => new(Id, null, IsClosed: true);
 
-    private static string Hash(string key) =>
+    public static string Hash(string key) =>
         Base64Url.EncodeToString(SHA256.HashData(Encoding.UTF8.GetBytes(key)).AsSpan(0, HashBytes));
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
@@ -21,6 +22,9 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
 
     /// <summary>Whether a stored sequence number or ID is missing, or older than the latest one.</summary>
     public static bool IsBehind(long? stored, long latest) => stored is null || stored < latest;
+
+    public static long? ParseId(string? text) =>
+        long.TryParse(text, CultureInfo.InvariantCulture, out var id) && id < MaxOrder ? id : null;
 
     public static string ElectionOf(string election) => SideElection.NameOf(election, SideElection.JobCommands);
 
@@ -51,6 +55,12 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public static (string Key, string Value) ToEntry(string job, RunRequest request) =>
         ($"request/{job}", JsonSerializer.Serialize(request, JobControlJson.Default.RunRequest));
 
+    public static (string Key, string Value) ToEntry(string job, CancelCommand command) =>
+        ($"cancel/{job}", JsonSerializer.Serialize(command, JobControlJson.Default.CancelCommand));
+
+    public static (string Key, string Value) ToEntry(string job, KeyRequests requests) =>
+        ($"key-requests/{job}", JsonSerializer.Serialize(requests, JobControlJson.Default.KeyRequests));
+
     public static (string Key, string Value) ToDisablingEntry(string job, PauseCommand change) =>
         ($"disabled/{job}", JsonSerializer.Serialize(change, JobControlJson.Default.PauseCommand));
 
@@ -61,29 +71,33 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
         (PartitionedPrefix + name, isService ? ServiceKind : "job");
 
     /// <summary>Returns the last pause or resume command for a job, or null if there was none.</summary>
-    public PauseCommand? PauseOf(string job) => ReadPause($"pause/{job}");
+    public PauseCommand? PauseOf(string job) => Read($"pause/{job}", JobControlJson.Default.PauseCommand);
 
     /// <inheritdoc cref="Commands.Disabling"/>
-    public PauseCommand? DisablingOf(string job) => ReadPause($"disabled/{job}");
+    public PauseCommand? DisablingOf(string job) => Read($"disabled/{job}", JobControlJson.Default.PauseCommand);
 
     public string? Find(string key) => entries.GetValueOrDefault(key);
 
     /// <summary>Returns the last run request for a job, or null if there was none.</summary>
     public RunRequest? RunRequestOf(string job)
     {
-        var request = entries.TryGetValue($"request/{job}", out var json)
-            ? UntrustedJson.Parse(json, JobControlJson.Default.RunRequest)
-            : null;
+        var request = Read($"request/{job}", JobControlJson.Default.RunRequest);
         request = request?.Id is > 0 and < MaxOrder ? request : null;
         return RequestIdOf(job) is { } id && IsBehind(request?.Id, id) ? new(id, RunRequest.UnknownKeys) : request;
     }
 
     /// <summary>Returns the ID of the last run request as earlier releases read it, or null.</summary>
-    public long? RequestIdOf(string job) =>
-        long.TryParse(entries.GetValueOrDefault($"run/{job}"), CultureInfo.InvariantCulture, out var id) &&
-        id < MaxOrder
-            ? id
+    public long? RequestIdOf(string job) => ParseId(Find($"run/{job}"));
+
+    public CancelCommand? CancelOf(string job) =>
+        Read($"cancel/{job}", JobControlJson.Default.CancelCommand) is { Id: < MaxOrder, Runs: not null } command
+            ? command with { By = UntrustedText.Line(command.By) }
             : null;
+
+    public KeyRequests KeyRequestsOf(string job) =>
+        Read($"key-requests/{job}", JobControlJson.Default.KeyRequests) is (< MaxOrder and var id, { } requests)
+            ? new(id, [.. requests.Where(request => request?.Id <= id).Take(KeyRequests.MaxCount)])
+            : KeyRequests.None;
 
     /// <summary>The partitioned services and jobs that any build has run, in ordinal order.</summary>
     public IEnumerable<string> Partitioned => entries.Keys
@@ -96,6 +110,6 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public bool? IsPartitionedService(string name) =>
         entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
 
-    private PauseCommand? ReadPause(string key) =>
-        Find(key) is { } json ? UntrustedJson.Parse(json, JobControlJson.Default.PauseCommand) : null;
+    private T? Read<T>(string key, JsonTypeInfo<T> type)
+        where T : class => Find(key) is { } json ? UntrustedJson.Parse(json, type) : null;
 }

@@ -9,6 +9,8 @@ internal sealed class KnownCommands(WorkDefinition work)
     private PauseCommand? _pause;
     private PauseCommand? _disabling;
     private RunRequest? _request;
+    private KeyRequests _keyRequests = KeyRequests.None;
+    private CancelCommand? _cancel;
     private (bool IsPaused, bool IsDisabled, long Request) _logged;
 
     // If the store has lost a request, it may also have lost the records which show that it was served.
@@ -19,13 +21,22 @@ internal sealed class KnownCommands(WorkDefinition work)
 
     public bool IsRegistered { get; set; }
 
-    public (long Pause, long Request) Highest => (_pause?.Order ?? 0, _request?.Id ?? 0);
+    public (long Pause, long Request) Highest =>
+        (_pause?.Order ?? 0, Math.Max(_request?.Id ?? 0, Math.Max(_keyRequests.Id, _cancel?.Id ?? 0)));
 
     /// <summary>Returns the commands for the leader or for one partition.</summary>
     /// <inheritdoc cref="RunRequest.AppliesTo"/>
-    public Commands For(string? key, bool existed) => _request is { } request && !_isRequestLost
-        ? new(_pause, work.Override.IsDisabled, request.Id, request.AppliesTo(key, existed)) { Disabling = _disabling }
-        : new(_pause, work.Override.IsDisabled, 0, false) { Disabling = _disabling };
+    public Commands For(string? key, bool existed)
+    {
+        var request = _isRequestLost ? null : _request;
+        return new(_pause, work.Override.IsDisabled, request?.Id ?? 0, request?.AppliesTo(key, existed) == true)
+        {
+            Disabling = _disabling,
+            RequestedAt = request?.At,
+            KeyRequest = _keyRequests.Find(key),
+            Cancel = _cancel,
+        };
+    }
 
     public void SetDisabledEverywhere(bool isDisabled, DateTimeOffset now)
     {
@@ -38,7 +49,10 @@ internal sealed class KnownCommands(WorkDefinition work)
     /// <param name="previousRead">When the read before it started, by the clock of the jobs.</param>
     public bool Merge(JobCommands stored, DateTimeOffset previousRead)
     {
-        var before = (_pause, _request, _isRequestLost);
+        var before = (_pause, _request, _isRequestLost, _keyRequests, _cancel);
+        _keyRequests = _keyRequests.Merge(stored.KeyRequestsOf(work.Name));
+        if (stored.CancelOf(work.Name) is { } cancel && JobCommands.IsBehind(_cancel?.Id, cancel.Id))
+            _cancel = cancel;
         _disabling = PauseCommand.Later(_disabling, stored.DisablingOf(work.Name));
         var pause = PauseCommand.Later(_pause, stored.PauseOf(work.Name));
         // The previous read showed a pause, so the resume came later, whatever the clock of its node said.
@@ -49,7 +63,7 @@ internal sealed class KnownCommands(WorkDefinition work)
         (_isRequestLost, _isRequestNew) = (_request?.Id > (request?.Id ?? 0), previousRead != default);
         if (!_isRequestLost && !(_request is { IsClosed: true } && _request.Id == request?.Id))
             _request = request;
-        return before != (_pause, _request, _isRequestLost);
+        return before != (_pause, _request, _isRequestLost, _keyRequests, _cancel);
     }
 
     /// <summary>
@@ -73,6 +87,10 @@ internal sealed class KnownCommands(WorkDefinition work)
             yield return JobCommands.ToEntry(work.Name, _pause);
         if (_disabling is not null && JobCommands.IsBehind(stored.DisablingOf(work.Name)?.Order, _disabling.Order))
             yield return JobCommands.ToDisablingEntry(work.Name, _disabling);
+        if (_cancel is not null && JobCommands.IsBehind(stored.CancelOf(work.Name)?.Id, _cancel.Id))
+            yield return JobCommands.ToEntry(work.Name, _cancel);
+        if (stored.KeyRequestsOf(work.Name).Id < _keyRequests.Id)
+            yield return JobCommands.ToEntry(work.Name, _keyRequests with { Requests = [] });
         var request = _request is null ? null : stored.RunRequestOf(work.Name);
         if (_request?.Id > (request?.Id ?? 0) ||
             (_request is { IsClosed: true } && request is { IsClosed: false } && request.Id == _request.Id))

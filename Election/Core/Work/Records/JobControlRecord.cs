@@ -64,5 +64,6 @@ internal sealed record JobControlRecord
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(JobControlRecord))]
-[JsonSerializable(typeof(RunRequest))]
+[JsonSerializable(typeof(CancelCommand))]
+[JsonSerializable(typeof(KeyRequests))]
 internal sealed partial class JobControlJson : JsonSerializerContext;

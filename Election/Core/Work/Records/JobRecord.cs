@@ -18,9 +18,15 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// </summary>
     public const string VersionsSuffix = "/versions";
 
+    /// <summary>Earlier releases leave this key alone, whereas they would drop or misread a field of another.</summary>
+    public const string KeyRequestSuffix = "/key-request";
+
     public static JobRecord None { get; } = new(null, [], []);
 
     public JobControlRecord Control { get; init; } = JobControlRecord.None;
+
+    /// <summary>The last of the <see cref="KeyRequests"/> that this partition has started, or 0.</summary>
+    public long KeyRequest { get; init; }
 
     public bool IsSkipped => State?.Status == LeaderJobStatus.Skipped;
 
@@ -34,6 +40,9 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             (State.Plan?.IsFailing ?? State.Status == LeaderJobStatus.Failed),
         FirstTerm = State.Plan?.FirstTerm ?? 0,
         SucceededVersions = Versions,
+        KeyRequest = KeyRequest,
+        ActiveRun =
+            State is { Status: LeaderJobStatus.Running } or { Plan.RetryAt: not null } ? State.Plan?.Unfinished : null,
         Plan = null,
     };
 

@@ -142,6 +142,12 @@ public sealed record JobState
 
     internal IReadOnlyList<string> SucceededVersions { get; init; } = [];
 
+    /// <summary>The run that is in progress or waits for a retry, and can therefore be canceled.</summary>
+    internal Occurrence? ActiveRun { get; init; }
+
+    /// <inheritdoc cref="JobRecord.KeyRequest"/>
+    internal long KeyRequest { get; init; }
+
     /// <summary>Whether a leader is expected to record the job, and none has yet.</summary>
     internal bool IsInitial { get; init; }
 

@@ -24,7 +24,7 @@ public sealed record PastRun
     /// <summary>Appended to the ledger key of the job's state to form the key of its runs.</summary>
     internal const string KeySuffix = "/runs";
 
-    internal const string Interrupted = "interrupted";
+    internal const string Interrupted = "interrupted", Canceled = "canceled", Missed = "missed";
 
     /// <summary>Gets the start time of the job's run, by the wall clock of its node.</summary>
     public required DateTimeOffset Started { get; init; }
@@ -43,7 +43,8 @@ public sealed record PastRun
 
     /// <summary>
     /// Gets the outcome: <c>done</c>, <c>failed</c>, <c>interrupted</c> (the leader was stopped, killed or
-    /// disconnected) or <c>stopped</c> (a service that ended with its leadership).
+    /// disconnected), <c>stopped</c> (a service that ended with its leadership), <c>canceled</c> (by an operator) or
+    /// <c>missed</c> (see <see cref="JobSchedule.StartWithin"/>).
     /// </summary>
     public required string Outcome { get; init; }
 

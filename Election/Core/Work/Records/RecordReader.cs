@@ -24,6 +24,7 @@ internal static class RecordReader
         return new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
         {
             Control = JobControlRecord.From(entries, job),
+            KeyRequest = JobCommands.ParseId(entries.GetValueOrDefault(key + JobRecord.KeyRequestSuffix)) ?? 0,
         };
     }
 
@@ -51,6 +52,7 @@ internal static class RecordReader
         if (version is not null && stored.Versions.Contains(version))
             state = state with { Status = LeaderJobStatus.Done, DoneVersion = state.DoneVersion ?? version };
         var plan = stored.State is null ? new() { Control = stored.Control } : ToPlan(stored, stored.State);
+        plan = plan with { KeyRequest = stored.KeyRequest, Unfinished = isHidden ? null : plan.Unfinished };
         var history = new JobHistory(plan, state.LastRun, hasCrashed, state.Interrupted > 0, stored.Versions);
         return (record with { State = state }, history);
     }

@@ -37,6 +37,10 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsFailing { get; init; }
 
+    /// <inheritdoc cref="JobPlan.Unfinished"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Occurrence? Unfinished { get; init => field = value is { IsPlausible: true } ? value : null; }
+
     public int Failures { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -60,6 +64,10 @@ internal sealed record SavedPlan
 
     [JsonIgnore]
     public long StartedRequest { get; init; }
+
+    /// <inheritdoc cref="JobRecord.KeyRequest"/>
+    [JsonIgnore]
+    public long KeyRequest { get; init; }
 
     /// <summary>The time of the next run if the job is not suspended.</summary>
     [JsonIgnore]

@@ -84,6 +84,8 @@ internal abstract class WorkJournal
         return run;
     }
 
+    protected void AddRun(PastRun run) => _record = _record.WithRun(run);
+
     protected JobState Finish(JobResult result) => Current.WithFinishedRun(result.Duration) with
     {
         Status = result.Outcome == RunOutcome.Failed ? LeaderJobStatus.Failed : LeaderJobStatus.Waiting,
@@ -110,5 +112,7 @@ internal abstract class WorkJournal
             yield return new(JobRecord.VersionsSuffix, JobRecord.ToJson(Versions));
         if (Plan.Control != JobControlRecord.None)
             yield return new(JobControlRecord.KeySuffix, Plan.Control.ToJson());
+        if (Plan.KeyRequest > 0)
+            yield return new(JobRecord.KeyRequestSuffix, FormattableString.Invariant($"{Plan.KeyRequest}"));
     }
 }

@@ -19,9 +19,18 @@ internal sealed record JobOverride(bool IsDisabled, string? Schedule, string? Ti
     /// <summary>How long a success may be missing before the job is overdue. Null for the default.</summary>
     public TimeSpan? GracePeriod { get; init; }
 
+    /// <summary>See <see cref="JobSchedule.StartWithin"/>. Null keeps the job's window.</summary>
+    public TimeSpan? StartWithin { get; init; }
+
     /// <summary>Returns the schedule that is in effect. A run-once job keeps its own.</summary>
     /// <exception cref="ArgumentException">The configured schedule or time zone is invalid.</exception>
-    public JobSchedule ApplyTo(JobSchedule schedule)
+    public JobSchedule ApplyTo(JobSchedule schedule) => ApplyTimes(schedule) switch
+    {
+        { Expression: not null } cron => cron with { StartWindow = StartWithin ?? schedule.StartWindow },
+        var other => other,
+    };
+
+    private JobSchedule ApplyTimes(JobSchedule schedule)
     {
         if ((Schedule ?? TimeZone) is null || schedule.Version is not null)
             return schedule;

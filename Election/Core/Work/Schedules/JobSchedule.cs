@@ -42,6 +42,8 @@ public sealed record JobSchedule
 
     internal bool HoldsBackOtherWork { get; private init; }
 
+    internal TimeSpan? StartWindow { get; init; }
+
     /// <summary>
     /// Creates a schedule that runs the job until it has succeeded once for the given version, under any leader. A
     /// failed run is retried according to <see cref="ILeaderJob.Retry"/>. A new leader starts its services and
@@ -125,6 +127,24 @@ public sealed record JobSchedule
             $"The schedule '{this}' holds back no other work. {nameof(InBackground)} applies only to {nameof(Once)}.");
 
     /// <summary>
+    /// Returns a <see cref="Cron"/> schedule on which no catch-up, retry or repeat starts later than the window after
+    /// its occurrence. The run is then recorded as <c>missed</c>, and the job is overdue. A requested run is exempt,
+    /// and a run in progress continues. By default, there is no limit.
+    /// </summary>
+    /// <param name="window">The length of the window. The setting <c>Jobs:{name}:StartWithin</c> overrides it.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="window"/> is zero or negative.</exception>
+    /// <exception cref="InvalidOperationException">This is not a <see cref="Cron"/> schedule.</exception>
+    public JobSchedule StartWithin(TimeSpan window)
+    {
+        if (window <= TimeSpan.Zero)
+            throw new ArgumentOutOfRangeException(nameof(window), window, $"{nameof(StartWithin)} must be positive.");
+        return Expression is not null
+            ? this with { StartWindow = window }
+            : throw new InvalidOperationException(
+                $"The schedule '{this}' has no occurrences. {nameof(StartWithin)} applies only to {nameof(Cron)}.");
+    }
+
+    /// <summary>
     /// Returns <c>once</c>, an interval such as <c>every 10s</c>, the cron expression with its time zone, or
     /// <c>manual</c>.
     /// </summary>
@@ -146,4 +166,17 @@ public sealed record JobSchedule
         : Period is { } period && period < DateTimeOffset.MaxValue - time
             ? time + period - TimeSpan.FromTicks((time - planned).Ticks % period.Ticks)
         : null;
+
+    /// <summary>Returns the latest cron occurrence from a due time until now. Other schedules keep that time.</summary>
+    internal DateTimeOffset LatestDue(DateTimeOffset due, DateTimeOffset now)
+    {
+        // This bisects, because a long downtime can contain millions of occurrences.
+        while (Expression is not null && NextAfter(due) <= now)
+        {
+            var middle = due + ((now - due) / 2);
+            (due, now) = NextAfter(middle) is { } later && later <= now ? (later, now) : (due, middle);
+        }
+
+        return due;
+    }
 }

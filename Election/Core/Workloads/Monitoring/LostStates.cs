@@ -31,7 +31,7 @@ internal sealed class LostStates(Candidate node)
             // A run-once job without a record is due anyway.
             if (state.FirstTerm > term && job.Plan.Schedule.Version is null &&
                 state is { LastRun: null, Status: LeaderJobStatus.Waiting })
-                await node.RunJobAsync(job.Name, stopping);
+                await node.Work.Operator.RunAsync(job.Name, job.Plan.Unfinished?.Time, stopping);
             _continued[job.Name] = job;
         }
     }

@@ -19,8 +19,29 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
     private bool _isPaused;
     private bool _isRequested;
     private bool _wasRequested;
+    private bool _isNewRequest;
+    private bool _isExempt;
+    private (DateTimeOffset Time, int Attempts, bool IsScheduled)? _open;
 
-    public void OnRequested() => _isRequested = true;
+    /// <summary>Applies the start window. It comes before each decision.</summary>
+    public void OnTime(DateTimeOffset now)
+    {
+        if (_isPaused || schedule.StartWindow is not { } window)
+            return;
+        var hasRetry = _retryAt is not null;
+        if (hasRetry && !_isExempt && (now > _retryBy ? now : _retryBy) - _open!.Value.Time > window)
+            _retryBy = DateTimeOffset.MaxValue;
+        if (now >= _occurrence && Latest(now) is var missed && now - missed > window)
+        {
+            _occurrence = schedule.NextAfter(now);
+            if (!hasRetry || !_isExempt)
+                (_open, _retryAt, _isExempt) = ((missed, 0, true), null, false);
+        }
+    }
+
+    public void OnCanceled() => (_failures, _crashes, _retryAt, _hold) = (0, 0, null, default);
+
+    public void OnRequested() => _isRequested = _isNewRequest = true;
 
     public void SetPaused(bool isPaused, DateTimeOffset now)
     {
@@ -48,9 +69,20 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         Require(_retryAt is null || now - Tolerance <= _retryBy, $"the retry of {_retryAt:O} did not start", now);
     }
 
-    public void OnStarted(DateTimeOffset now)
+    public void OnStarted(DateTimeOffset now, DateTimeOffset time, int attempt)
     {
         var isScheduled = now >= _occurrence;
+        _isExempt = _isRequested || (_isExempt && !isScheduled);
+        Require(_isExempt || !(now - time > schedule.StartWindow), "a run started after its window", now);
+        // A request may start afresh only if no scheduled run is unfinished.
+        (DateTimeOffset Time, int Attempts, bool) expected = isScheduled ? (Latest(now), 1, true)
+            : _isNewRequest && _open is not { IsScheduled: true } && attempt == 1 ? (now, 1, false)
+            : _open!.Value with { Attempts = _open.Value.Attempts + 1 };
+        Require(
+            (time - expected.Time).Duration() <= Tolerance && attempt == expected.Attempts,
+            $"attempt {attempt} for {time:O} should be {expected}",
+            now);
+        (_open, _isNewRequest) = (expected, false);
         if (!_isRequested)
         {
             Require(!_isPaused, "a paused job started", now);
@@ -78,7 +110,11 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         _hasCrashed = outcome is null;
         if (outcome == RunOutcome.Done)
         {
-            (_failures, _crashes) = (0, 0);
+            (_failures, _crashes, _open) = (0, 0, null);
+        }
+        else if (outcome == RunOutcome.Canceled)
+        {
+            OnCanceled();
         }
         else if (outcome == RunOutcome.Failed)
         {
@@ -108,6 +144,18 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         }
 
         _hasCrashed = false;
+    }
+
+    private DateTimeOffset Latest(DateTimeOffset now)
+    {
+        var latest = _occurrence!.Value;
+        if (schedule.Expression is null)
+            return latest;
+        if (schedule.NextAfter(now.AddMinutes(-1)) is { } recent && recent <= now)
+            latest = recent;
+        while (schedule.NextAfter(latest) is { } next && next <= now)
+            latest = next;
+        return latest;
     }
 
     private TimeSpan Limit(TimeSpan delay) => delay < policy.MaxDelay ? delay : policy.MaxDelay;

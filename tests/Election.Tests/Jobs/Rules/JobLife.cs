@@ -33,6 +33,8 @@ internal sealed class JobLife
             1 or 2 => JobSchedule.Every(Duration(1, 90 * 86_400)),
             _ => JobSchedule.Cron(_random.Pick("*/10 * * * * *", "*/30 * * * *", "30 2 * * *", "0 2 1 * *"), zone),
         };
+        if (_schedule.Expression is not null && _random.NextBool(0.5))
+            _schedule = _schedule.StartWithin(Duration(5, 86_400));
         _policy = _random.Pick(
             JobRetry.Default,
             JobRetry.Default,
@@ -50,6 +52,9 @@ internal sealed class JobLife
         for (var step = 0; step < Steps; step++)
         {
             _plan = JobRules.OnCommands(JobRules.OnTime(_plan, _now), _commands, _now);
+            while (JobRules.TryDrop(_plan, _commands.Cancel, _now) is var (rest, _))
+                _plan = rest;
+            _contract.OnTime(_now.Wall);
             var decision = JobRules.Decide(_plan, _now);
             if (decision.Run is { } reason)
             {
@@ -71,12 +76,20 @@ internal sealed class JobLife
     private void Execute(RunReason reason)
     {
         _reasons.Add(reason);
-        _contract.OnStarted(_now.Wall);
         _plan = JobRules.OnStarted(_plan, reason, _now);
+        _contract.OnStarted(_now.Wall, _plan.Unfinished!.Time, _plan.Unfinished.Attempts);
+        Assert.False(_commands.Cancel?.Covers(_plan.Unfinished) ?? false, "An earlier command cancels a later run.");
         var duration = Duration(0.001, 3 * 3600);
         Advance(duration);
         var outcome = _random.Pick<RunOutcome?>(
             RunOutcome.Done, RunOutcome.Failed, RunOutcome.Failed, RunOutcome.Failed, RunOutcome.Stopped, null, null);
+        if (_random.NextBool(0.1))
+        {
+            Cancel();
+            // The command may arrive too late for its run.
+            outcome = _random.Pick(RunOutcome.Canceled, RunOutcome.Done);
+        }
+
         if (outcome is { } ended)
             _plan = JobRules.OnEnded(_plan, new(ended, duration), _policy, _now);
         _contract.OnEnded(outcome, duration, _now.Wall);
@@ -86,8 +99,12 @@ internal sealed class JobLife
 
     private void Interrupt()
     {
-        switch (_random.Next(4))
+        switch (_random.Next(5))
         {
+            case 4 when _plan.RetryAt is not null:
+                Cancel();
+                _contract.OnCanceled();
+                break;
             case 0:
                 _commands = _commands with { Request = _commands.Request + 1, RequestApplies = true };
                 _contract.OnRequested();
@@ -102,6 +119,8 @@ internal sealed class JobLife
                 break;
         }
     }
+
+    private void Cancel() => _commands = _commands with { Cancel = new(1, RunRequest.Hash(_plan.Unfinished!.Id), "") };
 
     private void ChangeLeader(string status, int interrupted)
     {

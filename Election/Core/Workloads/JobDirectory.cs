@@ -1,0 +1,100 @@
+using AspireElection.Partitions;
+using AspireElection.Stores;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Finds the jobs, keys and runs that a command refers to, also if this node's build lacks the job.</summary>
+internal sealed class JobDirectory(ElectionContext context, WorkloadController controller)
+{
+    private const int MaxConcurrentReads = 32;
+
+    private Workload Workload => controller.Workload;
+
+    /// <inheritdoc cref="ILeaderElection.GetJobsAsync"/>
+    public Task<IReadOnlyList<JobState>> GetJobsAsync(CancellationToken cancellationToken) =>
+        JobStateReader.ReadAllAsync(
+            context.Store, context.Election, controller.Prepare().InitialStates, cancellationToken);
+
+    public PartitionDefinition? FindOwn(string job) =>
+        Workload.Partitions?.Definitions.FirstOrDefault(definition => definition.Name == job);
+
+    /// <summary>Lists the current keys. A node without the key source uses the plan's keys.</summary>
+    public async Task<IEnumerable<string>> ListKeysAsync(string job, CancellationToken cancellationToken)
+    {
+        var own = FindOwn(job);
+        if (own is { Count: > 0 })
+            return PartitionPlan.Unassigned(own.Count).Keys.OfType<string>();
+        if (own is null || StoreCapabilities.Of(context.Store).PlansPartitions)
+            return (await ReadMapAsync(job, cancellationToken)).Partitions.Select(partition => partition.Key);
+        try
+        {
+            return await KeySource.ListAsync(own, own.MaxKeys, context, null, cancellationToken);
+        }
+        catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new InvalidOperationException(
+                $"The job '{job}' of election '{context.Election}' was not requested, because its key source " +
+                $"failed: {UntrustedText.Line(exception.Message)}",
+                exception);
+        }
+    }
+
+    /// <summary>Reads the states of the partitions with the selected keys, with one request for each.</summary>
+    public async Task<List<JobState>> ReadPartitionsAsync(
+        string job, Func<string, bool> selects, CancellationToken cancellationToken)
+    {
+        var map = await ReadMapAsync(job, cancellationToken);
+        List<JobState?> states = [];
+        foreach (var batch in map.Partitions.Where(partition => selects(partition.Key)).Chunk(MaxConcurrentReads))
+            states.AddRange(await Task.WhenAll(batch.Select(each => map.GetJobStateAsync(each, cancellationToken))));
+        return [.. states.OfType<JobState>()];
+    }
+
+    /// <summary>Returns the requests whose run has started, or whose key is no longer listed.</summary>
+    public async Task<List<RunRequest>> FindServedAsync(
+        string job, KeyRequests stored, IEnumerable<string> keys, CancellationToken cancellationToken)
+    {
+        var listed = keys.Select(stored.Find).ToHashSet();
+        var states = await ReadPartitionsAsync(job, key => stored.Find(key) is not null, cancellationToken);
+        return [.. stored.Requests.Where(r => !listed.Contains(r) || states.Exists(state => state.KeyRequest == r.Id))];
+    }
+
+    /// <summary>Finds a job of this build or, for a node of another build, one that the store lists.</summary>
+    public async Task<(JobState State, bool IsPartitioned)> FindAsync(string job, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        var jobs = await GetJobsAsync(cancellationToken);
+        var recorded = jobs.FirstOrDefault(state => state.Job == job);
+        // A job that has become partitioned still has its old record, which a later leader marks as removed.
+        if (recorded is { Status: not LeaderJobStatus.Removed } && FindOwn(job) is null)
+            return (recorded, false);
+        var partitioned = (await GetPartitionedAsync(cancellationToken)).ToList();
+        if (partitioned.Find(state => state.Job == job) is { } found)
+            return (found, true);
+        var names = partitioned.Concat(jobs).Select(state => state.Job).Distinct().DefaultIfEmpty("none");
+        return recorded is not null ? (recorded, false) : throw new ArgumentException(
+            $"Election '{context.Election}' has no job '{job}'; it has: {string.Join(", ", names)}", nameof(job));
+    }
+
+    /// <summary>Describes the partitioned services and jobs, as far as commands need it.</summary>
+    private async Task<IEnumerable<JobState>> GetPartitionedAsync(CancellationToken cancellationToken)
+    {
+        var commands = await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
+        var own = Workload.Partitions?.Definitions.Select(d => (d.Name, d.Work is ServiceDefinition)) ?? [];
+        return own.Concat(commands.Partitioned.Select(name => (name, commands.IsPartitionedService(name) == true)))
+            .Select(((string Name, bool IsService) work) => new JobState
+            {
+                Job = work.Name,
+                Schedule = work.IsService ? JobState.ServiceSchedule : JobSchedule.Manual.ToString(),
+                IsPaused = commands.PauseOf(work.Name)?.IsPaused == true,
+                Status = commands.DisablingOf(work.Name) is { IsPaused: true } &&
+                    FindOwn(work.Name) is null or { Work.Override.IsDisabled: true }
+                        ? LeaderJobStatus.Disabled
+                        : LeaderJobStatus.Waiting,
+            });
+    }
+
+    private Task<PartitionMap> ReadMapAsync(string job, CancellationToken cancellationToken) =>
+        new PartitionReader(context.Store, context.Election, job, context.Clock)
+            .ReadAsync(JobCommands.None, cancellationToken);
+}

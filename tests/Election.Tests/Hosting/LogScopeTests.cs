@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Simulation.Work.Ordinary;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
+
+namespace AspireElection.Tests.Hosting;
+
+/// <summary>Uses real threads, because a scope must follow the work onto its dedicated thread.</summary>
+[Suite(TestSuite.Smoke)]
+public sealed class LogScopeTests
+{
+    [Fact]
+    public async Task Each_run_and_service_has_a_scope_with_its_election_job_and_key()
+    {
+        var (scopes, seen) = (new LoggerExternalScopeProvider(), new ConcurrentBag<string>());
+        await using var store = new InProcessStore();
+        await using var replica = await new Replica("a", store, election => election
+            .AddLeaderJob("seed", JobSchedule.Once("v1"), (_, _) => RecordAsync())
+            .AddPartitionedJob("bill", JobSchedule.Every(TimeSpan.FromDays(1)), 1, (_, _) => RecordAsync())
+            .AddHostedService(_ => new QueueReader(_ => RecordAsync()))
+            .Services.AddSingleton<IExternalScopeProvider>(scopes)
+            .AddLogging(logging => logging.AddConsole().AddFilter<ConsoleLoggerProvider>(_ => false))).StartAsync();
+
+        await Wait.UntilAsync(() => seen.Count == 3, "all work has started");
+
+        Assert.Equal(
+            ["[Election, shop][Job, bill][Partition, 0]", "[Election, shop][Job, QueueReader]",
+                "[Election, shop][Job, seed]"],
+            seen.Order(StringComparer.OrdinalIgnoreCase));
+
+        async Task RecordAsync()
+        {
+            await Task.Yield();
+            List<KeyValuePair<string, object?>> pairs = [];
+            scopes.ForEachScope((scope, to) => to.AddRange((IEnumerable<KeyValuePair<string, object?>>)scope!), pairs);
+            seen.Add(string.Concat(pairs));
+        }
+    }
+}
