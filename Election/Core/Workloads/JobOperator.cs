@@ -127,21 +127,15 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             throw new InvalidOperationException($"The job {refusal}. Stop the node that migrates instead.");
         var states = isPartitioned ? await Jobs.ReadPartitionsAsync(job, _ => true, cancellationToken) : [state];
         var runs = RunRequest.Describe(states.Select(each => each.ActiveRun?.Id).OfType<string>().Distinct());
-        if (runs.Length == 0)
-        {
-            return states.Exists(each => each.Status == LeaderJobStatus.Running)
-                ? throw new InvalidOperationException($"The job {refusal}, because an earlier release runs it.")
-                : false;
-        }
-
         var by = $"{user ?? "a caller"} on {context.Node.Id.NodeId}";
-        await WriteAsync(
-            "cancel",
-            job,
-            (term, commands) =>
-                [JobCommands.ToEntry(job, new CancelCommand(NextId(job, term, commands.CancelOf(job)?.Id), runs, by))],
-            cancellationToken);
-        return true;
+        if (runs.Length > 0)
+            await WriteAsync("cancel", job, Create, cancellationToken);
+        return states.Find(each => each is { Status: LeaderJobStatus.Running, ActiveRun: null }) is { } other
+            ? throw new InvalidOperationException($"The job {refusal} on {other.LastNode}, whose release is too old.")
+            : runs.Length > 0;
+
+        List<(string Key, string Value)> Create(Term term, JobCommands commands) =>
+            [JobCommands.ToEntry(job, new CancelCommand(NextId(job, term, commands.CancelOf(job)?.Id), runs, by))];
     }
 
     private bool IsMigration(string job) =>

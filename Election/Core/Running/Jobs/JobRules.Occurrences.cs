@@ -40,13 +40,18 @@ internal static partial class JobRules
 
     private static JobPlan? TryCancel(JobPlan plan, CancelCommand cancel, Moment now)
     {
-        if (plan.Unfinished is { DroppedAs: null } && cancel.Covers(plan.Unfinished))
+        var isPending = plan is { RetryAt: not null } or { IsRequested: true } ||
+            plan is { Schedule.Version: not null, Scheduled: not null };
+        if (isPending && plan.Unfinished is { DroppedAs: null } && cancel.Covers(plan.Unfinished))
             return Cancel(plan);
         // A partition that waits for its turn belongs to the same run as those that have started.
         if (Decide(plan, now).Run is not { } reason || NextAttempt(plan, now) is var next && !cancel.Covers(next))
             return null;
-        return Cancel(OnStarted(plan, reason, now) with
+        var started = OnStarted(plan, reason, now);
+        return Cancel(started with
         {
+            // A canceled request must not take an occurrence with it that has become due since.
+            Scheduled = plan.NewRequest is null ? started.Scheduled : plan.Scheduled,
             LastRun = plan.LastRun,
             Unfinished = next with { Attempts = next.Attempts - 1 },
         });

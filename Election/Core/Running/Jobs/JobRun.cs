@@ -23,28 +23,34 @@ internal sealed class JobRun(JobDefinition job, WorkTerm term, Occurrence occurr
     /// <summary>Whether an operator has canceled the run before it finished.</summary>
     public bool IsCanceled { get; private set; }
 
+    /// <summary>Whether an operator's command has used up the token, even if it came too late.</summary>
+    public bool WasSignaled { get; private set; }
+
     /// <summary>Must be called in the execution context of the code that stops the host.</summary>
     public static void OnHostStopping() => Current.Value?._hasStoppedHost = true;
 
     /// <summary>Returns null if the run was interrupted, and throws if it failed.</summary>
-    public async Task<JobOutcome?> InvokeAsync()
+    /// <param name="shared">Ends with the term, and so also stops what an earlier run has left behind.</param>
+    public async Task<JobOutcome?> InvokeAsync(CancellationTokenSource shared)
     {
         var limit = _policy.TimeLimit ?? Timeout.InfiniteTimeSpan;
         using var timeout = new CancellationTokenSource(limit.ForTimer(), term.Clock);
-        using var stop = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
+        using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
         using var whenDraining =
-            _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => stop.CancelAfter(DrainTime), null) : default;
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(
-            _policy.FinishOnHandover ? term.Leadership.Lost : term.Stopping, stop.Token, timeout.Token);
-        var token = linked.Token;
+            _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => drain.CancelAfter(DrainTime), null) : default;
+        using var linked = _policy is { FinishOnHandover: false, TimeLimit: null } ? null
+            : CancellationTokenSource.CreateLinkedTokenSource(
+                _policy.FinishOnHandover ? term.Leadership.Lost : term.Stopping, drain.Token, timeout.Token);
+        var token = (linked ?? shared).Token;
         // The callback that is registered last runs first, so the timeout has not yet canceled the run's token.
         using var whenTimedOut = timeout.Token.Register(() => _hasTimedOutFirst = !token.IsCancellationRequested);
         try
         {
             JobOutcome? outcome = null;
             var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
-            if (IsCanceled = await WaitForCancelAsync(call))
-                term.Election.Threads.Cancel(stop);
+            IsCanceled = WasSignaled = await WaitForCancelAsync(call);
+            if (WasSignaled)
+                term.Election.Threads.Cancel(linked ?? shared);
             await call;
             IsCanceled &= outcome is null || ReturnedAfterCancellation;
             return ReturnedAfterCancellation && !IsCanceled ? Doubt(outcome) : outcome;

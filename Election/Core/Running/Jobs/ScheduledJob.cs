@@ -11,6 +11,7 @@ internal sealed class ScheduledJob : TermWork
     private readonly long _firstTerm;
     private volatile bool _hasBegun;
     private JobRun? _run;
+    private CancellationTokenSource? _stopping;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
     /// <param name="term">The current term.</param>
@@ -102,13 +103,15 @@ internal sealed class ScheduledJob : TermWork
         UpdateJournal();
         IsUnfinished = _job.Retry.Allows(retries: 1);
         var report = await _journal.RecordStartAsync(now.Wall, keepsError: reason != RunReason.Schedule);
+        if (_stopping is null || _run!.WasSignaled)
+            _stopping = CancellationTokenSource.CreateLinkedTokenSource(Term.Stopping);
         var run = _run = new JobRun(_job, Term, Plan.Unfinished!, report);
         OnRecorded();
         JobResult result;
         using (var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Key))
         {
             var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
-            result = await ExecuteAsync(span, run.InvokeAsync, isRoutine);
+            result = await ExecuteAsync(span, () => run.InvokeAsync(_stopping), isRoutine);
             result = result with { ReturnedAfterCancellation = run.ReturnedAfterCancellation };
         }
 

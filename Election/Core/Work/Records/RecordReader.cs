@@ -24,7 +24,9 @@ internal static class RecordReader
         return new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
         {
             Control = JobControlRecord.From(entries, job),
-            KeyRequest = JobCommands.ParseId(entries.GetValueOrDefault(key + JobRecord.KeyRequestSuffix)) ?? 0,
+            KeyRequest = Math.Max(
+                state?.Plan?.KeyRequest ?? 0,
+                JobCommands.ParseId(entries.GetValueOrDefault(key + JobRecord.KeyRequestSuffix)) ?? 0),
         };
     }
 

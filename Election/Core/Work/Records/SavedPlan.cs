@@ -66,7 +66,7 @@ internal sealed record SavedPlan
     public long StartedRequest { get; init; }
 
     /// <inheritdoc cref="JobRecord.KeyRequest"/>
-    [JsonIgnore]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long KeyRequest { get; init; }
 
     /// <summary>The time of the next run if the job is not suspended.</summary>

@@ -112,7 +112,8 @@ internal abstract class WorkJournal
             yield return new(JobRecord.VersionsSuffix, JobRecord.ToJson(Versions));
         if (Plan.Control != JobControlRecord.None)
             yield return new(JobControlRecord.KeySuffix, Plan.Control.ToJson());
-        if (Plan.KeyRequest > 0)
+        // The copy waits for the end of the run, so that a crash cannot leave it without a state that repeats the run.
+        if (Plan.KeyRequest > 0 && Current.Status != LeaderJobStatus.Running)
             yield return new(JobRecord.KeyRequestSuffix, FormattableString.Invariant($"{Plan.KeyRequest}"));
     }
 }

@@ -1,6 +1,4 @@
-using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Testing;
 using AspireElection.Tests.Core;
 using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.Options;

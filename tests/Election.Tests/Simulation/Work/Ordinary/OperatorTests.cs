@@ -1,6 +1,4 @@
-using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Testing;
 using AspireElection.Tests.Core;
 using AspireElection.Tests.Hosting;
 
@@ -62,6 +60,26 @@ public sealed class OperatorTests
 
         Assert.Single(job.Starts);
     });
+
+    [Fact]
+    public void A_canceled_request_does_not_drop_the_night_of_a_partition_that_had_no_owner() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Billing(cluster, JobSchedule.Cron(cluster.DailyIn(3)), "a", "b") { Manner = "waits" };
+            var (worker, admin) = await StartAsync(cluster, job);
+            await admin.RunJobAsync("bill");
+            await job.UntilStartsAsync(1);
+            await cluster.StopAsync(worker);
+            await admin.CancelJobAsync("bill");
+            await cluster.DelayAsync(300);
+
+            job.Starts.Clear();
+            job.Manner = "succeeds";
+            await cluster.StartAsync(job.Add);
+            await cluster.DelayAsync(30);
+
+            Assert.Equal(2, job.Starts.Count);
+        });
 
     [Fact]
     public void Requests_for_two_keys_run_only_those_and_only_once() => Deployment.Run(async cluster =>

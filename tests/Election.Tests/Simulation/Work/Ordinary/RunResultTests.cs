@@ -93,4 +93,17 @@ public sealed class RunResultTests
 
         Assert.True(first.IsCancellationRequested);
     });
+
+    [Fact]
+    public void Work_that_a_finished_run_has_left_behind_is_canceled_with_the_term() => Deployment.Run(async cluster =>
+    {
+        CancellationToken kept = default;
+        var replica = await cluster.StartAsync(election =>
+            election.AddLeaderJob("subscribe", JobSchedule.Once("v1"), (_, token) => Task.FromResult(kept = token)));
+        Assert.False(kept.IsCancellationRequested);
+
+        await replica.Node.ResignAsync();
+
+        Assert.True(kept.IsCancellationRequested);
+    });
 }
