@@ -83,7 +83,7 @@ public sealed class PartitionMapTests(RedisRun run)
             await AspireRun.Expect(answer).ToContainTextAsync($"{FailingKey}: running on a");
             await AspireRun.Expect(page.Page.Locator(".totals")).ToContainTextAsync("1 running");
             await page.Page.GetByRole(AriaRole.Button, new() { Name = "Cancel run" }).ClickAsync();
-            await AspireRun.Expect(answer).ToContainTextAsync("not running");
+            await AspireRun.Expect(answer).ToContainTextAsync("Last run: canceled");
         }
 
         page.AssertNoBrowserErrors();

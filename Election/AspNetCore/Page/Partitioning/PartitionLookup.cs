@@ -82,6 +82,8 @@ internal static class PartitionLookup
         var (text, failedAt) =
             state.LastError is null ? (failure?.Error, failure?.Started) : (state.LastError, state.LastRun);
         var error = text is null ? "" : $"\nLast error{(failedAt is null ? "" : $", {Time(failedAt)}")}: {text}";
+        if (state.LastRuns is [.., { Outcome: PastRun.Canceled or PastRun.Missed } last])
+            error += $"\nLast run: {last.Outcome}, {Time(last.Started)}";
         return state.Schedule == JobState.ServiceSchedule
             ? error
             : $"\nLast success: {Time(state.LastSuccess)}\nNext run: {Time(state.NextRun)}{error}";
