@@ -1,4 +1,5 @@
 using AspireElection.Dashboard;
+using Microsoft.AspNetCore.Builder;
 
 namespace AspireElection.Hosting;
 
@@ -40,6 +41,10 @@ public static class ElectionDashboardExtensions
         var page = app.MapPage(
             pattern, new ElectionPage(settings, election => CandidateOf(election).Store, app.ServiceProvider));
         page.WarnIfOpen(app.ServiceProvider);
+        // The prefix of an enclosing group is known only when the endpoints are built.
+        var path = app.ServiceProvider.GetService<ElectionPagePath>();
+        path?.Add(app is RouteGroupBuilder ? null : pattern);
+        ((IEndpointConventionBuilder)page).Add(e => path?.Add((e as RouteEndpointBuilder)?.RoutePattern.RawText));
         return page;
 
         Candidate CandidateOf(string election) => candidates.First(c => c.Election == election);

@@ -18,7 +18,7 @@ public static class ElectionResourceExtensions
     /// <summary>Configures the replicas of a project to elect a leader:
     /// <c>builder.AddProject&lt;Projects.Api&gt;("api").WithReplicas(3).WithElection("shop", redis)</c>.
     /// The replicas are named <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and term of
-    /// each replica, and offers the commands Resign and Pause renewals.</summary>
+    /// each replica, and a row with commands for each job. <c>WaitFor</c> waits for the migrations.</summary>
     /// <remarks>
     /// The project must register an election with the same name by calling <c>AddElection</c>. It needs neither an
     /// endpoint nor ASP.NET Core. Call this method once for each election of the project. In publish mode, it only adds
@@ -39,7 +39,7 @@ public static class ElectionResourceExtensions
     /// <summary>Configures the replicas of a resource, such as an Aspire 17 project, to elect a leader:
     /// <c>builder.AddDotnetProject("api", "../Api/Api.csproj").WithReplicas(3).WithElection("shop", redis)</c>.
     /// The replicas are named <c>api-1</c>, <c>api-2</c> and so on. The Aspire dashboard shows the role and term of
-    /// each replica, and offers the commands Resign and Pause renewals.</summary>
+    /// each replica, and a row with commands for each job. <c>WaitFor</c> waits for the migrations.</summary>
     /// <remarks>
     /// The application must register an election with the same name by calling <c>AddElection</c>. Call this method
     /// once for each of its elections. In publish mode, and for a container, which cannot reach the AppHost's loopback
@@ -66,13 +66,14 @@ public static class ElectionResourceExtensions
         if (builder.ExecutionContext.IsPublishMode || project.Resource.IsContainer())
             return project;
         if (project.Resource.TryGetLastAnnotation<ProjectElections>(out var elections))
-            return project.WithElection(election, elections);
+            return project.WithElection(election, store?.Resource, elections);
         var token = builder.Configuration[AppHostProtocol.TokenVariable] is { Length: > 0 } configured
             ? configured
             : RandomNumberGenerator.GetHexString(32, lowercase: true);
         var parameter = builder.AddParameter($"{project.Resource.Name}-election-token", token, secret: true);
         builder.Services.SuppressDashboardRequestLogs();
-        elections = new ProjectElections(new ReplicaListener(token, TimeProvider.System));
+        builder.Services.AddHostedService<RowPublisher>();
+        elections = new(new ReplicaListener(token, TimeProvider.System), project.AddMigrationsCheck());
         // AddHostedService would register only one WorkerRoles service, but each project needs a separate one.
         builder.Services.AddSingleton<IHostedService>(services => new WorkerRoles(
             project.Resource,
@@ -92,15 +93,31 @@ public static class ElectionResourceExtensions
                 context.EnvironmentVariables[AppHostProtocol.EndpointVariable] = $"{elections.Listener.Endpoint}";
                 context.EnvironmentVariables[AppHostProtocol.ReplicaVariable] = ReplicaNameTemplate;
             })
-            .WithElection(election, elections);
+            .WithElection(election, store?.Resource, elections);
     }
 
     private static IResourceBuilder<T> WithElection<T>(
-        this IResourceBuilder<T> project, string election, ProjectElections elections)
+        this IResourceBuilder<T> project, string election, IResource? store, ProjectElections elections)
         where T : IResource
     {
-        elections.Add(election);
+        var state = ProjectElections.Of(project.ApplicationBuilder.Resources)
+            .Find(known => known.Name == election && known.MayUse(store)) ?? new(election);
+        if (elections.TryAdd(state))
+            state.Projects[project.Resource] = store;
         project.AddCommands(elections);
         return project;
+    }
+
+    private static MigrationsCheck AddMigrationsCheck<T>(this IResourceBuilder<T> project)
+        where T : IResource
+    {
+        var (name, check) = ($"{project.Resource.Name}_election_migrations", new MigrationsCheck(TimeProvider.System));
+        project.ApplicationBuilder.Services.AddHealthChecks().AddCheck(name, check);
+        project.WithHealthCheck(name).OnBeforeResourceStarted((_, _, _) =>
+        {
+            check.OnStarting();
+            return Task.CompletedTask;
+        });
+        return check;
     }
 }

@@ -22,21 +22,16 @@ public sealed class AspireDashboardTests(AspireRun run)
             {
                 var shown = await RowOf(page, name).InnerTextAsync();
                 var leader = (await run.ElectionAsync()).Leader!;
-                var expected = name == leader.NodeId ? $"leader, term {leader.Term}" : "follower";
+                var expected = name == leader.NodeId ? "leader" : "follower";
                 return (
                     shown.Contains(expected, StringComparison.Ordinal) ? shown : null,
                     $"the row shows '{shown}' while {leader.NodeId} is the leader");
             });
         }
 
-        // Opening the details pane hides the column of source paths. The pane contains paths too, so it is cropped out
-        // of the screenshot.
-        await page.GotoAsync(run.AddressOf("/?resource=worker-1"));
-        await AspireRun.Expect(page.GetByText("leader, term").First).ToBeVisibleAsync();
-        if (!Screenshot.IsRequested) return;
-        var sourceColumn = page.GetByRole(AriaRole.Columnheader, new() { Name = "Source", Exact = true });
-        await AspireRun.Expect(sourceColumn).ToBeHiddenAsync();
-        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 674, height: 490);
+        await AspireRun.Expect(RowOf(page, "cache-warming")).ToContainTextAsync("every 10s");
+        await AspireRun.Expect(RowOf(page, "counters")).ToContainTextAsync("12 partitions, 12 running");
+        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 1280, height: 800);
     }
 
     [Fact]

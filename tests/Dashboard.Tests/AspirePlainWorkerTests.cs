@@ -6,7 +6,7 @@ namespace AspireElection.Dashboard.Tests;
 public sealed class AspirePlainWorkerTests
 {
     [Fact]
-    public async Task The_dashboard_shows_the_role_of_a_plain_worker_and_stopping_the_AppHost_logs_no_requests()
+    public async Task The_dashboard_shows_roles_and_runs_a_failed_job_and_stopping_the_AppHost_logs_no_requests()
     {
         AppHostProcess.SkipUnlessLinux();
         await using var chromium = await Chromium.StartAsync();
@@ -19,7 +19,7 @@ public sealed class AspirePlainWorkerTests
             var login = new Uri(await LoginLinkAsync(host));
             await page.GotoAsync(login.AbsoluteUri);
 
-            var leader = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "shop: leader, term" });
+            var leader = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "shop: leader" });
             await leader.WaitForAsync();
             var name = (await leader.InnerTextAsync()).Contains("plain-1", StringComparison.Ordinal)
                 ? "plain-1"
@@ -27,6 +27,8 @@ public sealed class AspirePlainWorkerTests
             await page.GotoAsync(new Uri(login, $"/?resource={name}").AbsoluteUri);
             await AspireRun.Expect(page.GetByText("Role (shop)").First).ToBeVisibleAsync();
             await AspireRun.Expect(page.GetByText("Term (shop)").First).ToBeVisibleAsync();
+
+            await RepairJobAsync(page, login, Path.Combine(folder.FullName, "report.fails"));
 
             // The dashboard streams from the AppHost only after a browser has opened it.
             host.Send(Signal.Terminate);
@@ -38,6 +40,22 @@ public sealed class AspirePlainWorkerTests
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    private static async Task RepairJobAsync(IPage page, Uri dashboard, string fault)
+    {
+        await File.WriteAllTextAsync(fault, "");
+        await page.GotoAsync(new Uri(dashboard, "/").AbsoluteUri);
+        var row = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "0 2 1 1 *" });
+        await row.GetByLabel("Run now").First.ClickAsync();
+        await AspireRun.Expect(row).ToContainTextAsync("failed · The <b>report</b> server is down.");
+
+        File.Delete(fault);
+        await row.GetByLabel("Run now").First.ClickAsync();
+        await AspireRun.Expect(row).ToContainTextAsync("Scheduled");
+        await page.GotoAsync(new Uri(dashboard, "/consolelogs/resource/report").AbsoluteUri);
+        await AspireRun.Expect(page.GetByText("failed on plain-")).ToHaveCountAsync(1);
+        await AspireRun.Expect(page.GetByText("done on plain-")).ToHaveCountAsync(1);
     }
 
     private static AppHostProcess Start(DirectoryInfo folder) => new(

@@ -1,11 +1,22 @@
 // A worker without ASP.NET Core. All replicas have the same node ID, so the AppHost cannot rely on it.
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 
 var builder = Host.CreateApplicationBuilder(args);
-foreach (var election in new[] { "shop", "mail" })
-{
-    builder.AddElection(election, o => (o.NodeId, o.LeaseDuration) = ("node", TimeSpan.FromSeconds(4)))
-        .UseFile(builder.Configuration["Folder"]!);
-}
+var folder = builder.Configuration["Folder"]!;
+AddElection("shop")
+    .AddMigrations<IConfiguration>((_, _) => WorkAsync("migrations"))
+    .AddLeaderJob("report", JobSchedule.Cron("0 2 1 1 *"), (_, _) => WorkAsync("report"), JobRetry.Never)
+    .AddLeaderJob("plain", JobSchedule.Manual, (_, token) => Task.Delay(Timeout.Infinite, token))
+    .AddPartitionedJob("bill", JobSchedule.Manual, 4, (context, _) => WorkAsync($"bill-{context.Partition!.Key}"));
+AddElection("mail");
 
 await builder.Build().RunAsync();
+
+ElectionBuilder AddElection(string name) =>
+    builder.AddElection(name, o => (o.NodeId, o.LeaseDuration) = ("node", TimeSpan.FromSeconds(4))).UseFile(folder);
+
+// A test makes work fail by creating a file.
+Task WorkAsync(string name) => File.Exists(Path.Combine(folder, $"{name}.fails"))
+    ? throw new IOException($"The <b>{name}</b> server is down.")
+    : Task.CompletedTask;

@@ -23,6 +23,7 @@ public sealed class LeaderElectionTests
         await topology.WaitForJobsAsync(leader, "the migrations have succeeded, and the cron job is listed", jobs =>
             jobs.Any(j => j is { Job: "migrations", State: "done" }) && jobs.Any(j => j.Job == "report"));
         await AssertWarmCacheAsync(topology, before);
+        Assert.Equal("done", $"{await topology.Application.RunJobAsync("worker", "report")}");
 
         await topology.KillAsync(leader);
 

@@ -37,7 +37,7 @@ public sealed class PlainWorkerTests : IAsyncLifetime
         await WaitForLeaderAsync("election.mail");
         await Wait.UntilTrueAsync("the resource list shows the role beside the project's own URL", Wait.Startup, () =>
             Snapshot(first.Replica)!.Urls.Select(u => u.DisplayProperties.DisplayName).ToList() is var texts
-            && texts.Contains($"shop: leader, term {first.Term}") && texts.Contains("Manual") && texts.Count == 3
+            && texts.Contains("shop: leader") && texts.Contains("Manual") && texts.Count == 3
                 ? null
                 : string.Join(", ", texts));
         Assert.Equal(ResourceCommandState.Enabled, StateOf(first.Replica, "resign"));

@@ -14,18 +14,18 @@ internal static class ResignCheck
         var follower = before.First(v => !v.IsLeader);
         var leading = await WaitUntilShownAsync(topology, leader, "leader", leader.Term);
         var following = await WaitUntilShownAsync(topology, follower, "follower", leader.Term);
-        Assert.Equal($"leader, term {leader.Term}", LinkOf(leading));
+        Assert.Equal("leader", LinkOf(leading));
         Assert.Equal("follower", LinkOf(following));
 
         var refused = await RunAsync(topology, follower, "pause-renewals");
         Assert.False(refused.Success);
         Assert.Equal($"{follower.NodeId} is not the leader", refused.Message);
-        var resigned = await RunAsync(topology, leader, "resign");
-        Assert.True(resigned.Success, resigned.Message);
+        var returned = await topology.Application.ResignLeaderAsync("worker");
 
         var after = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
         var successor = after.Single(v => v.IsLeader);
         Assert.NotEqual(leader.NodeId, successor.NodeId);
+        Assert.Equal(successor.NodeId, returned);
         var shown = await WaitUntilShownAsync(topology, leader, "follower", successor.Term);
         await WaitUntilShownAsync(topology, successor, "leader", successor.Term);
         Assert.Single(shown.Snapshot.Properties, p => p.Name == "election.role");

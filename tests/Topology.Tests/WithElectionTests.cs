@@ -1,7 +1,10 @@
+using AspireElection.Resources;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AspireElection.Topology.Tests;
 
@@ -91,6 +94,35 @@ public sealed class WithElectionTests
 
         Assert.Equal(isLogged, logger.IsEnabled(LogLevel.Information));
         Assert.True(logger.IsEnabled(LogLevel.Warning));
+    }
+
+    [Fact]
+    public void A_row_has_a_valid_name_that_no_resource_replica_or_other_row_has()
+    {
+        var names = new RowNames([Create().Item2.WithReplicas(2).Resource]);
+        string[] jobs = ["API", "api-2", "a.b", "a_b", "a-b", "7_", new('x', 128)];
+
+        Assert.Equal(
+            ["shop-API", "shop-api-2", "a-b", "shop-a-b", "shop-a-b-2", "job-7", new('x', 58)],
+            jobs.Select(job => names.Take(job, $"shop-{job}")));
+    }
+
+    [Theory]
+    [InlineData(false, HealthStatus.Healthy)]
+    [InlineData(true, HealthStatus.Unhealthy)]
+    public async Task Only_a_project_that_has_reported_pending_migrations_holds_back_others_for_a_minute(
+        bool hasReported, HealthStatus expected)
+    {
+        var clock = new FakeTimeProvider();
+        var check = new MigrationsCheck(clock);
+        Assert.Equal(HealthStatus.Unhealthy, (await check.CheckHealthAsync(new(), default)).Status);
+
+        if (hasReported)
+            check.OnReported("api-1", "pending");
+        check.OnDisconnected("api-1");
+        clock.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(expected, (await check.CheckHealthAsync(new(), default)).Status);
     }
 
     private static (IDistributedApplicationBuilder, IResourceBuilder<ProjectResource>) Create(params string[] args)

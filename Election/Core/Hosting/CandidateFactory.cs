@@ -37,7 +37,11 @@ internal static class CandidateFactory
             () => WorkloadFactory.Create(services, candidate, store, options),
             new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock)
             {
-                OnEarlyWork = () => DefaultDiagnostics.StartProviders(services),
+                OnEarlyWork = () =>
+                {
+                    DefaultDiagnostics.StartProviders(services);
+                    services.GetService<AppHostClient>()?.Connect();
+                },
             });
         services.GetRequiredService<WarmUp>().Register(options);
         services.GetRequiredService<ConfigurationWatcher>().Watch(candidate);

@@ -42,7 +42,8 @@ internal static class WorkloadFactory
         if (all.Count > 0)
             services.GetRequiredService<CandidateDisposal>().Candidate = candidate;
 
-        var context = candidate.Work.CreateContext(all, clock);
+        var runs = services.GetKeyedService<RunQueue>(election);
+        var context = candidate.Work.CreateContext(all, clock) with { OnRunEnded = runs is null ? null : runs.Add };
         Migrator? migrator = null;
         // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
         if (leaderWork.Find(work => work is JobDefinition { Job: MigrationJob { SkipReason: null } }) is { } migrations)

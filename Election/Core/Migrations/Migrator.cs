@@ -56,6 +56,9 @@ internal sealed class Migrator
     /// <summary>Completes when this process knows the database to be up to date.</summary>
     public Task Succeeded => _succeeded.Task;
 
+    /// <summary>A process that checks the database itself does not rely on an earlier success.</summary>
+    public bool IsPending => !(Volatile.Read(ref _loop) is null ? Recorded : Succeeded).IsCompletedSuccessfully;
+
     /// <summary>False on an observer, and while this node is on standby.</summary>
     public bool MayMigrate => !_context.Node.IsPassive;
 

@@ -34,6 +34,9 @@ internal abstract class TermWork(WorkSlot slot, WorkTerm term)
     /// <summary>Whether an operator has canceled the current run, which then has no other outcome.</summary>
     protected virtual bool IsCanceled => false;
 
+    protected void ReportEnd(string outcome, JobResult result = default, long request = 0) =>
+        term.Context.OnRunEnded?.Invoke(new(Name, Key, outcome, result, request));
+
     /// <summary>Reports the crashes that a plan has counted, and the wait that they cause.</summary>
     protected void ReportCrashes(RetryState retry, DueTime? heldUntil, Moment now)
     {

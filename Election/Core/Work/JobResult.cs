@@ -15,6 +15,9 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     /// <inheritdoc cref="PastRun.TraceId"/>
     public string? TraceId { get; init; }
 
+    /// <summary>The outcome in a job's history. Only a service is meant to be stopped.</summary>
+    public string JobOutcomeName => Outcome == RunOutcome.Stopped ? PastRun.Interrupted : OutcomeName;
+
     /// <summary>The outcome as it appears in telemetry and in the ledger.</summary>
     public string OutcomeName => Outcome switch
     {

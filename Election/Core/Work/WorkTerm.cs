@@ -13,6 +13,9 @@ internal sealed record WorkContext(
     public ILedger Ledger { get; init; } = Election.Store;
 
     public JobAdmission Admission { get; init; } = new(Commands);
+
+    /// <summary>Called from any thread. Must not block.</summary>
+    public Action<EndedRun>? OnRunEnded { get; init; }
 }
 
 /// <summary>One term of the election or of a partition, as its jobs and services see it.</summary>

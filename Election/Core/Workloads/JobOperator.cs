@@ -42,14 +42,15 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
     }
 
     /// <summary>Requests a run for the given <see cref="JobContext.ScheduledTime"/>, or else for now.</summary>
-    public async Task RunAsync(string job, DateTimeOffset? time, CancellationToken cancellationToken)
+    /// <returns>The stored request, or null for the migrations.</returns>
+    public async Task<RunRequest?> RunAsync(string job, DateTimeOffset? time, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
         if (job == MigrationJob.JobName && (Workload.Migrator is not null || Workload.Find(job) is null))
         {
             RunMigrations();
-            return;
+            return null;
         }
 
         ThrowIfDisabled(state);
@@ -80,6 +81,7 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
                 return [JobCommands.ToEntry(job, request), JobCommands.ToIdEntry(job, request)];
             },
             cancellationToken);
+        return request;
     }
 
     /// <inheritdoc cref="ILeaderElection.RunPartitionAsync"/>

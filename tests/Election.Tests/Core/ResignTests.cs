@@ -137,6 +137,20 @@ public sealed class ResignTests
         });
 
     [Fact]
+    public void Each_of_many_quick_resignations_goes_to_the_other_node() => SimulatedWorld.Run(async world =>
+    {
+        var nodes = new Nodes(world);
+        var (leader, _) = await nodes.LeaderAsync("node-1");
+        var (follower, _) = await nodes.StartAsync("node-2");
+        for (var round = 1; round <= 14; round++, (leader, follower) = (follower, leader))
+        {
+            await world.DelayAsync(TimeSpan.FromMilliseconds(round * 130));
+            await leader.ResignAsync();
+            await world.UntilAsync(() => follower.IsLeader, TimeSpan.FromSeconds(1), $"handover {round}");
+        }
+    });
+
+    [Fact]
     public void A_resigned_leader_with_higher_priority_does_not_preempt_until_it_campaigns_again() =>
         SimulatedWorld.Run(async world =>
         {

@@ -242,7 +242,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         Node.SetLeaderLoop(null);
         Heartbeat.RefreshSoon();
         if (leadership.EndedBecause is LossReason.Resigned && Node.SendsHeartbeats)
-            await Yielding.HoldOffAsync(_campaign);
+            await Yielding.HoldOffAsync(_campaign, leadership);
     }
 
     private async Task RecoverAsync(Exception exception)

@@ -19,16 +19,23 @@ internal sealed class YieldPolicy(
 
     /// <summary>
     /// After an explicit resignation, stays out of the election for one lease duration if there are other candidates.
-    /// They may have resigned too, or be partitioned, so the wait ends if the lease stays free for a retry period.
+    /// They may have resigned too, or be partitioned, so the wait ends if the lease stays free.
     /// </summary>
-    public async Task HoldOffAsync(Campaign campaign)
+    public async Task HoldOffAsync(Campaign campaign, Leadership resigned)
     {
+        // A predecessor that has just resigned may notice the free lease only with its next poll.
+        var followsResignation = resigned.Succession.WasHandedOver && resigned.Age < times.LeaseDuration;
+        var patience = times.RetryPeriod * (followsResignation ? 2 : 1);
         if (!heartbeat.Recent.Any(m => m.Id != self && m.Role != Role.Observer) &&
             !await heartbeat.HasNewcomerAsync(self))
             return;
         var end = clock.After(times.LeaseDuration);
-        while (!campaign.IsStopped && clock.Until(end) > TimeSpan.Zero && !(observer.FreeFor > times.RetryPeriod))
-            await campaign.PauseAsync(Min(clock.Until(end), times.RetryPeriod / 2));
+        while (!campaign.IsStopped && clock.Until(end) > TimeSpan.Zero && !IsNeeded())
+            await campaign.PauseAsync(Min(clock.Until(end), times.RetryPeriod / 16));
+
+        // Of several nodes that hold off, the one that resigned last returns last.
+        bool IsNeeded() =>
+            observer.FreeFor > (observer.HighestTerm > resigned.Token ? times.RetryPeriod / 4 : patience);
     }
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;

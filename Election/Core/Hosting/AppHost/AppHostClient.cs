@@ -21,6 +21,7 @@ internal sealed class AppHostClient(
 
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
+    private bool _hasStarted;
 
     /// <summary>Registers the client if an AppHost has announced itself, and otherwise nothing.</summary>
     public static void AddTo(IServiceCollection services, string election, Func<string, string?> environment)
@@ -28,26 +29,38 @@ internal sealed class AppHostClient(
         if (string.IsNullOrEmpty(environment(AppHostProtocol.EndpointVariable)))
             return;
         DrilledStore.AddTo(services, election, isEnabled: static _ => true);
-        services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, AppHostClient>(provider => new(
+        services.TryAddSingleton<ElectionPagePath>();
+        services.TryAddKeyedSingleton(election, new RunQueue(TimeProvider.System));
+        services.TryAddKeyedSingleton(election, (provider, key) => new WorkReporter(
+            provider.GetRequiredKeyedService<Candidate>(key), provider.GetRequiredKeyedService<RunQueue>(key)));
+        services.AddHostedService(provider => provider.GetRequiredService<AppHostClient>());
+        services.TryAddSingleton(provider => new AppHostClient(
             new AppHostSettings(environment),
             new AppHostCommands(provider),
             TimeProvider.System,
-            NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(provider)))));
+            NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(provider))));
     }
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <summary>Connects after the candidates have started, because they have no role before that.</summary>
-    public Task StartedAsync(CancellationToken cancellationToken)
+    /// <summary>Connects before any work runs, which can be before the host starts. Idempotent.</summary>
+    public void Connect()
     {
+        if (Interlocked.Exchange(ref _hasStarted, true))
+            return;
         if (settings.Problem is { } problem)
             ElectionLog.AppHostSettingsInvalid(logger, problem);
         else
             _running = DetachedTask.Start(() => RunAsync(settings.Endpoint!, _stopping.Token));
+    }
+
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        Connect();
         return Task.CompletedTask;
     }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -77,7 +90,7 @@ internal sealed class AppHostClient(
                 using var appHost = await ConnectAsync(socket, endpoint, stopping);
                 (isConnected, hasWarned) = (true, false);
                 while (!stopping.IsCancellationRequested)
-                    await appHost.SendAsync(commands.Execute(await appHost.ReceiveAsync(stopping)), stopping);
+                    await commands.RespondAsync(appHost, await appHost.ReceiveAsync(stopping), stopping);
             }
             catch (Exception exception)
             {

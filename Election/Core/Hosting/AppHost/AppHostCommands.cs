@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using static AspireElection.Hosting.AppHostProtocol;
 
 namespace AspireElection.Hosting;
 
@@ -9,8 +11,36 @@ internal sealed class AppHostCommands(IServiceProvider services)
     private const double PauseInLeaseDurations = 1.5;
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5);
 
-    /// <summary>Returns the response to a request of the <see cref="AppHostProtocol"/>.</summary>
-    public string[] Execute(string[] request)
+    /// <summary>Responds to a request of the <see cref="AppHostProtocol"/>.</summary>
+    public async Task RespondAsync(MessageSocket appHost, string[] request, CancellationToken stopping)
+    {
+        var elections = services.GetRequiredService<Elections>();
+        switch (request, request is [_, var name, ..] ? elections.Find(name) : null)
+        {
+            case ([Work, _, .. var options], { } node):
+                var report = await ReporterOf(node).CreateAsync(options is [WithRows, ..]) with
+                {
+                    PagePath = services.GetRequiredService<ElectionPagePath>().Value,
+                    PendingMigrations = elections.Candidates
+                        .Select(each => ReporterOf(each).CheckMigrations()).FirstOrDefault(text => text is not null),
+                };
+                await appHost.SendAsync([Ok], stopping);
+                await appHost.SendDocumentAsync(
+                    JsonSerializer.SerializeToUtf8Bytes(report, WorkReportJson.Default.WorkReport), stopping);
+                break;
+            case ([Run or Pause or Resume or Cancel, _, var job, ..], { } node):
+                ReporterOf(node).Invalidate();
+                await appHost.SendAsync(await AppHostJobCommands.ExecuteAsync(node, request[0], job), stopping);
+                break;
+            default:
+                await appHost.SendAsync(Execute(request), stopping);
+                break;
+        }
+    }
+
+    private WorkReporter ReporterOf(Candidate node) => services.GetRequiredKeyedService<WorkReporter>(node.Election);
+
+    private string[] Execute(string[] request)
     {
         if (request is not [var command, var election, ..])
             return Refuse("received an incomplete request");
@@ -23,7 +53,7 @@ internal sealed class AppHostCommands(IServiceProvider services)
 
         return (command, candidate.Leadership) switch
         {
-            (AppHostProtocol.Status, _) => Describe(candidate),
+            (Status, _) => Describe(candidate),
             (AppHostProtocol.Resign, { } leadership) => Resign(candidate, leadership),
             (AppHostProtocol.PauseRenewals, not null) => PauseRenewals(candidate),
             (AppHostProtocol.Resign or AppHostProtocol.PauseRenewals, null) => Refuse("is not the leader"),
@@ -41,21 +71,21 @@ internal sealed class AppHostCommands(IServiceProvider services)
 
     /// <summary>Returns the role as the Aspire dashboard displays it.</summary>
     private static string RoleText(Role role, bool isStandby) =>
-        isStandby && role == Role.Observer ? "standby" : role.ToString().ToLowerInvariant();
+        isStandby && role == Role.Observer ? StandbyRole : role.ToString().ToLowerInvariant();
 
     private static string[] Describe(Candidate candidate)
     {
         var snapshot = candidate.Snapshot();
         var address = snapshot.Members.FirstOrDefault(m => m.Id == snapshot.Id)?.Address;
         var term = snapshot.Term.ToString(CultureInfo.InvariantCulture);
-        return [AppHostProtocol.Ok, RoleText(snapshot.Role, candidate.Standby), term, address ?? ""];
+        return [Ok, RoleText(snapshot.Role, candidate.Standby), term, address ?? ""];
     }
 
     private static string[] Resign(Candidate candidate, Leadership leadership)
     {
         // The response does not wait, because resigning takes as long as the jobs take to drain.
         _ = candidate.ResignAsync();
-        return [AppHostProtocol.Ok, FormattableString.Invariant($"is resigning term {leadership.Token}")];
+        return [Ok, FormattableString.Invariant($"is resigning term {leadership.Token}")];
     }
 
     private string[] PauseRenewals(Candidate candidate)
@@ -65,8 +95,8 @@ internal sealed class AppHostCommands(IServiceProvider services)
         var effect = pause > candidate.LeaseDuration
             ? "another replica takes over when the lease expires"
             : "the lease lasts longer, so the leader may not change";
-        return [AppHostProtocol.Ok, FormattableString.Invariant($"pauses for {pause.TotalSeconds} s; {effect}")];
+        return [Ok, FormattableString.Invariant($"pauses for {pause.TotalSeconds} s; {effect}")];
     }
 
-    private static string[] Refuse(string reason) => [AppHostProtocol.Error, reason];
+    private static string[] Refuse(string reason) => [Error, reason];
 }

@@ -26,6 +26,18 @@ internal static class AppHostProtocol
     /// <summary>Requests the replica's role, term and address.</summary>
     public const string Status = "status";
 
+    /// <summary>
+    /// Requests a <see cref="WorkReport"/>, which follows <see cref="Ok"/> as a document. It has the rows only if the
+    /// third field of the request is <see cref="WithRows"/>.
+    /// </summary>
+    public const string Work = "work", WithRows = "rows";
+
+    /// <summary>
+    /// The job commands, whose third field is the job. After its message, the response to <see cref="Run"/> has the ID
+    /// of the request and the number of runs that will serve it.
+    /// </summary>
+    public const string Run = "run", Pause = "pause", Resume = "resume", Cancel = "cancel";
+
     public const string Resign = "resign";
     public const string PauseRenewals = "pause-renewals";
 
@@ -38,8 +50,8 @@ internal static class AppHostProtocol
     /// <summary>The first field of a response to a refused request. The second field is a message.</summary>
     public const string Error = "error";
 
-    /// <summary>The only role that the AppHost interprets. It displays any other role as it is.</summary>
-    public const string LeaderRole = "leader";
+    /// <summary>The roles that the AppHost interprets. It displays any other role as it is.</summary>
+    public const string LeaderRole = "leader", FollowerRole = "follower", StandbyRole = "standby";
 
     public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 

@@ -27,8 +27,7 @@ internal sealed class JobJournal(
     {
         lock (Gate)
         {
-            var outcome = result.Outcome == RunOutcome.Stopped ? PastRun.Interrupted : result.OutcomeName;
-            var run = result.Outcome == RunOutcome.Skipped ? null : AddRun(result, outcome, isRetry);
+            var run = result.Outcome == RunOutcome.Skipped ? null : AddRun(result, result.JobOutcomeName, isRetry);
             var ended = result.Outcome switch
             {
                 RunOutcome.Skipped => _beforeRun!.AsSkipped(result.Text),

@@ -79,6 +79,7 @@ internal sealed class ScheduledJob : TermWork
             (Plan, IsUnfinished) = (plan, false);
             _journal.RecordDropped(dropped.DroppedAs!, now.Wall);
             OnDropped(dropped);
+            ReportEnd(dropped.DroppedAs!, request: Plan.StartedRequest);
         }
 
         ReportCrashes(Plan.Retry, Plan.HeldUntil, now);
@@ -127,6 +128,7 @@ internal sealed class ScheduledJob : TermWork
         var next = JobRules.Decide(Plan, now);
         await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), Term.Clock));
         Slot.NotifyRunRecorded(Slot.StartedRuns, _journal);
+        ReportEnd(result.JobOutcomeName, result, Plan.StartedRequest);
         return result;
     }
 

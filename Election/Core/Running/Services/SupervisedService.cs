@@ -128,6 +128,7 @@ internal sealed class SupervisedService : TermWork
         _plan = _plan.OnEnded(end, Definition.Retry, now);
         (LastError, _streak) = (end.Text, _streak.After(end));
         _journal.RecordEnd(end);
+        ReportEnd(end.OutcomeName, end);
         if (_plan.IsExhausted)
             JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, _plan.Retry.Level);
         Save(now);

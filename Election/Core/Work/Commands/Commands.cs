@@ -60,6 +60,9 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
     /// <summary>The <see cref="JobContext.ScheduledTime"/> of a run that serves no unfinished occurrence.</summary>
     public DateTimeOffset? At { get; init => field = JobState.NullIfImplausible(value); }
 
+    /// <summary>The number of keys in a result of <see cref="Describe"/>.</summary>
+    public static int CountOf(string keys) => keys.Length / Base64Url.GetEncodedLength(HashBytes);
+
     /// <summary>Hashes the keys, because every node reads the request with each poll.</summary>
     public static string Describe(IEnumerable<string> keys) => string.Concat(keys.Select(Hash));
 

@@ -43,10 +43,17 @@ internal static class WorkerCommands
     {
         if (listener.Find(replica) is not { } connection)
             return new() { Success = false, Message = $"{replica} is not connected to the AppHost" };
-        return await connection.RequestAsync(command, election, cancellationToken) is [var outcome, var message, ..]
-            ? new() { Success = outcome == AppHostProtocol.Ok, Message = $"{replica} {message}" }
-            : new() { Success = false, Message = $"{replica} did not respond; it may still run the command" };
+        return ToResult(replica, await connection.RequestAsync([command, election], cancellationToken));
     }
+
+    /// <summary>The dashboard renders the message as Markdown, in which brackets make links, images and HTML.</summary>
+    public static ExecuteCommandResult ToResult(string replica, string[]? response) => new()
+    {
+        Success = response is [AppHostProtocol.Ok, ..],
+        Message = response is [_, var message, ..]
+            ? $"{replica} {message}".Replace('[', '(').Replace(']', ')').Replace('<', '‹').Replace('>', '›')
+            : $"{replica} did not respond; it may still run the command",
+    };
 
     private static bool IsRunningLeader(CustomResourceSnapshot replica, DisplayedElection election) =>
         replica.State?.Text == KnownResourceStates.Running

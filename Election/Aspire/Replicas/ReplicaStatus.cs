@@ -1,6 +1,3 @@
-using System.Net;
-using AspireElection.Hosting;
-
 namespace AspireElection.Resources;
 
 /// <summary>A replica's state in one election, and how the Aspire dashboard displays it.</summary>
@@ -19,16 +16,10 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
 
     /// <summary>
     /// Creates the status from a replica's report. A URL's text is the only free-form text in Aspire's resource list,
-    /// so a replica without a web address gets a <c>tcp</c> URL, which is displayed as plain text instead of a link.
+    /// so a replica without the page gets a <c>tcp</c> URL, which is displayed as plain text instead of a link.
     /// </summary>
-    public static ReplicaStatus From(
-        DisplayedElection election, string role, string term, string address, EndPoint peer) => new(
-        election,
-        role,
-        term,
-        Uri.TryCreate(address, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
-            ? url.AbsoluteUri
-            : $"tcp://{peer}");
+    public static ReplicaStatus From(DisplayedElection election, ReplicaReport report) =>
+        new(election, report.Role, $"{report.Term}", report.Page?.AbsoluteUri ?? $"tcp://{report.Connection.Peer}");
 
     /// <summary>Returns the snapshot with the given statuses in place of the previous ones.</summary>
     public static CustomResourceSnapshot Apply(CustomResourceSnapshot replica, IReadOnlyList<ReplicaStatus> statuses)
@@ -52,12 +43,8 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
         new(Election.TermProperty, Term) { DisplayName = Election.Label("Term"), IsHighlighted = true },
     ];
 
-    private UrlSnapshot Link()
+    private UrlSnapshot Link() => new(Name: null, Url!, IsInternal: false)
     {
-        var text = Role == AppHostProtocol.LeaderRole ? $"{Role}, term {Term}" : Role;
-        return new(Name: null, Url!, IsInternal: false)
-        {
-            DisplayProperties = new(Election.IsOnly ? text : $"{Election.Name}: {text}", RoleSortOrder),
-        };
-    }
+        DisplayProperties = new(Election.IsOnly ? Role : $"{Election.Name}: {Role}", RoleSortOrder),
+    };
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using AspireElection.Hosting;
 
 namespace AspireElection.Resources;
@@ -24,17 +25,32 @@ internal sealed class ReplicaConnection(string replica, EndPoint peer, MessageSo
     public EndPoint Peer => peer;
 
     /// <summary>Sends a request, and returns the response or null if there was none.</summary>
-    public async Task<string[]?> RequestAsync(string command, string election, CancellationToken cancellationToken)
+    public Task<string[]?> RequestAsync(string[] request, CancellationToken cancellationToken) =>
+        ExchangeAsync<string[]>(request, async limit => await socket.ReceiveAsync(limit), cancellationToken);
+
+    /// <summary>Returns null if the connection has closed, or the replica has an earlier package.</summary>
+    public Task<WorkReport?> RequestWorkAsync(string election, bool withRows, CancellationToken cancellationToken) =>
+        ExchangeAsync(
+            [AppHostProtocol.Work, election, withRows ? AppHostProtocol.WithRows : ""],
+            async limit => await socket.ReceiveAsync(limit) is not [AppHostProtocol.Ok, ..] ? null
+                : JsonSerializer.Deserialize(
+                    await socket.ReceiveDocumentAsync(limit), WorkReportJson.Default.WorkReport),
+            cancellationToken);
+
+    private async Task<T?> ExchangeAsync<T>(
+        string[] request, Func<CancellationToken, Task<T?>> receive, CancellationToken cancellationToken)
+        where T : class
     {
         await _exchange.WaitAsync(cancellationToken);
         try
         {
             using var timeout = new CancellationTokenSource(Timeout, clock);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-            await socket.SendAsync([command, election], linked.Token);
-            return await socket.ReceiveAsync(linked.Token);
+            await socket.SendAsync(request, linked.Token);
+            return await receive(linked.Token);
         }
-        catch (Exception e) when (e is IOException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception e)
+            when (e is IOException or JsonException or ObjectDisposedException or OperationCanceledException)
         {
             // A late response would be mistaken for that of the next request, so the replica has to reconnect.
             socket.Dispose();

@@ -34,6 +34,9 @@ internal sealed partial class WorkerRoles(
             await timer.WaitForNextTickAsync(stoppingToken);
         }
 
+        elections.Migrations.OnDisconnected(id);
+        foreach (var election in elections.All)
+            elections[election.Name].Remove(id);
         await PublishAsync(id, [.. elections.All.Select(ReplicaStatus.None)]);
     }
 
@@ -42,12 +45,23 @@ internal sealed partial class WorkerRoles(
         ReplicaConnection connection, bool logsErrors, CancellationToken stoppingToken)
     {
         var statuses = new List<ReplicaStatus>();
+        string? pendingMigrations = null;
         foreach (var election in elections.All)
         {
-            switch (await connection.RequestAsync(AppHostProtocol.Status, election.Name, stoppingToken))
+            var (state, polledAt) = (elections[election.Name], clock.GetTimestamp());
+            var withRows = state.NeedsRowsFrom(project, connection.Replica);
+            var work = await connection.RequestWorkAsync(election.Name, withRows, stoppingToken);
+            pendingMigrations ??= work?.PendingMigrations;
+            switch (await connection.RequestAsync([AppHostProtocol.Status, election.Name], stoppingToken))
             {
-                case [AppHostProtocol.Ok, var role, var term, var address, ..]:
-                    statuses.Add(ReplicaStatus.From(election, role, term, address, connection.Peer));
+                case [AppHostProtocol.Ok, var role, var text, var address, ..] when long.TryParse(text, out var term):
+                    var report = new ReplicaReport(project, connection, role, term, work)
+                    {
+                        Address = address,
+                        PolledAt = polledAt,
+                    };
+                    state.Update(report);
+                    statuses.Add(ReplicaStatus.From(election, report));
                     break;
                 case [AppHostProtocol.Error, var reason, ..]:
                     if (logsErrors)
@@ -59,6 +73,7 @@ internal sealed partial class WorkerRoles(
             }
         }
 
+        elections.Migrations.OnReported(connection.Replica, pendingMigrations);
         return statuses;
     }
 

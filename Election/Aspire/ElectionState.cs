@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using AspireElection.Hosting;
+
+namespace AspireElection.Resources;
+
+/// <summary>What the connected replicas of all projects have reported about one election. Thread-safe.</summary>
+internal sealed class ElectionState(string name)
+{
+    private readonly ConcurrentDictionary<string, ReplicaReport> _reports = new();
+
+    /// <summary>Raised after each report, and with null when a replica has disconnected.</summary>
+    public event Action<ReplicaReport?>? Changed;
+
+    public string Name => name;
+
+    /// <summary>The projects, each with its store or null. It does not change after the start.</summary>
+    public Dictionary<IResource, IResource?> Projects { get; } = [];
+
+    /// <summary>The best informed come first. A frozen leader still reports its role, but in an earlier term.</summary>
+    public List<ReplicaReport> Replicas =>
+    [
+        .. _reports.Values.OrderByDescending(r => (r.Work?.StoreError is null, r.Term, r.IsLeader, !r.IsPassive))
+            .ThenBy(r => r.Name, StringComparer.Ordinal),
+    ];
+
+    public ReplicaReport? Leader => _reports.Values.MaxBy(r => (r.Term, r.IsLeader)) is { IsLeader: true } leader
+        ? leader
+        : null;
+
+    /// <summary>Each job, with the replica that reports it and takes its commands.</summary>
+    public List<(JobReport Job, ReplicaReport Replica)> Jobs =>
+        [.. Replicas.SelectMany(r => r.Work?.Jobs ?? [], (r, job) => (job, r)).DistinctBy(each => each.job.Name)];
+
+    /// <summary>A project that names no store is assumed to use that of the others.</summary>
+    public bool MayUse(IResource? store) => store is null || Projects.Values.All(used => (used ?? store) == store);
+
+    /// <summary>One replica of each project reads the store. The previous one continues until it has done so.</summary>
+    public bool NeedsRowsFrom(IResource project, string replica) =>
+        Replicas.Find(report => report.Project == project) is not { } best || best.Name == replica ||
+        (best.Work?.Jobs is null && _reports.GetValueOrDefault(replica)?.Work?.Jobs is not null);
+
+    public void Update(ReplicaReport report)
+    {
+        _reports[report.Name] = report;
+        Changed?.Invoke(report);
+    }
+
+    public void Remove(string replica)
+    {
+        _reports.TryRemove(replica, out _);
+        Changed?.Invoke(null);
+    }
+
+    /// <summary>Finds two projects that both campaign. Without a named store, only a common term shows that.</summary>
+    public (string One, string Other)? FindRivals()
+    {
+        var candidates = Replicas.FindAll(report => report.Work is { IsObserver: false } || !report.IsPassive);
+        return (
+            from one in candidates
+            from other in candidates
+            where string.CompareOrdinal(one.Project.Name, other.Project.Name) < 0
+            where (Projects[one.Project], Projects[other.Project]) is (not null, not null) ||
+                (one.Term > 0 && one.Term == other.Term)
+            select ((string, string)?)(one.Project.Name, other.Project.Name)).FirstOrDefault();
+    }
+}

@@ -1,0 +1,153 @@
+using AspireElection.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Resources;
+
+/// <summary>The row of one election, and below it those of its work. Not thread-safe.</summary>
+internal sealed partial class ElectionRows(
+    ElectionState election,
+    RowNames names,
+    ResourceNotificationService notifications,
+    ResourceLoggerService consoles,
+    ILogger logger,
+    TimeProvider clock)
+{
+    private readonly Dictionary<string, Row> _jobs = [];
+    private readonly Dictionary<string, IResource> _projects = [];
+    private readonly Row _parent = CreateElectionRow(election, names);
+    private long _loggedTerm;
+    private bool _hasWarned;
+
+    private ResourcePropertySnapshot NameProperty => Row.Property("election.name", "Election", election.Name);
+
+    /// <param name="report">The report that has just arrived, or null.</param>
+    public async Task UpdateAsync(ReplicaReport? report)
+    {
+        var (replicas, jobs) = (election.Replicas, election.Jobs.ToDictionary(each => each.Job.Name));
+        await ShowElectionAsync(replicas);
+        foreach (var (job, replica) in jobs.Values)
+            FindOrAdd(job.Name, replica.Project);
+        foreach (var run in report?.Work?.Runs ?? [])
+        {
+            if (FindOrAdd(run.Job, report!.Project) is { } row)
+                Write(row, run.Outcome is "failed" or "missed", JobDisplay.Line(run, report.Name));
+        }
+
+        foreach (var (name, row) in _jobs)
+            await ShowJobAsync(name, row, jobs.GetValueOrDefault(name).Job, replicas);
+    }
+
+    private static Row CreateElectionRow(ElectionState election, RowNames names)
+    {
+        var row = new Row(names.Take(election.Name, $"{election.Name}-election"));
+        row.AddCommand(AppHostProtocol.Resign, "Resign", "ArrowExit", (command, token) =>
+            SendAsync(election.Leader, [command, election.Name], "No replica leads", token));
+        return row;
+    }
+
+    private static async Task<ExecuteCommandResult> SendAsync(
+        ReplicaReport? replica, string[] request, string refusal, CancellationToken cancellationToken) =>
+        replica is null
+            ? new() { Success = false, Message = refusal }
+            : WorkerCommands.ToResult(replica.Name, await replica.Connection.RequestAsync(request, cancellationToken));
+
+    private Row? FindOrAdd(string job, IResource project)
+    {
+        if (!_jobs.TryGetValue(job, out var row))
+        {
+            if (_jobs.Count == WorkReport.MaxRows)
+                return null;
+            _jobs[job] = row = new Row(names.Take(job, $"{election.Name}-{job}"));
+            row.AddCommand(AppHostProtocol.Run, "Run now", "Play", RunAsync);
+            row.AddCommand(AppHostProtocol.Pause, "Pause", "Pause", RunAsync);
+            row.AddCommand(AppHostProtocol.Resume, "Resume", "PlayCircle", RunAsync);
+            row.AddCommand(AppHostProtocol.Cancel, "Cancel run", "Stop", RunAsync);
+        }
+
+        _projects[job] = project;
+        return row;
+
+        Task<ExecuteCommandResult> RunAsync(string command, CancellationToken token) => SendAsync(
+            election.Jobs.Find(each => each.Job.Name == job).Replica,
+            [command, election.Name, job],
+            "No connected replica can read this job",
+            token);
+    }
+
+    private Task ShowElectionAsync(List<ReplicaReport> replicas)
+    {
+        var leader = election.Leader;
+        if (leader is not null && Interlocked.Exchange(ref _loggedTerm, leader.Term) != leader.Term)
+            Write(_parent, isError: false, $"{leader.Name} leads in term {leader.Term}");
+        var problem = CheckProjects() ?? replicas.Where(replica => replica.Work?.StoreError is not null)
+            .Select(replica => $"{replica.Name}: {replica.Work!.StoreError}").Min();
+        var (state, summary) = leader is not null ? (KnownResourceStates.Running, $"{leader.Name} leads")
+            : replicas.Count > 0 ? ("No leader", "no replica leads")
+            : (Row.Unknown, "unknown: no replica is connected");
+        var note = problem ??
+            (replicas.Exists(replica => replica.Work is null) ? "update the project's packages to see its jobs"
+            : _jobs.Count == WorkReport.MaxRows ? $"at most {WorkReport.MaxRows} jobs are shown"
+            : null);
+        var page = replicas.Select(replica => replica.Page?.AbsoluteUri).Min();
+        ResourcePropertySnapshot[] properties = [NameProperty, Row.Property("election.leader", "Leader", leader?.Name)];
+        _parent.Enabled = leader is null ? [] : [AppHostProtocol.Resign];
+        return notifications.PublishUpdateAsync(_parent, last =>
+            Row.Show(last, state, note is null ? summary : $"{summary} · {note}", problem, properties) with
+            {
+                ResourceType = "Election",
+                IconName = "Vote",
+                Urls = page is null ? [] : [new(null, page, false) { DisplayProperties = new("Election page") }],
+            });
+    }
+
+    private Task ShowJobAsync(string name, Row row, JobReport? job, List<ReplicaReport> replicas)
+    {
+        var problem = replicas.Select(replica => replica.Work?.Problems.GetValueOrDefault(name)).Min() ??
+            (job?.Status switch { "Failed" => job.Error ?? "It has failed.", "Removed" => job.Detail, _ => null });
+        var own = replicas.FindAll(replica => replica.Project == _projects[name]);
+        var (state, summary) = job is not null
+            ? (JobDisplay.State(job, problem), JobDisplay.Summary(job, problem, clock.GetUtcNow()))
+            : (Row.Unknown, own.Count == 0 ? "unknown: no replica is connected" : "unknown: the store was not read");
+        ResourcePropertySnapshot[] properties =
+        [
+            new("resource.parentName", _parent.Name),
+            NameProperty,
+            Row.Property("election.job", "Job", name),
+            .. job is null ? [] : JobDisplay.Properties(job),
+        ];
+        row.Enabled = job?.Commands ?? [];
+        return notifications.PublishUpdateAsync(row, last => Row.Show(last, state, summary, problem, properties) with
+        {
+            ResourceType = "Job",
+            IconName = job is null ? last.IconName : job.IsService ? "ArrowRepeatAll" : "CalendarClock",
+            StartTimeStamp = job?.LastRun?.UtcDateTime,
+            // Aspire cannot remove a resource.
+            IsHidden = job is null && (last.IsHidden || own.Exists(replica => replica.Work?.Jobs is not null)),
+        });
+    }
+
+    private string? CheckProjects()
+    {
+        if (election.FindRivals() is not var (one, other))
+            return null;
+        var warning = $"The projects '{one}' and '{other}' share the election '{election.Name}' and its store, so " +
+            "only the leader's work runs. Use one election name per project, or set Observer in a project without " +
+            "work or migrations.";
+        if (!Interlocked.Exchange(ref _hasWarned, true))
+        {
+            Log(logger, LogLevel.Warning, warning);
+            Write(_parent, isError: true, warning);
+        }
+
+        return warning;
+    }
+
+    private void Write(Row row, bool isError, string line)
+    {
+        var console = consoles.GetLogger(row.Name);
+        Log(console, isError ? LogLevel.Error : LogLevel.Information, line);
+    }
+
+    [LoggerMessage(Message = "{Line}")]
+    private static partial void Log(ILogger logger, LogLevel level, string line);
+}

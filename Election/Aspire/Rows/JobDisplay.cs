@@ -1,0 +1,54 @@
+using System.Globalization;
+using AspireElection.Hosting;
+
+namespace AspireElection.Resources;
+
+/// <summary>Formats a job for its row, and its runs for the row's console log.</summary>
+internal static class JobDisplay
+{
+    private const int MaxPreviewLength = 160;
+
+    /// <summary>Aspire reserves "Waiting" for a resource whose dependencies have not started.</summary>
+    public static string State(JobReport job, string? problem) => job.Status switch
+    {
+        "Waiting" when problem is not null => "Stalled",
+        "Waiting" => job.NextRun is null ? "Idle" : "Scheduled",
+        "Done" when problem is not null => "Failed",
+        var status => status,
+    };
+
+    /// <summary>The column is narrow, so what needs attention comes first.</summary>
+    public static string Summary(JobReport job, string? problem, DateTimeOffset now)
+    {
+        var text = job.Error ?? problem;
+        var next = Time(job.NextRun, job.NextRun - now < TimeSpan.FromDays(1) ? "HH:mm:ss" : "MMM d, HH:mm");
+        string?[] parts =
+        [
+            job.Status is "Waiting" ? null : job.Status.ToLowerInvariant(),
+            text?.Length > MaxPreviewLength ? $"{text[..MaxPreviewLength]}…" : text,
+            job.Detail,
+            job.Schedule,
+            next is null ? null : $"next {next}",
+            job.Node is null ? null : $"on {job.Node}",
+        ];
+        return string.Join(" · ", parts.OfType<string>());
+    }
+
+    public static ResourcePropertySnapshot[] Properties(JobReport job) =>
+    [
+        Row.Property("election.job.status", "Status", job.Status),
+        Row.Property("election.job.schedule", "Schedule", job.Schedule),
+        Row.Property("election.job.node", "Node", job.Node),
+        Row.Property("election.job.detail", "Detail", job.Detail),
+        Row.Property("election.job.nextRun", "Next run", Time(job.NextRun, "yyyy-MM-dd HH:mm:ss zzz")),
+        Row.Property("election.job.lastError", "Last error", job.Error),
+    ];
+
+    public static string Line(RunReport run, string replica) =>
+        (run.Key is null ? "" : $"Partition '{run.Key}': ") +
+        FormattableString.Invariant($"{run.Outcome} on {replica} after {run.Duration.TotalSeconds:0.###} s") +
+        (run.Text is null ? "" : $": {run.Text}");
+
+    private static string? Time(DateTimeOffset? time, string format) =>
+        time?.ToLocalTime().ToString(format, CultureInfo.InvariantCulture);
+}

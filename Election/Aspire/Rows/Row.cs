@@ -1,0 +1,44 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AspireElection.Resources;
+
+/// <summary>A resource outside the application model, so that it is neither started nor published.</summary>
+internal sealed class Row(string name) : Resource(name)
+{
+    public const string Unknown = "Unknown";
+
+    /// <summary>The commands that the next update enables.</summary>
+    public IReadOnlyList<string> Enabled { get; set; } = [];
+
+    public static ResourcePropertySnapshot Property(string name, string label, string? value) =>
+        new(name, value) { DisplayName = label, IsHighlighted = true };
+
+    /// <summary>Sets the state, the text of the wide column, and the properties that have a value.</summary>
+    public static CustomResourceSnapshot Show(
+        CustomResourceSnapshot row, string state, string summary, string? problem, ResourcePropertySnapshot[] details)
+    {
+        var style = problem is not null ? KnownResourceStateStyles.Error
+            : state is "Paused" or "Disabled" or "Skipped" or Unknown ? KnownResourceStateStyles.Info
+            : KnownResourceStateStyles.Success;
+        return row.WithHealthReports(problem is null ? [] : [new("work", HealthStatus.Unhealthy, problem, null)]) with
+        {
+            State = new(state, style),
+            Properties =
+                [new(CustomResourceKnownProperties.Source, summary), .. details.Where(p => p.Value is not null)],
+        };
+    }
+
+    public void AddCommand(
+        string command, string label, string icon, Func<string, CancellationToken, Task<ExecuteCommandResult>> run) =>
+        Annotations.Add(new ResourceCommandAnnotation(
+            command,
+            label,
+            _ => Enabled.Contains(command) ? ResourceCommandState.Enabled : ResourceCommandState.Disabled,
+            context => run(command, context.CancellationToken),
+            displayDescription: null,
+            arguments: null,
+            confirmationMessage: null,
+            icon,
+            IconVariant.Regular,
+            isHighlighted: Annotations.Count == 0));
+}

@@ -1,0 +1,95 @@
+using AspireElection.Jobs;
+using AspireElection.Migrations;
+using AspireElection.Partitions;
+using AspireElection.Stores;
+using static System.FormattableString;
+
+namespace AspireElection.Hosting;
+
+/// <summary>Reads the work of an election, and describes it for the rows of the Aspire dashboard.</summary>
+internal static class JobReports
+{
+    private const int MaxTextLength = 1024;
+
+    public static string? Line(string? text) => UntrustedText.Line(text, MaxTextLength);
+
+    /// <summary>Only an observer lists work that its build lacks, which may otherwise have been removed.</summary>
+    public static async Task<List<JobReport>> ReadAsync(Candidate node, CancellationToken cancellationToken)
+    {
+        var (work, isObserver) = (node.Work.Prepare(), node.Context.Node.IsObserver);
+        var stored = await JobStateReader.ReadAsync(node.Store, node.Election, work.InitialStates, cancellationToken);
+        var reports = stored.Jobs
+            .Where(job => work.Find(job.Job) is not null || (isObserver && job.Status != LeaderJobStatus.Removed))
+            .Select(Describe)
+            .ToList();
+        foreach (var definition in work.Partitions?.Definitions ?? [])
+        {
+            var map = await node.GetPartitionsAsync(definition.Name, cancellationToken);
+            var shown = map.Partitions.MaxBy(partition => partition.Status == PartitionStatus.Failed);
+            var state = shown is null ? null : await map.GetJobStateAsync(shown, cancellationToken);
+            reports.Add(Describe(definition.Work, map, stored.Commands) with
+            {
+                LastRun = state?.LastRun,
+                NextRun = definition.Work.IsService ? null : state?.NextRun,
+                Error = shown?.Status == PartitionStatus.Failed ? Line($"{shown.Key}: {state?.LastError}") : null,
+            });
+        }
+
+        return [.. reports.Take(WorkReport.MaxRows)];
+    }
+
+    private static JobReport Describe(JobState job)
+    {
+        var isService = job.Schedule == JobState.ServiceSchedule;
+        var commands = job.Job == MigrationJob.JobName ? [AppHostProtocol.Run]
+            : CommandsFor(job.Status, isService, job.IsPaused, canCancel: job.ActiveRun is not null);
+        return new(job.Job, $"{job.Status}", job.Schedule, commands)
+        {
+            IsService = isService,
+            Node = job.LastNode,
+            LastRun = job.LastRun,
+            NextRun = job.NextRun,
+            Error = Line(job.LastError),
+            Detail = job switch
+            {
+                { Status: LeaderJobStatus.Skipped or LeaderJobStatus.Removed } => job.State.Split(": ", 2)[^1],
+                { Status: LeaderJobStatus.Running } => job.Progress is { } part ? Invariant($"{part:P0}") : null,
+                { LastRuns: [.., { Outcome: PastRun.Canceled or PastRun.Missed } last] } => $"last run {last.Outcome}",
+                _ => null,
+            },
+        };
+    }
+
+    private static JobReport Describe(WorkDefinition work, PartitionMap map, JobCommands stored)
+    {
+        var (running, failed) = (Count(PartitionStatus.Running), Count(PartitionStatus.Failed));
+        var isPaused = stored.PauseOf(work.Name)?.IsPaused == true;
+        var status = stored.DisablingOf(work.Name) is { IsPaused: true } ? LeaderJobStatus.Disabled
+            : failed > 0 ? LeaderJobStatus.Failed
+            : running > 0 ? LeaderJobStatus.Running
+            : isPaused ? LeaderJobStatus.Paused
+            : LeaderJobStatus.Waiting;
+        var commands = CommandsFor(status, work.IsService, isPaused, map.MayHaveActiveRun);
+        var owners = map.Partitions.Select(p => p.Owner?.NodeId).OfType<string>().Distinct().Order().ToList();
+        return new(work.Name, $"{status}", work.IsService ? "while owned" : work.ScheduleText, commands)
+        {
+            IsService = work.IsService,
+            Node = owners.Count == 0 ? null : Line(string.Join(", ", owners)),
+            Detail = Invariant($"{map.Partitions.Count} partitions, {running} running, {failed} failed"),
+        };
+
+        int Count(PartitionStatus wanted) => map.Partitions.Count(partition => partition.Status == wanted);
+    }
+
+    private static List<string> CommandsFor(LeaderJobStatus status, bool isService, bool isPaused, bool canCancel)
+    {
+        var isEnabled = status is not (LeaderJobStatus.Disabled or LeaderJobStatus.Removed);
+        string?[] commands =
+        [
+            isEnabled && !(isService && (isPaused || status == LeaderJobStatus.Running)) ? AppHostProtocol.Run : null,
+            isPaused ? AppHostProtocol.Resume : isEnabled ? AppHostProtocol.Pause : null,
+            canCancel && !isService ? AppHostProtocol.Cancel : null,
+        ];
+        return [.. commands.OfType<string>()];
+    }
+}

@@ -1,0 +1,79 @@
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection.Hosting;
+
+/// <summary>
+/// Creates the <see cref="WorkReport"/> of one election. It reads the store in the background, because the AppHost's
+/// next request waits for the response. Not thread-safe.
+/// </summary>
+internal sealed class WorkReporter(Candidate node, RunQueue runs)
+{
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
+
+    private Task _reading = Task.CompletedTask;
+    private Task _migrationsRead = Task.CompletedTask;
+    private long _readAt = long.MinValue;
+    private volatile List<JobReport>? _jobs;
+    private volatile string? _error;
+
+    private TimeProvider Clock => node.Context.Clock;
+
+    /// <summary>Makes the next report read the store.</summary>
+    public void Invalidate() => _readAt = long.MinValue;
+
+    /// <summary>Returns why the migrations of this build are not known to have succeeded, or null.</summary>
+    public string? CheckMigrations()
+    {
+        if (node.Work.Prepare().Migrator is not { MayMigrate: true, IsPending: true } migrator)
+            return null;
+        // A follower that does not wait for the migrations would never learn of their success.
+        if (_migrationsRead.IsCompleted && !migrator.Recorded.IsCompleted)
+        {
+            using var untraced = Untraced.Start("report");
+            _migrationsRead = migrator.Reader.ReadAsync(null, node.Lifetime.Stopping);
+        }
+
+        return $"The migrations of '{node.Election}' " +
+            (migrator.LastError is { } error ? $"failed: {JobReports.Line(error)}" : "have not succeeded yet.");
+    }
+
+    public async Task<WorkReport> CreateAsync(bool withRows)
+    {
+        var ended = runs.Take();
+        if (!withRows)
+            (_jobs, _error, _readAt) = (null, null, long.MinValue);
+        else if (_reading.IsCompleted && (ended.Count > 0 || Clock.GetTimestamp() >= _readAt))
+            await (_reading = ReadAsync()).CompletesWithinAsync(MaxWait, Clock);
+        // Only the replica that reports the rows keeps reading the store.
+        var problems =
+            from job in node.Work.Workload.Monitor?.GetStandings() ?? []
+            let text = string.Join(' ', job.Problems.Where(p => withRows || !p.IsInStore).Select(p => p.Text))
+            where text.Length > 0
+            select (job.Job, JobReports.Line(text)!);
+        return new(problems.Take(WorkReport.MaxRows).ToDictionary(), ended)
+        {
+            Jobs = _jobs,
+            StoreError = JobReports.Line(node.StoreError ?? _error),
+            IsObserver = node.Context.Node.IsObserver,
+        };
+    }
+
+    private async Task ReadAsync()
+    {
+        _readAt = Clock.After(ReadInterval);
+        using var untraced = Untraced.Start("report");
+        using var limit = new CancellationTokenSource(RequestTimeout.Max, Clock);
+        try
+        {
+            var standings = node.Work.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask;
+            (_jobs, _error) = (await JobReports.ReadAsync(node, limit.Token).AbandonOn(limit.Token), null);
+            await standings;
+        }
+        catch (Exception exception)
+        {
+            (_jobs, _error) = (null, node.Context.Health.Describe(exception));
+        }
+    }
+}

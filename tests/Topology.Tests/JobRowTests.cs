@@ -1,0 +1,133 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AspireElection.Topology.Tests;
+
+/// <summary>Tests the rows, commands and test methods for a worker without an endpoint.</summary>
+[Suite(TestSuite.Topology)]
+public sealed class JobRowTests : IAsyncDisposable
+{
+    private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("election-rows-");
+    private readonly CancellationTokenSource timeout = new(TimeSpan.FromMinutes(4));
+    private DistributedApplication app = null!;
+
+    public async ValueTask DisposeAsync()
+    {
+        await app.DisposeAsync();
+        timeout.Dispose();
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_test_runs_jobs_and_moves_the_leadership_without_sleeping()
+    {
+        await StartAsync(_ => { }, "report", "bill-2");
+
+        var first = await app.WaitForLeaderAsync("shop");
+        Assert.NotEqual(first, await app.ResignLeaderAsync("shop"));
+        Assert.Equal(first, await app.ResignLeaderAsync("shop"));
+
+        Assert.Equal("failed: The <b>report</b> server is down.", $"{await app.RunJobAsync("shop", "report")}");
+        await UntilAsync("report", "election.job.lastError", "The <b>report</b> server is down.");
+        File.Delete(FileOf("report"));
+        Assert.True((await app.RunJobAsync("shop", "report")).Succeeded);
+        Assert.True((await app.RunJobAsync("shop", "migrations")).Succeeded);
+        Assert.Equal("The <b>bill-2</b> server is down.", (await app.RunJobAsync("shop", "bill")).Error);
+        await UntilAsync("bill", "election.job.detail", "4 partitions, 0 running, 1 failed");
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("plain", timeout.Token);
+        await Assert.ThrowsAsync<ArgumentException>("job", () => app.RunJobAsync("shop", "reprot"));
+        await Assert.ThrowsAsync<ArgumentException>("election", () => app.WaitForLeaderAsync("shpo"));
+
+        var lines = await app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync("report")
+            .SelectMany(batch => batch).Take(2).Select(line => line.Content).ToListAsync(timeout.Token);
+        Assert.Matches("failed on plain-.*is down.*done on plain-", string.Concat(lines));
+    }
+
+    [Fact]
+    public async Task A_row_offers_only_the_commands_that_apply_and_is_unknown_without_replicas()
+    {
+        // The job has the name of its project.
+        const string Row = "shop-plain";
+        await StartAsync(_ => { });
+        await ExpectAsync("Waiting", "run pause");
+
+        await RunAsync(Row, "pause");
+        await ExpectAsync("Paused", "run resume");
+        await RunAsync(Row, "resume");
+        await RunAsync(Row, "run");
+        await ExpectAsync("Running", "run pause cancel");
+        await RunAsync(Row, "cancel");
+        await UntilAsync(Row, "election.job.detail", "last run canceled");
+        Assert.False((await app.ResourceCommands.ExecuteCommandAsync(Row, "cancel")).Success);
+
+        var leader = await app.WaitForLeaderAsync("shop");
+        await RunAsync("shop", "resign");
+        await UntilAsync("shop", "election.leader", leader == "plain-1" ? "plain-2" : "plain-1");
+
+        await RunAsync("plain-1", KnownResourceCommands.StopCommand);
+        await RunAsync("plain-2", KnownResourceCommands.StopCommand);
+        await app.ResourceNotifications.WaitForResourceAsync(Row, "Unknown", timeout.Token);
+        await ExpectAsync(null, "");
+
+        async Task ExpectAsync(string? status, string commands) => Assert.Equal(commands, string.Join(
+            ' ',
+            (await UntilAsync(Row, "election.job.status", status)).Snapshot.Commands
+                .Where(command => command.State == ResourceCommandState.Enabled).Select(command => command.Name)));
+    }
+
+    [Fact]
+    public async Task A_project_is_unhealthy_until_its_migrations_have_succeeded()
+    {
+        await StartAsync(_ => { }, "migrations");
+
+        await UntilAsync("migrations", "election.job.status", "Failed");
+        var failing = await app.ResourceNotifications.WaitForResourceAsync(
+            "plain", e => e.Snapshot.HealthReports.Any(r => $"{r.Description}".Contains("is down")), timeout.Token);
+        Assert.Equal(HealthStatus.Unhealthy, failing.Snapshot.HealthStatus);
+
+        File.Delete(FileOf("migrations"));
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("plain", timeout.Token);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_second_project_in_the_election_is_reported_unless_it_only_observes(bool isObserver)
+    {
+        await StartAsync(builder => builder.AddProject<Projects.PlainWorker>("second")
+            .WithEnvironment("Folder", folder.FullName)
+            .WithEnvironment("AspireElection__Observer", isObserver.ToString())
+            .WithElection("shop"));
+
+        await UntilAsync("second", "election.role", isObserver ? "observer" : "follower", "leader");
+        await app.RunJobAsync("shop", "report");
+
+        var row = await app.ResourceNotifications.WaitForResourceAsync(
+            "shop", e => isObserver || e.Snapshot.HealthReports.Length > 0, timeout.Token);
+        Assert.Equal(!isObserver, row.Snapshot.HealthReports.Any(r => r.Description!.Contains("'plain' and 'second'")));
+    }
+
+    private string FileOf(string work) => Path.Combine(folder.FullName, $"{work}.fails");
+
+    private async Task StartAsync(Action<IDistributedApplicationBuilder> extend, params string[] failing)
+    {
+        Array.ForEach(failing, work => File.WriteAllText(FileOf(work), ""));
+        var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.PlainAppHost>(
+            [$"--Folder={folder.FullName}", "--ASPIRE_VERSION_CHECK_DISABLED=true"], timeout.Token);
+        extend(builder);
+        app = await builder.BuildAsync(timeout.Token);
+        await app.StartAsync(timeout.Token);
+    }
+
+    private async Task RunAsync(string resource, string command)
+    {
+        var result = await app.ResourceCommands.ExecuteCommandAsync(resource, command);
+        Assert.True(result.Success, result.Message);
+    }
+
+    private Task<ResourceEvent> UntilAsync(string resource, string property, params string?[] values) =>
+        app.ResourceNotifications.WaitForResourceAsync(
+            resource,
+            e => values.Contains(e.Snapshot.Properties.FirstOrDefault(p => p.Name == property)?.Value as string),
+            timeout.Token);
+}
