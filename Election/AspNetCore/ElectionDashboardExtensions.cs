@@ -1,5 +1,4 @@
 using AspireElection.Dashboard;
-using Microsoft.AspNetCore.Builder;
 
 namespace AspireElection.Hosting;
 

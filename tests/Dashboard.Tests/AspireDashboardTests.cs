@@ -1,5 +1,4 @@
 using System.Globalization;
-using AspireElection.Dashboard.Tests.Browsing;
 
 namespace AspireElection.Dashboard.Tests;
 

@@ -48,7 +48,8 @@ public sealed class AspirePlainWorkerTests
         await page.GotoAsync(new Uri(dashboard, "/").AbsoluteUri);
         var row = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "0 2 1 1 *" });
         await row.GetByLabel("Run now").First.ClickAsync();
-        await AspireRun.Expect(row).ToContainTextAsync("failed · The <b>report</b> server is down.");
+        await AspireRun.Expect(row).ToContainTextAsync("Failed");
+        await AspireRun.Expect(row).ToContainTextAsync("The <b>report</b> server is down.");
 
         File.Delete(fault);
         await row.GetByLabel("Run now").First.ClickAsync();

@@ -8,9 +8,10 @@ namespace AspireElection.Resources;
 internal sealed record ReplicaStatus(DisplayedElection Election, string Role, string Term, string? Url)
 {
     /// <summary>
-    /// Sorts a role before the project's endpoints, and distinguishes it from the URLs that the application has added.
+    /// Sorts a role before the project's endpoints unless it would hide them, and distinguishes it from the URLs that
+    /// the application has added.
     /// </summary>
-    private const int RoleSortOrder = 7919;
+    private static readonly int RoleSortOrder = DashboardLayout.IsCompact ? -7919 : 7919;
 
     public static ReplicaStatus None(DisplayedElection election) => new(election, "none", "0", null);
 
@@ -30,7 +31,7 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
             Properties = [.. replica.Properties.Where(p => properties.All(own => own.Name != p.Name)), .. properties],
             Urls =
             [
-                .. replica.Urls.Where(u => u is not { Name: null, DisplayProperties.SortOrder: RoleSortOrder }),
+                .. replica.Urls.Where(u => u.Name is not null || u.DisplayProperties.SortOrder != RoleSortOrder),
                 .. statuses.Where(s => s.Url is not null).Select(s => s.Link()),
             ],
         };

@@ -82,7 +82,7 @@ internal sealed partial class ElectionRows(
         var problem = CheckProjects() ?? replicas.Where(replica => replica.Work?.StoreError is not null)
             .Select(replica => $"{replica.Name}: {replica.Work!.StoreError}").Min();
         var (state, summary) = leader is not null ? (KnownResourceStates.Running, $"{leader.Name} leads")
-            : replicas.Count > 0 ? ("No leader", "no replica leads")
+            : replicas.Count > 0 ? (Row.NoLeader, "no replica leads")
             : (Row.Unknown, "unknown: no replica is connected");
         var note = problem ??
             (replicas.Exists(replica => replica.Work is null) ? "update the project's packages to see its jobs"

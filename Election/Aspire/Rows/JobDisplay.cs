@@ -24,9 +24,9 @@ internal static class JobDisplay
         var next = Time(job.NextRun, job.NextRun - now < TimeSpan.FromDays(1) ? "HH:mm:ss" : "MMM d, HH:mm");
         string?[] parts =
         [
-            job.Status is "Waiting" ? null : job.Status.ToLowerInvariant(),
-            text?.Length > MaxPreviewLength ? $"{text[..MaxPreviewLength]}…" : text,
+            DashboardLayout.IsCompact ? State(job, problem) : null,
             job.Detail,
+            text?.Length > MaxPreviewLength ? $"{text[..MaxPreviewLength]}…" : text,
             job.Schedule,
             next is null ? null : $"next {next}",
             job.Node is null ? null : $"on {job.Node}",

@@ -5,7 +5,7 @@ namespace AspireElection.Resources;
 /// <summary>A resource outside the application model, so that it is neither started nor published.</summary>
 internal sealed class Row(string name) : Resource(name)
 {
-    public const string Unknown = "Unknown";
+    public const string Unknown = "Unknown", NoLeader = "No leader";
 
     /// <summary>The commands that the next update enables.</summary>
     public IReadOnlyList<string> Enabled { get; set; } = [];
@@ -18,11 +18,12 @@ internal sealed class Row(string name) : Resource(name)
         CustomResourceSnapshot row, string state, string summary, string? problem, ResourcePropertySnapshot[] details)
     {
         var style = problem is not null ? KnownResourceStateStyles.Error
+            : state is NoLeader ? KnownResourceStateStyles.Warn
             : state is "Paused" or "Disabled" or "Skipped" or Unknown ? KnownResourceStateStyles.Info
             : KnownResourceStateStyles.Success;
         return row.WithHealthReports(problem is null ? [] : [new("work", HealthStatus.Unhealthy, problem, null)]) with
         {
-            State = new(state, style),
+            State = new(DashboardLayout.IsCompact && problem is not null ? KnownResourceStates.Running : state, style),
             Properties =
                 [new(CustomResourceKnownProperties.Source, summary), .. details.Where(p => p.Value is not null)],
         };

@@ -1,3 +1,5 @@
+using AspireElection.Stores.Tests.Servers;
+
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Runs the topology test of the samples on a local Redis server.</summary>

@@ -1,5 +1,4 @@
 using AspireElection.Jobs;
-using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 using static AspireElection.Hosting.AppHostProtocol;

@@ -31,7 +31,7 @@ internal static class JobReports
             {
                 LastRun = state?.LastRun,
                 NextRun = definition.Work.IsService ? null : state?.NextRun,
-                Error = shown?.Status == PartitionStatus.Failed ? Line($"{shown.Key}: {state?.LastError}") : null,
+                Error = shown?.Status == PartitionStatus.Failed ? Line($"'{shown.Key}':  {state?.LastError}") : null,
             });
         }
 
