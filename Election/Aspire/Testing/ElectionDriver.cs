@@ -70,7 +70,8 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
         {
             var response = await SendAsync(replica, [AppHostProtocol.Run, election.Name, job], cancellationToken);
             var (request, count) = (Parse(response[2]), Parse(response[3]));
-            var served = runs.Where(each => each.Run.Request >= request).DistinctBy(each => each.Run.Key);
+            var served = runs.Where(each => request == 0 ? each.Replica == replica.Name : each.Run.Request >= request)
+                .DistinctBy(each => each.Run.Key);
             await UntilAsync($"the run of '{job}'", () => served.Count() >= count, cancellationToken);
             return served.OrderBy(each => each.Run.Outcome switch { "failed" => 0, "done" => 2, _ => 1 })
                 .Select(worst => new JobRunResult(worst.Run.Outcome, worst.Replica, worst.Run.Text))
@@ -109,7 +110,8 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
         await UntilAsync("the list of jobs", IsKnown, cancellationToken);
         return jobs.Find(each => each.Job.Name == job).Replica ?? throw new ArgumentException(
             $"Election '{election.Name}' has no job '{job}'; it has: " +
-            string.Join(", ", jobs.Select(each => each.Job.Name).DefaultIfEmpty("none")),
+            string.Join(", ", jobs.Select(each => each.Job.Name).DefaultIfEmpty("none")) +
+            (Current.Exists(replica => replica.Work is null) ? ". Update the packages of its project." : "."),
             nameof(job));
 
         bool IsKnown()
@@ -117,7 +119,8 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
             var listing = Current.FindAll(replica => replica.Work?.Jobs is not null);
             jobs = [.. from r in listing from each in r.Work!.Jobs! where !each.IsService select (each, r)];
             return jobs.Exists(each => each.Job.Name == job && !each.Replica.IsPassive) ||
-                election.Projects.Keys.All(project => listing.Exists(replica => replica.Project == project));
+                (Current.Count > 0 && !Starting.Any() &&
+                    Current.TrueForAll(r => r.Work is null || listing.Exists(lister => lister.Project == r.Project)));
         }
     }
 

@@ -19,7 +19,9 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         LazyInitializer.EnsureInitialized(ref _operator, () => new JobOperator(candidate.Context, this));
 
     /// <summary>The candidate's work. It is empty until <see cref="Prepare"/> has been called.</summary>
-    public Workload Workload => _workload is { IsValueCreated: true } ? _workload.Value : Workload.None;
+    public Workload Workload => IsPrepared ? Prepare() : Workload.None;
+
+    public bool IsPrepared => _workload?.IsValueCreated != false;
 
     /// <summary>Tracks the host's startup. Null if the candidate does not belong to a host.</summary>
     public HostStartup? Startup { get; private set; }

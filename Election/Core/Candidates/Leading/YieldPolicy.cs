@@ -26,17 +26,20 @@ internal sealed class YieldPolicy(
         // A predecessor that has just resigned may notice the free lease only with its next poll.
         var followsResignation = resigned.Succession.WasHandedOver && resigned.Age < times.LeaseDuration;
         var patience = times.RetryPeriod * (followsResignation ? 2 : 1);
-        if (!heartbeat.Recent.Any(m => m.Id != self && m.Role != Role.Observer) &&
-            !await heartbeat.HasNewcomerAsync(self))
+        if (CountOthers() == 0 && !await heartbeat.HasNewcomerAsync(self))
             return;
         var end = clock.After(times.LeaseDuration);
         while (!campaign.IsStopped && clock.Until(end) > TimeSpan.Zero && !IsNeeded())
             await campaign.PauseAsync(Min(clock.Until(end), times.RetryPeriod / 16));
 
-        // Of several nodes that hold off, the one that resigned last returns last.
-        bool IsNeeded() =>
-            observer.FreeFor > (observer.HighestTerm > resigned.Token ? times.RetryPeriod / 4 : patience);
+        // The node that resigned last returns last, and a third candidate gets time to poll.
+        bool IsNeeded() => observer.FreeFor > (
+            observer.HighestTerm <= resigned.Token ? patience
+            : CountOthers() > 1 ? times.RetryPeriod
+            : times.RetryPeriod / 4);
     }
+
+    private int CountOthers() => heartbeat.Recent.Count(m => m.Id != self && m.Role != Role.Observer);
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

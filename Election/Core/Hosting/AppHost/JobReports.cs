@@ -16,7 +16,7 @@ internal static class JobReports
     /// <summary>Only an observer lists work that its build lacks, which may otherwise have been removed.</summary>
     public static async Task<List<JobReport>> ReadAsync(Candidate node, CancellationToken cancellationToken)
     {
-        var (work, isObserver) = (node.Work.Prepare(), node.Context.Node.IsObserver);
+        var (work, isObserver) = (node.Work.Workload, node.Context.Node.IsObserver);
         var stored = await JobStateReader.ReadAsync(node.Store, node.Election, work.InitialStates, cancellationToken);
         var reports = stored.Jobs
             .Where(job => work.Find(job.Job) is not null || (isObserver && job.Status != LeaderJobStatus.Removed))

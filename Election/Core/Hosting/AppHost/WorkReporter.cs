@@ -14,6 +14,7 @@ internal sealed class WorkReporter(Candidate node, RunQueue runs)
     private Task _reading = Task.CompletedTask;
     private Task _migrationsRead = Task.CompletedTask;
     private long _readAt = long.MinValue;
+    private bool _hasMigrated;
     private volatile List<JobReport>? _jobs;
     private volatile string? _error;
 
@@ -25,7 +26,12 @@ internal sealed class WorkReporter(Candidate node, RunQueue runs)
     /// <summary>Returns why the migrations of this build are not known to have succeeded, or null.</summary>
     public string? CheckMigrations()
     {
-        if (node.Work.Prepare().Migrator is not { MayMigrate: true, IsPending: true } migrator)
+        // Preparing the work would create the application's jobs, which may need the migrations of another election.
+        if (!node.Work.IsPrepared)
+            return $"The election '{node.Election}' has not started.";
+        // A new leader checks the database again, which must not hold back a resource that starts later.
+        _hasMigrated |= node.Work.Workload.Migrator is not { IsPending: true };
+        if (_hasMigrated || node.Work.Workload.Migrator is not { MayMigrate: true } migrator)
             return null;
         // A follower that does not wait for the migrations would never learn of their success.
         if (_migrationsRead.IsCompleted && !migrator.Recorded.IsCompleted)
@@ -41,7 +47,7 @@ internal sealed class WorkReporter(Candidate node, RunQueue runs)
     public async Task<WorkReport> CreateAsync(bool withRows)
     {
         var ended = runs.Take();
-        if (!withRows)
+        if (!withRows || !node.Work.IsPrepared)
             (_jobs, _error, _readAt) = (null, null, long.MinValue);
         else if (_reading.IsCompleted && (ended.Count > 0 || Clock.GetTimestamp() >= _readAt))
             await (_reading = ReadAsync()).CompletesWithinAsync(MaxWait, Clock);
@@ -54,7 +60,8 @@ internal sealed class WorkReporter(Candidate node, RunQueue runs)
         return new(problems.Take(WorkReport.MaxRows).ToDictionary(), ended)
         {
             Jobs = _jobs,
-            StoreError = JobReports.Line(node.StoreError ?? _error),
+            StoreError =
+                node.Context.Health.IsStarved ? StoreHealth.StarvedPool : JobReports.Line(node.StoreError ?? _error),
             IsObserver = node.Context.Node.IsObserver,
         };
     }
