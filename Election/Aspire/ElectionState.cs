@@ -31,6 +31,13 @@ internal sealed class ElectionState(string name)
     public List<(JobReport Job, ReplicaReport Replica)> Jobs =>
         [.. Replicas.SelectMany(r => r.Work?.Jobs ?? [], (r, job) => (job, r)).DistinctBy(each => each.job.Name)];
 
+    /// <summary>Why no replica can run a job, or null if one can.</summary>
+    public string? Obstacle => Replicas.FindAll(replica => !replica.IsPassive) switch
+    {
+        [] => "no replica can lead",
+        var active => active.TrueForAll(r => r.Work?.PendingMigrations is not null) ? "waiting for migrations" : null,
+    };
+
     /// <summary>A project that names no store is assumed to use that of the others.</summary>
     public bool MayUse(IResource? store) => store is null || Projects.Values.All(used => (used ?? store) == store);
 

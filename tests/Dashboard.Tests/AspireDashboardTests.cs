@@ -110,5 +110,5 @@ public sealed class AspireDashboardTests(AspireRun run)
     }
 
     private static ILocator RowOf(IPage page, string resource) =>
-        page.GetByRole(AriaRole.Row).Filter(new() { HasText = resource });
+        page.GetByRole(AriaRole.Row).Filter(new() { Has = page.GetByText(resource, new() { Exact = true }) });
 }

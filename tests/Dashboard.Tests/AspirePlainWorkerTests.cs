@@ -52,6 +52,8 @@ public sealed class AspirePlainWorkerTests
         await AspireRun.Expect(row).ToContainTextAsync("The <b>report</b> server is down.");
 
         File.Delete(fault);
+        // Aspire disables a button for a second after its command, which Playwright does not see on a custom element.
+        await AspireRun.Expect(row.Locator("[aria-label='Run now'][disabled]")).ToHaveCountAsync(0);
         await row.GetByLabel("Run now").First.ClickAsync();
         await AspireRun.Expect(row).ToContainTextAsync("Scheduled");
         await page.GotoAsync(new Uri(dashboard, "/consolelogs/resource/report").AbsoluteUri);

@@ -84,6 +84,7 @@ public sealed class JobRowTests : IAsyncDisposable
         var failing = await app.ResourceNotifications.WaitForResourceAsync(
             "plain", e => e.Snapshot.HealthReports.Any(r => $"{r.Description}".Contains("is down")), timeout.Token);
         Assert.Equal(HealthStatus.Unhealthy, failing.Snapshot.HealthStatus);
+        await app.ResourceNotifications.WaitForResourceAsync("report", "Blocked", timeout.Token);
 
         File.Delete(FileOf("migrations"));
         await app.ResourceNotifications.WaitForResourceHealthyAsync("plain", timeout.Token);

@@ -104,10 +104,12 @@ internal sealed partial class ElectionRows(
     {
         var problem = replicas.Select(replica => replica.Work?.Problems.GetValueOrDefault(name)).Min() ??
             (job?.Status switch { "Failed" => job.Error ?? "It has failed.", "Removed" => job.Detail, _ => null });
+        if (job is { Status: "Waiting", Name: not "migrations" } && problem is null && election.Obstacle is { } reason)
+            job = job with { Status = Row.Blocked, Detail = reason, Node = null };
         var own = replicas.FindAll(replica => replica.Project == _projects[name]);
         var (state, summary) = job is not null
             ? (JobDisplay.State(job, problem), JobDisplay.Summary(job, problem, clock.GetUtcNow()))
-            : (Row.Unknown, own.Count == 0 ? "unknown: no replica is connected" : "unknown: the store was not read");
+            : (Row.Unknown, own.Count == 0 ? "unknown: no replica is connected" : "unknown: waiting for the store");
         ResourcePropertySnapshot[] properties =
         [
             new("resource.parentName", _parent.Name),

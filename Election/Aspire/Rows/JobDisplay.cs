@@ -25,8 +25,8 @@ internal static class JobDisplay
         string?[] parts =
         [
             DashboardLayout.IsCompact ? State(job, problem) : null,
-            job.Detail,
             text?.Length > MaxPreviewLength ? $"{text[..MaxPreviewLength]}…" : text,
+            job.Detail,
             job.Schedule,
             next is null ? null : $"next {next}",
             job.Node is null ? null : $"on {job.Node}",

@@ -5,7 +5,7 @@ namespace AspireElection.Resources;
 /// <summary>A resource outside the application model, so that it is neither started nor published.</summary>
 internal sealed class Row(string name) : Resource(name)
 {
-    public const string Unknown = "Unknown", NoLeader = "No leader";
+    public const string Unknown = "Unknown", NoLeader = "No leader", Blocked = "Blocked";
 
     /// <summary>The commands that the next update enables.</summary>
     public IReadOnlyList<string> Enabled { get; set; } = [];
@@ -18,7 +18,7 @@ internal sealed class Row(string name) : Resource(name)
         CustomResourceSnapshot row, string state, string summary, string? problem, ResourcePropertySnapshot[] details)
     {
         var style = problem is not null ? KnownResourceStateStyles.Error
-            : state is NoLeader ? KnownResourceStateStyles.Warn
+            : state is NoLeader or Blocked ? KnownResourceStateStyles.Warn
             : state is "Paused" or "Disabled" or "Skipped" or Unknown ? KnownResourceStateStyles.Info
             : KnownResourceStateStyles.Success;
         return row.WithHealthReports(problem is null ? [] : [new("work", HealthStatus.Unhealthy, problem, null)]) with

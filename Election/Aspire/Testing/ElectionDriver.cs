@@ -110,7 +110,7 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
         await UntilAsync("the list of jobs", IsKnown, cancellationToken);
         return jobs.Find(each => each.Job.Name == job).Replica ?? throw new ArgumentException(
             $"Election '{election.Name}' has no job '{job}'; it has: " +
-            string.Join(", ", jobs.Select(each => each.Job.Name).DefaultIfEmpty("none")) +
+            string.Join(", ", jobs.Select(each => each.Job.Name).Distinct().DefaultIfEmpty("none")) +
             (Current.Exists(replica => replica.Work is null) ? ". Update the packages of its project." : "."),
             nameof(job));
 

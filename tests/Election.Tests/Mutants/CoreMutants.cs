@@ -141,7 +141,8 @@ internal static class CoreMutants
         new(
             "a resigned leader campaigns immediately",
             "the node that an operator forced to resign acquires the lease again",
-            new Edit(CandidateLoop, "await Yielding.HoldOffAsync(_campaign);", "await Task.CompletedTask;")),
+            new Edit(
+                CandidateLoop, "await Yielding.HoldOffAsync(_campaign, leadership);", "await Task.CompletedTask;")),
         new(
             "a new campaign forgets the known terms",
             "after the store loses its data, the lease is acquired during the previous leader's trust window",
