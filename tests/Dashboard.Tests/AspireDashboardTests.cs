@@ -12,7 +12,8 @@ public sealed class AspireDashboardTests(AspireRun run)
     public async Task Resource_list_shows_three_workers_with_their_roles()
     {
         await run.ElectionAsync();
-        var page = await run.OpenAsync("/");
+        // The rows of local servers would put the path of the checkout into the screenshot.
+        var page = await run.OpenAsync("/?hiddenTypes=Executable");
 
         foreach (var name in new[] { "worker-1", "worker-2", "worker-3" })
         {
@@ -30,7 +31,7 @@ public sealed class AspireDashboardTests(AspireRun run)
 
         await AspireRun.Expect(RowOf(page, "cache-warming")).ToContainTextAsync("every 10s");
         await AspireRun.Expect(RowOf(page, "counters")).ToContainTextAsync("12 partitions, 12 running");
-        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 1280, height: 800);
+        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 1280, height: 710);
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         var times = ElectionDurations.From(options);
         var mode = FailoverMode.Of(options, store, runtime.Threads, purpose);
         var id = sharedId ??
-            CandidateId.Create(options.NodeId, options.InstanceId, runtime.Random, mode.LivenessSocketName);
+            CandidateId.Create(options.NodeId, options.InstanceId, runtime.Random, mode.LivenessName);
         var isMuted = purpose != CandidatePurpose.Application;
         var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted);
         var node = new LocalNode(id, options, purpose);

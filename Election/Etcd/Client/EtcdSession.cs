@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using Etcdserverpb;
 using Grpc.Core;
 
@@ -18,6 +19,7 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
     private const int MaxAttempts = 3;
 
     private readonly SemaphoreSlim _loggingIn = new(1);
+    private readonly LoginThrottle _throttle = new(exception => exception is LoginRefusedException, BootClock.Instance);
     private Login? _login;
 
     /// <summary>Sends a request, and repeats it after a new login if its credentials may be outdated.</summary>
@@ -72,7 +74,8 @@ internal sealed class EtcdSession(EtcdOptions options) : IDisposable
         await _loggingIn.WaitAsync(cancellationToken);
         try
         {
-            var login = Volatile.Read(ref _login) ?? new Login(await AuthenticateAsync(connection, cancellationToken));
+            var login = Volatile.Read(ref _login) ??
+                new Login(await _throttle.RunAsync(() => AuthenticateAsync(connection, cancellationToken)));
             Volatile.Write(ref _login, login);
             return login;
         }

@@ -24,10 +24,10 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
             .Any(value => !string.IsNullOrEmpty(value));
 
     /// <summary>Makes <see cref="Current"/> final, or throws the error that prevents the choice.</summary>
-    public async ValueTask ChooseAsync(CancellationToken cancellationToken)
+    public async ValueTask ChooseAsync(LoginThrottle logins, CancellationToken cancellationToken)
     {
         if (Volatile.Read(ref _chosen) is null)
-            Interlocked.CompareExchange(ref _chosen, await LogInAsync(cancellationToken), null);
+            Interlocked.CompareExchange(ref _chosen, await logins.RunAsync(() => LogInAsync(cancellationToken)), null);
     }
 
     private async Task<NpgsqlDataSource> LogInAsync(CancellationToken cancellationToken)

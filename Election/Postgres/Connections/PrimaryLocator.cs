@@ -27,6 +27,7 @@ internal sealed class PrimaryLocator : IDisposable
     private readonly PostgresErrors _errors;
     private readonly TimeProvider _clock;
     private readonly string[] _hosts;
+    private readonly Dictionary<string, LoginThrottle> _logins;
     private volatile Primary? _current;
     private Task<bool>? _probe;
 
@@ -34,6 +35,7 @@ internal sealed class PrimaryLocator : IDisposable
     {
         (_copies, _errors, _clock) = (copies, errors, clock);
         _hosts = [.. (copies.CreateSettings().Host ?? "").Split(',', StringSplitOptions.TrimEntries).Distinct()];
+        _logins = _hosts.ToDictionary(host => host, _ => new LoginThrottle(PostgresErrors.IsLoginRefused, clock));
     }
 
     public bool HasSeveralHosts => _hosts.Length > 1;
@@ -170,7 +172,7 @@ internal sealed class PrimaryLocator : IDisposable
         NpgsqlConnection? connection = null;
         try
         {
-            connection = await _copies.OpenAsync(settings, cancellationToken);
+            connection = await _logins[host].RunAsync(() => _copies.OpenAsync(settings, cancellationToken));
             var (isStandby, start, isReadOnly) = (await connection.QueryAsync(
                 [new(Identify)],
                 row => (row.GetBoolean(0), row.GetString(1), row.GetBoolean(2)),

@@ -16,6 +16,7 @@ internal sealed class StoreConnections : IDisposable
     private readonly DataSourceChoice _login;
     private readonly DataSourceCopies _copies;
     private readonly PrimaryLocator _locator;
+    private readonly LoginThrottle _pooledLogins;
     private readonly TimeProvider _clock;
     private volatile bool _sourceLacksTypes;
     private long _endSessionAt;
@@ -25,6 +26,7 @@ internal sealed class StoreConnections : IDisposable
         _login = login;
         _copies = new DataSourceCopies(() => login.Current);
         _locator = new PrimaryLocator(_copies, errors, clock);
+        _pooledLogins = new LoginThrottle(PostgresErrors.IsLoginRefused, clock);
         _clock = clock;
     }
 
@@ -51,7 +53,7 @@ internal sealed class StoreConnections : IDisposable
     public async Task<DedicatedSession> OpenSessionAsync(
         TimeSpan leaseDuration, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        await _login.ChooseAsync(cancellationToken);
+        await _login.ChooseAsync(_pooledLogins, cancellationToken);
         var (connection, primary) =
             await _locator.ConnectAsync(Configure, DedicatedSession.ProbeDelayFor(leaseDuration), cancellationToken);
         return new DedicatedSession(connection, primary, leaseDuration, _clock);
@@ -82,12 +84,12 @@ internal sealed class StoreConnections : IDisposable
         Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.StartRequest();
-        await _login.ChooseAsync(cancellationToken);
+        await _login.ChooseAsync(_pooledLogins, cancellationToken);
         if (!HasSeveralHosts && !_sourceLacksTypes)
         {
             try
             {
-                return await RunAsync(Source.OpenConnectionAsync(cancellationToken).AsTask());
+                return await RunAsync(() => Source.OpenConnectionAsync(cancellationToken).AsTask());
             }
             catch (InvalidCastException exception)
                 when (exception.Message.StartsWith("Writing values of", StringComparison.Ordinal))
@@ -104,7 +106,7 @@ internal sealed class StoreConnections : IDisposable
         var primary = _locator.Current!;
         var settings = _locator.SettingsFor(primary.Host);
         (settings.Pooling, settings.MinPoolSize, settings.MaxPoolSize) = (true, 0, PoolSize);
-        var call = RunAsync(_copies.OpenAsync(settings, cancellationToken));
+        var call = RunAsync(() => _copies.OpenAsync(settings, cancellationToken));
         try
         {
             await primary.WaitAsync(call, TimeSpan.Zero, PrimaryLocator.DefaultProbeDelay);
@@ -116,9 +118,9 @@ internal sealed class StoreConnections : IDisposable
             throw;
         }
 
-        async Task<T> RunAsync(Task<NpgsqlConnection> opening)
+        async Task<T> RunAsync(Func<Task<NpgsqlConnection>> open)
         {
-            await using var connection = await opening;
+            await using var connection = await _pooledLogins.RunAsync(open);
             try
             {
                 return await statements(connection);

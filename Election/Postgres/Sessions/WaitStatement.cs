@@ -19,15 +19,30 @@ internal sealed class WaitStatement(
     /// </summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
 
-    // The wait uses a shared advisory lock, so that all waiters wake together. The lock ends with the transaction, so
-    // it needs no release.
-    private const string Text = """
-        SELECT pg_advisory_xact_lock_shared($1) FROM set_config('lock_timeout', $3, true)
-        WHERE cardinality($2::text[]) = (SELECT count(*) FROM election_terms
-            WHERE election = ANY ($2) AND lock_key = $1 AND token <> released_token)
+    private const string Expired = "wait expired";
+
+    // A DO block has neither parameters nor a result, so a setting of its transaction carries both.
+    private const string Begin = """
+        SELECT set_config('lock_timeout', $3, true), set_config('aspire_election.wait', CASE
+            WHEN cardinality($2::text[]) = (SELECT count(*) FROM election_terms
+                WHERE election = ANY ($2) AND lock_key = $1 AND token <> released_token)
+            THEN $1::text ELSE '' END, true)
         """;
 
+    // The lock is shared, so that all waiters wake together. It ends with the transaction, so it needs no release.
+    private const string Lock =
+        "pg_advisory_xact_lock_shared(nullif(current_setting('aspire_election.wait'), '')::bigint)";
+
+    // The server would log an unhandled timeout as an error.
+    private const string QuietLock = $"""
+        DO $$ BEGIN PERFORM {Lock};
+        EXCEPTION WHEN lock_not_available THEN PERFORM set_config('aspire_election.wait', '{Expired}', true); END $$
+        """;
+
+    private const string End = "SELECT current_setting('aspire_election.wait')";
+
     private bool _piggybackFailed;
+    private bool _mayUsePlpgsql = true;
 
     /// <summary>How long one statement waits for the lease holder's lock.</summary>
     public TimeSpan Limit => limit;
@@ -35,37 +50,48 @@ internal sealed class WaitStatement(
     /// <inheritdoc cref="ILeaseSession.WaitAsync"/>
     public async Task<bool> RunAsync(long holder, IReadOnlyList<Candidacy> waiting, CancellationToken cancellationToken)
     {
-        var wait = Sql.Command(Text, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit));
+        NpgsqlBatchCommand[] wait =
+        [
+            Sql.Command(Begin, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit)),
+            new(_mayUsePlpgsql ? QuietLock : $"SELECT {Lock}::text"),
+            new(End),
+        ];
+        wait[0].AppendErrorBarrier = wait[1].AppendErrorBarrier = false;
         // With a lease duration under 10 s, the wait statements are too far apart to carry the member's heartbeats.
         var self = !_piggybackFailed && waiting is [var candidacy] && candidacy.LeaseDuration >= MaxDuration
             ? piggybacked.GetPending(candidacy)
             : null;
         _piggybackFailed = false;
-        // The statements run in separate transactions, so that no row stays locked during the wait.
+        // The wait has its own transaction, so that no row stays locked during it.
         await using var batch = connection.Batch(
             self is null
-                ? [wait]
-                : [.. PostgresMembership.CreateCommandsBeforeWait(self), LeaseQuery.Create([self.Election]), wait],
+                ? wait
+                : [.. PostgresMembership.CreateCommandsBeforeWait(self), LeaseQuery.Create([self.Election]), .. wait],
             separateTransactions: true);
         batch.Timeout = Sql.Seconds(limit + MaxDuration / 2);
         try
         {
             await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
             if (self is null)
-                return true;
+                return !await HasExpiredAsync(reader, cancellationToken);
             var all = await reader.ReadRowsAsync(PostgresMembership.Read, cancellationToken);
             if (batch.BatchCommands[0].RecordsAffected > 0)
                 piggybacked.RecordResponse(self, all.Ranked());
             await reader.NextResultAsync(cancellationToken);
             (await reader.ReadRowsAsync(row => LeaseQuery.Read(row, clock), cancellationToken))
                 .ForEach(observation.Report);
-            await reader.NextResultAsync(cancellationToken);
-            return true;
+            return !await HasExpiredAsync(reader, cancellationToken);
         }
         catch (PostgresException exception)
-            when (exception.SqlState == PostgresErrorCodes.LockNotAvailable && exception.BatchCommand == wait)
+            when (exception.SqlState == PostgresErrorCodes.LockNotAvailable && wait.Contains(exception.BatchCommand))
         {
             return false;
+        }
+        catch (PostgresException exception) when (_mayUsePlpgsql && exception.BatchCommand == wait[1] &&
+            exception.SqlState is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.UndefinedObject)
+        {
+            _mayUsePlpgsql = false;
+            return true;
         }
         catch (NpgsqlException) when (self is not null && connection.State == ConnectionState.Open)
         {
@@ -73,5 +99,14 @@ internal sealed class WaitStatement(
             // ended. Returning true makes the caller check the lease, and the next wait statement is sent alone.
             return _piggybackFailed = true;
         }
+    }
+
+    /// <summary>Skips to the last result, which is that of <see cref="End"/>.</summary>
+    private static async Task<bool> HasExpiredAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)
+    {
+        var hasExpired = false;
+        while (await reader.NextResultAsync(cancellationToken))
+            hasExpired = await reader.ReadAsync(cancellationToken) && reader.GetValue(0) is Expired;
+        return hasExpired;
     }
 }

@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
@@ -15,6 +16,9 @@ internal sealed class LazyRedisStore(
     : DelegatingStore("redis")
 {
     private readonly Lock _lock = new();
+    private readonly LoginThrottle _logins =
+        new(exception => exception is StoreUnavailableException { IsDenied: true }, BootClock.Instance);
+
     private Task<IElectionStore>? _store;
 
     internal override StoreCapabilities Capabilities { get; } = RedisStore.CommonCapabilities;
@@ -38,8 +42,8 @@ internal sealed class LazyRedisStore(
             if (_store is null or { IsFaulted: true })
             {
                 // The client needs pool threads to connect, so the call that waits for it must not occupy one.
-                _store = Task.Factory.StartNew(
-                    Connect, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                _store = _logins.RunAsync(() => Task.Factory.StartNew(
+                    Connect, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
             }
 
             return _store.IsCompletedSuccessfully ? _store : _store.WaitAsync(cancellationToken);

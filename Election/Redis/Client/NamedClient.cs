@@ -19,6 +19,7 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     private readonly Lock _lock = new();
     private IConnectionMultiplexer? _client;
     private IConnectionMultiplexer? _hostClient;
+    private volatile StoreUnavailableException? _refusal;
 
     /// <summary>
     /// Looks up a named connection string. Used if the host has no Redis client with that name as its service key.
@@ -40,6 +41,10 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
         var mayUseHostClient = findHostClient is not null && string.IsNullOrEmpty(options.Password);
         // Otherwise a refused login may return a client that keeps reconnecting, which is the default on Azure.
         options.AbortOnConnectFail |= mayUseHostClient;
+        // The client logs in several times per attempt, and a diagnosis only once.
+        if (_refusal is { } refusal && Diagnose(options.Clone()) is { } problem && ErrorResponses.IsDenial(problem))
+            throw new StoreUnavailableException(refusal.Message, refusal.InnerException) { IsDenied = true };
+        _refusal = null;
         try
         {
             lock (_lock)
@@ -47,14 +52,13 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
         }
         catch (RedisConnectionException exception)
         {
-            options.SetDefaultPorts();
-            // The caller is a background task that has just blocked on the connection attempt.
-            var diagnosis = ServerDiagnosis
-                .RunAsync(options.EndPoints[0], options, options.ServiceName, BootClock.Instance)
-                .GetAwaiter().GetResult();
-            var error = RedisErrors.ForConnect(exception, options, diagnosis);
+            var error = RedisErrors.ForConnect(exception, options, Diagnose(options));
             if (!mayUseHostClient || !error.IsDenied || (findHostClient!() is var host && !IsFor(host, options)))
+            {
+                _refusal = error.IsDenied && options.EndPoints.Count == 1 ? error : null;
                 throw error;
+            }
+
             lock (_lock)
                 return _client ?? (_hostClient = host);
         }
@@ -64,6 +68,14 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     {
         if (_client is { } client)
             await client.DisposeAsync();
+    }
+
+    /// <summary>Blocks, as the caller's thread does for a connection attempt.</summary>
+    private static string? Diagnose(ConfigurationOptions options)
+    {
+        options.SetDefaultPorts();
+        return ServerDiagnosis.RunAsync(options.EndPoints[0], options, options.ServiceName, BootClock.Instance)
+            .GetAwaiter().GetResult();
     }
 
     private static bool IsFor(IConnectionMultiplexer client, ConfigurationOptions named)

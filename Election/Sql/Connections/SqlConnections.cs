@@ -32,6 +32,10 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
     private readonly TimeSpan _keepTime =
         target.ConnectionLifetime / 4 is { } quarter && quarter < MaxKeepTime ? quarter : MaxKeepTime;
 
+    private readonly LoginThrottle _logins = new(
+        exception => exception is DbException refused && target.Dialect.Classify(refused) == SqlFailure.LoginFailed,
+        BootClock.Instance);
+
     private Task _replacing = Task.CompletedTask;
     private DbConnection? _kept;
     private volatile bool _hasKeptOne;
@@ -135,9 +139,13 @@ internal sealed class SqlConnections(SqlTarget target) : IAsyncDisposable
                 ObjectDisposedException.ThrowIf(_isDisposed, typeof(SqlStore));
             }
 
-            connection = target.CreateConnection();
-            if (connection.State != ConnectionState.Open)
-                await target.Dialect.OpenAsync(connection, target.IsMySqlData ? default : limit.Token);
+            connection = await _logins.RunAsync(async () =>
+            {
+                connection = target.CreateConnection();
+                if (connection.State != ConnectionState.Open)
+                    await target.Dialect.OpenAsync(connection, target.IsMySqlData ? default : limit.Token);
+                return connection;
+            });
             lock (_gate)
                 _replaceAt[connection] = BootClock.Instance.After(_keepTime);
         }

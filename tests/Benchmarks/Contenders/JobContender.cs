@@ -22,9 +22,8 @@ internal sealed class JobContender(NpgsqlDataSource database, string electionNam
         {
             options.NodeId = Guid.NewGuid().ToString("N");
             options.LeaseDuration = leaseDuration;
-            // Behave as if the leader were on another machine, and skip the warm-up, which the compared libraries do
-            // not have.
-            options.FailoverOnProcessExit = options.WarmUp = false;
+            // Behave as if the leader were on another machine.
+            options.FailoverOnProcessExit = false;
         }).UsePostgres().AddLeaderJob<LeaderJob>();
         _host = builder.Build();
         await _host.StartAsync();

@@ -125,7 +125,7 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
     public async Task MeasureIdleCpuAsync(int samples)
     {
         var since = Stopwatch.GetTimestamp();
-        Add(PartitionNames.IdleCpu, "% of a core", await Task.WhenAll(_live.Select(async node =>
+        Add(PartitionNames.IdleCpu, "%", await Task.WhenAll(_live.Select(async node =>
         {
             var percents = new List<double>();
             for (var i = 0; i < samples; i++)

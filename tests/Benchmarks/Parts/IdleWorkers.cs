@@ -104,7 +104,7 @@ internal sealed class IdleWorkers : IPart
     private static void Add(Run run, string store, string subject, Role role, Costs costs)
     {
         run.Add(new Figure(
-            Names.Of(store, subject, Names.IdleProcessor(role)), "% of a core", costs.ConvertAll(c => c.Percent)));
+            Names.Of(store, subject, Names.IdleProcessor(role)), "%", costs.ConvertAll(c => c.Percent)));
         run.Add(new Figure(
             Names.Of(store, subject, Names.WakeUps(role)),
             string.Empty,

@@ -40,7 +40,7 @@ internal sealed class ManyElections : IPart
         var percents = new List<double>();
         for (var i = 0; i < SampleCount; i++)
             percents.Add((await many.MeasureCostAsync(Elector.LeaseDuration, run.Stop)).Percent);
-        run.Add(new Figure(elector.FigureName(Names.Processor(elector.Store)), "% of a core", percents));
+        run.Add(new Figure(elector.FigureName(Names.Processor(elector.Store)), "%", percents));
         // Subtract the memory of the process with one election to exclude the fixed cost of the runtime and the client
         // library.
         run.Add(new Figure(

@@ -118,7 +118,7 @@ internal sealed class SqlStatements : IPart
         return counters;
     }
 
-    private static async Task StopAsync(IHost host)
+    public static async Task StopAsync(IHost host)
     {
         await using var disposable = (IAsyncDisposable)host;
         await host.StopAsync();

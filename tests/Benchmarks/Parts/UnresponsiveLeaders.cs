@@ -19,7 +19,6 @@ internal sealed class UnresponsiveLeaders : IPart
         Elector[] all =
         [
             .. await Elector.OnRedisAsync(run.Servers),
-            .. await Elector.ForJobsAsync(run.Servers),
             .. await Elector.OnKubernetesAsync(run),
             await Elector.OnEtcdAsync(run.Servers), Elector.OnQuorum(run.Servers),
         ];
@@ -28,10 +27,6 @@ internal sealed class UnresponsiveLeaders : IPart
             SettlingTime = TimeSpan.FromSeconds(1),
             Period = Elector.LeaseDuration,
         }
-            .RunConcurrentlyAsync(all.Select(elector => new Pair(elector, Names.Killed)
-            {
-                // A job that is killed in every round would wait for its crash backoff.
-                UsesNewElectionPerRound = elector is { Store: Names.Job, Name: Names.Own },
-            }));
+            .RunConcurrentlyAsync(all.Select(elector => new Pair(elector, Names.Killed)));
     }
 }

@@ -32,7 +32,7 @@ internal static class FiguresPage
             "fencing token. The server frees it when the connection closes, which a SIGKILL causes but a lost " +
             "machine does not. The SQL store keeps no session, so it polls, and always waits for the lease."),
         (Names.Own, "A `Candidate` with a callback. A PostgreSQL session always warms up its own statements."),
-        ("AspireElection job", "Runs in a host with `WarmUp` off, so that it is about as cold as the others. It is " +
+        ("AspireElection job", "Runs in a host with default options, which include `WarmUp`. It is " +
             "due every second, whereas theirs run once. Each failover uses a new election, because a job " +
             "[backs off](jobs.md#backoff) from its third crash in a row."),
         ("idle worker", "The application in `Workers`, without a telemetry collector. On Redis and files it also " +
@@ -81,7 +81,8 @@ internal static class FiguresPage
             - **Statements** are MariaDB's `Questions` counter over two lease durations, which includes what the
               driver adds. Each election has an hourly job. The nodes are hosts in one process, each with a separate
               store and connection pool.
-            - **CPU time** excludes the server. It is the median of five lease durations, after at least 30 s.
+            - **CPU time** is in percent of one core, without the server.
+              It is the median of five lease durations, after at least 30 s.
             - **Wake-ups** are counted over all threads of the process.
             - **Memory** is the live heap after a garbage collection, minus that of a process with one election.
               Thread stacks are not counted.
@@ -90,7 +91,8 @@ internal static class FiguresPage
             follower that has already acquired and released the lease once. The other failovers, including those
             of jobs and of 2,000 elections, use a new process. Failovers in which a library waits for a lease to
             expire, and steady-state costs, are measured concurrently. The moments of resignations and kills are
-            spread evenly over the polling or renewal interval.
+            spread evenly over the polling or renewal interval. Before a job's leader is killed, every library's
+            follower has run for at least 7 s; one that has just started is slower.
 
             ### Library settings
 

@@ -22,6 +22,8 @@ internal static class PartitionNames
     public const string IdleOverlaps = "overlaps while idle";
     public const string IdleCpu = "idle CPU time per node";
     public const string Memory = "memory per node";
+    public const string Requests = "requests per minute";
+    public const string Traffic = "traffic per minute";
     public const string EvenTime = "start: time until even";
     public const string Connections = "connections per node at rest";
     public const string RecoveryTime = "recovery: time until all run";

@@ -22,6 +22,8 @@ internal sealed class PartitionTables(Findings findings)
           server. CPU time is the median of three lease durations after 90 s. At a store's limit it is one lease
           duration after 8 s. Both include background JIT compilation, which is expensive in the first
           minute, and the spinning of idle thread pool threads. Memory is the whole live heap.
+        - The **3 idle nodes** are hosts in one process, with an hourly job per tenant. A proxy counts bytes in both
+          directions, and Redis commands, for one minute after 45 s. PostgreSQL's requests are its transactions.
         - The **40 nodes** are hosts in one process, each with a separate client. They share the machine with the
           server, and a heap with a generation 0 budget of 512 MB.
         - **Recovery** starts when four nodes resume after a freeze of 12 s, in which all leases have expired.
@@ -54,6 +56,7 @@ internal sealed class PartitionTables(Findings findings)
         Compare(Names.Postgres, NodeKind.Own, NodeKind.Locks, NodeKind.Wolverine, NodeKind.TunedWolverine),
         CompareCounts(),
         ListLimits(),
+        List("3 idle nodes", PartitionTraffic.Subjects, [Requests, Traffic]),
         List("SQL store", PartitionScale.SqlSubjects, [IdleCpu, Memory, IdleOverlaps]),
         List(
             "40 nodes",
@@ -73,9 +76,11 @@ internal sealed class PartitionTables(Findings findings)
             .Select(subject => (Subject: subject, Rounds: CountUnsettled(findings, subject.FigureName(Remaining))))
             .Where(found => found.Rounds > 0)
             .Select(found =>
-                $"In {found.Rounds} of the rounds with {Numbers.Text(found.Subject.Count)} partitions on " +
-                $"{found.Subject.Store}, the nodes did not settle within " +
-                $"{Numbers.Text(found.Subject.Timeout.TotalSeconds)} s. The figures after that step are missing.\n\n"));
+                (found.Subject == Recovery.Subject && Find(found.Subject, RecoveryTime) is null
+                    ? "**Recovery failed in every round:**"
+                    : $"In {found.Rounds} of the rounds") +
+                $" with {Numbers.Text(found.Subject.Count)} partitions on {found.Subject.Store}, the nodes did not " +
+                $"settle within {Numbers.Text(found.Subject.Timeout.TotalSeconds)} s. Later figures are missing.\n\n"));
 
     /// <summary>Returns in how many rounds the nodes did not settle, so that the named figures are missing.</summary>
     public static int CountUnsettled(Findings findings, string name) => findings.Broken.Count(error =>

@@ -75,6 +75,29 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     }
 
     [Fact]
+    public async Task A_wait_that_expires_is_no_error_on_the_server()
+    {
+        await using var proxy = new CountingProxy(Server.Port);
+        await HandOverAfterAnExpiredWaitAsync(proxy, Through(proxy));
+        Assert.Equal(0, proxy.Errors);
+    }
+
+    [Fact]
+    public async Task A_user_without_plpgsql_still_waits_for_the_lease()
+    {
+        var name = $"u{Guid.NewGuid():N}";
+        await Server.QueryAsync($"CREATE DATABASE {name}");
+        await CreateStore($"{Server.ConnectionString};Database={name}").ListAsync(Election, default);
+        await Server.QueryAsync(
+            $"CREATE USER {name} PASSWORD 'secret'; GRANT ALL ON ALL TABLES IN SCHEMA public TO {name}; " +
+            "REVOKE USAGE ON LANGUAGE plpgsql FROM PUBLIC",
+            name);
+        await using var proxy = new CountingProxy(Server.Port);
+        await HandOverAfterAnExpiredWaitAsync(
+            proxy, $"{Through(proxy)};Database={name};Username={name};Password=secret");
+    }
+
+    [Fact]
     public async Task An_advisory_lock_wait_that_times_out_is_restarted_in_the_same_session()
     {
         const string Waiting =
@@ -142,4 +165,16 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
             new Member(Election, candidacy.Id, Role.Candidate, 0, null, 0), CancellationToken.None)
             .AsTask()
             .WaitAsync(WaitTimeout);
+
+    private async Task HandOverAfterAnExpiredWaitAsync(CountingProxy proxy, string connectionString)
+    {
+        await using var leader = new Candidate(Election, CreateStore(connectionString), new() { NodeId = "one" });
+        await leader.UntilLeadingAsync().WaitAsync(WaitTimeout);
+        await using var follower = new Candidate(Election, CreateStore(connectionString), new() { NodeId = "two" });
+        var leading = follower.UntilLeadingAsync();
+        await Until(() => proxy.RoundTrips > proxy.Requests, "a wait has expired");
+        Assert.Null(follower.StoreError);
+        await leader.ResignAsync();
+        await leading.WaitAsync(WaitStatement.MaxDuration / 2);
+    }
 }

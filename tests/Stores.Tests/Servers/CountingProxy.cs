@@ -22,6 +22,7 @@ internal sealed class CountingProxy : TcpProxy
     private readonly ConcurrentDictionary<ProxiedConnection, ConnectionState> _connections = new();
     private int _requests;
     private int _resumedWaits;
+    private int _errors;
 
     public CountingProxy(int target)
         : base(target)
@@ -31,6 +32,9 @@ internal sealed class CountingProxy : TcpProxy
         ToNode.OnChunk =
             (connection, text) => OnResponse(_connections.GetOrAdd(connection, _ => new ConnectionState()), text);
     }
+
+    /// <summary>The responses that contain a PostgreSQL error.</summary>
+    public int Errors => Volatile.Read(ref _errors);
 
     public int RoundTrips => Requests + Volatile.Read(ref _resumedWaits);
 
@@ -62,13 +66,16 @@ internal sealed class CountingProxy : TcpProxy
         }
     }
 
-    private static void OnResponse(ConnectionState state, ReadOnlyMemory<byte> bytes)
+    private void OnResponse(ConnectionState state, ReadOnlyMemory<byte> bytes)
     {
         lock (state)
         {
             state.HasResponse = true;
-            state.HasTimedOut |=
-                Encoding.Latin1.GetString(bytes.Span).Contains(LockTimeoutCode, StringComparison.Ordinal);
+            var text = Encoding.Latin1.GetString(bytes.Span);
+            state.HasTimedOut |= text.Contains(LockTimeoutCode, StringComparison.Ordinal) ||
+                text.Contains("wait expired", StringComparison.Ordinal);
+            if (text.Contains("VERROR\0", StringComparison.Ordinal))
+                Interlocked.Increment(ref _errors);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -62,10 +63,17 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 
         await UntilAsync(() => JobRuns().Count >= 2, "a leader runs the job twice");
         var (leader, token) = JobRuns()[^1];
+        var killedAt = Stopwatch.GetTimestamp();
         leader.Kill();
         await UntilAsync(
             () => JobRuns().Count(run => run.Node != leader && run.Token > token) >= 2,
             "another node runs the job twice");
+
+        var successor = nodes.SelectMany(node => node.Lines)
+            .First(line => line.ReceivedAt > killedAt && line.Text.Contains("became leader", StringComparison.Ordinal));
+        var failover = Stopwatch.GetElapsedTime(killedAt, successor.ReceivedAt);
+        TestContext.Current.TestOutputHelper?.WriteLine($"Replaced after {failover.TotalMilliseconds:0} ms");
+        TimingBounds.AssertAtMost(TimeSpan.FromSeconds(1), failover, "The failover");
 
         // Two leaders would share a fencing token, or run the job alternately under different tokens.
         var runs = JobRuns();

@@ -10,9 +10,9 @@ namespace AspireElection;
 internal readonly record struct FailoverMode(bool OnProcessExit, bool? OnDisconnect)
 {
     /// <summary>
-    /// The name of the liveness socket through which other nodes watch this process, or null if they do not.
+    /// The name of the liveness channel through which other nodes watch this process, or null if they do not.
     /// </summary>
-    public string? LivenessSocketName => OnProcessExit ? LivenessSocket.Name : null;
+    public string? LivenessName => OnProcessExit ? ProcessExitWatch.Channel.OwnName : null;
 
     public static FailoverMode Of(
         ElectionOptions options, IElectionStore store, ElectionThreads threads, CandidatePurpose purpose)

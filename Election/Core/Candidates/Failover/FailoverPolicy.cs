@@ -41,24 +41,24 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     {
         if (!mode.OnProcessExit || leader.Incarnation == context.Node.Id.Incarnation)
             return;
-        var socketName = LivenessSocket.NameIn(leader.Incarnation);
-        if (Interlocked.Exchange(ref _watchedProcess, socketName) is { } previous && previous != socketName)
+        var channelName = LivenessSocket.NameIn(leader.Incarnation);
+        if (Interlocked.Exchange(ref _watchedProcess, channelName) is { } previous && previous != channelName)
             ProcessExitWatch.Unsubscribe(previous, this);
-        if (socketName is not null)
-            ProcessExitWatch.Subscribe(socketName, this);
+        if (channelName is not null)
+            ProcessExitWatch.Subscribe(channelName, this);
     }
 
     public void StopWatchingProcess()
     {
-        if (_watchedProcess is { } socketName)
-            ProcessExitWatch.Unsubscribe(socketName, this);
+        if (_watchedProcess is { } channelName)
+            ProcessExitWatch.Unsubscribe(channelName, this);
     }
 
-    /// <summary>Called when the process that owns this liveness socket has exited.</summary>
-    public void OnProcessExited(string socketName)
+    /// <summary>Called when the process that owns this liveness channel has exited.</summary>
+    public void OnProcessExited(string channelName)
     {
         if (_isDisabled || observer.Last?.Leader is not { } leader ||
-            LivenessSocket.NameIn(leader.Incarnation) != socketName)
+            LivenessSocket.NameIn(leader.Incarnation) != channelName)
             return;
         // The leader's exit is recorded even if another follower releases the lease, because this node may be the
         // successor.
@@ -77,8 +77,8 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         var seen = observer.GetSuccession(grant);
         var hasExited = mode.OnProcessExit &&
             seen is { EndReason: null, Previous: { } previous } &&
-            LivenessSocket.NameIn(previous.Incarnation) is { } socketName &&
-            ProcessExitWatch.HasExited(socketName);
+            LivenessSocket.NameIn(previous.Incarnation) is { } channelName &&
+            ProcessExitWatch.HasExited(channelName);
         return seen with
         {
             EndReason = hasExited ? "died" : seen.EndReason,

@@ -13,7 +13,7 @@ namespace AspireElection.Failover;
 /// The socket's name is the prefix of each incarnation's nonce, which every store already records. Linux only, because
 /// the owner is verified through <c>/proc</c>.
 /// </remarks>
-internal static class LivenessSocket
+internal sealed class LivenessSocket : ILivenessChannel
 {
     /// <summary>
     /// The length of a liveness socket's name, and of the rest of the incarnation nonce that it prefixes.
@@ -32,10 +32,7 @@ internal static class LivenessSocket
     /// </summary>
     private static readonly Lazy<(string Name, Socket Socket)?> Own = new(Open);
 
-    /// <summary>
-    /// The name of this process's socket. If null, other nodes wait for this process's leases to expire.
-    /// </summary>
-    public static string? Name => Own.Value?.Name;
+    public string? OwnName => Own.Value?.Name;
 
     /// <summary>Extracts the socket name from an incarnation. Null if it has none, as in earlier releases.</summary>
     public static string? NameIn(string incarnation) =>
@@ -62,6 +59,29 @@ internal static class LivenessSocket
         {
             return null;
         }
+    }
+
+    public bool HasExited(string name) => OwnerOf(name)?.HasExited() == true;
+
+    public async Task<Func<bool>?> WaitForCloseAsync(string name)
+    {
+        // Without a usable owner file, the process runs on another machine, in another container or as another user.
+        if (OwnerOf(name) is not { } process)
+            return null;
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(EndPointOf(name));
+            // No data is ever sent on the liveness socket, so the receive completes only when the socket closes.
+            await socket.ReceiveAsync(new byte[1]);
+        }
+        catch (SocketException exception)
+            when (exception.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
+        {
+            // The liveness socket closed before or during the connection.
+        }
+
+        return process.HasExited;
     }
 
     internal static string OwnerFilePath(string name) => Path.Combine(Folder, name + ".process");

@@ -6,15 +6,15 @@ namespace AspireElection.Failover;
 
 /// <summary>
 /// Waits for one process on this machine to exit, on behalf of all local candidates that follow it. The kernel signals
-/// the exit through a socket, so no thread blocks or polls in the meantime.
+/// the exit through its liveness channel, so no thread blocks or polls in the meantime.
 /// </summary>
 internal sealed class ProcessExitWatch
 {
     /// <summary>
-    /// How long to wait for a process to exit after its liveness socket has closed, which the kernel does slightly
+    /// How long to wait for a process to exit after its liveness channel has closed, which the kernel does slightly
     /// earlier.
     /// </summary>
-    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
@@ -25,15 +25,21 @@ internal sealed class ProcessExitWatch
     private bool _isStarted;
     private bool _isCompleted;
 
+    /// <summary>The switch lets tests run the mechanism of macOS on Linux.</summary>
+    public static ILivenessChannel Channel { get; } =
+        OperatingSystem.IsLinux() && !(AppContext.TryGetSwitch("AspireElection.LivenessPipe", out var isOn) && isOn)
+            ? new LivenessSocket()
+            : new LivenessPipe();
+
     /// <summary>
-    /// Notifies the follower when the process that owns the liveness socket exits. Does nothing if the exit cannot be
+    /// Notifies the follower when the process that owns the liveness channel exits. Does nothing if the exit cannot be
     /// observed.
     /// </summary>
-    public static void Subscribe(string socketName, FailoverPolicy follower)
+    public static void Subscribe(string channelName, FailoverPolicy follower)
     {
-        if (socketName == LivenessSocket.Name)
+        if (channelName == Channel.OwnName)
             return;
-        while (!Watches.GetOrAdd(socketName, static _ => new ProcessExitWatch()).TryJoin(socketName, follower))
+        while (!Watches.GetOrAdd(channelName, static _ => new ProcessExitWatch()).TryJoin(channelName, follower))
         {
             // The existing exit watch has just completed and left the dictionary, so the next iteration creates a new
             // one.
@@ -41,22 +47,22 @@ internal sealed class ProcessExitWatch
     }
 
     /// <summary>Removes a follower that stops or now follows another process.</summary>
-    public static void Unsubscribe(string socketName, FailoverPolicy follower)
+    public static void Unsubscribe(string channelName, FailoverPolicy follower)
     {
-        if (!Watches.TryGetValue(socketName, out var watch))
+        if (!Watches.TryGetValue(channelName, out var watch))
             return;
         lock (watch._gate)
             watch._followers.Remove(follower);
     }
 
     /// <summary>
-    /// Whether the process that owns the liveness socket has exited; false if unknown. Use it only for the election
+    /// Whether the process that owns the liveness channel has exited; false if unknown. Use it only for the election
     /// history, because a child process may still be working.
     /// </summary>
-    public static bool HasExited(string socketName) =>
-        socketName != LivenessSocket.Name && LivenessSocket.OwnerOf(socketName)?.HasExited() == true;
+    public static bool HasExited(string channelName) =>
+        channelName != Channel.OwnName && Channel.HasExited(channelName);
 
-    private bool TryJoin(string socketName, FailoverPolicy follower)
+    private bool TryJoin(string channelName, FailoverPolicy follower)
     {
         lock (_gate)
         {
@@ -64,16 +70,16 @@ internal sealed class ProcessExitWatch
                 return false;
             _followers.Add(follower);
             if (!_isStarted)
-                _ = DetachedTask.Start(() => RunAsync(socketName));
+                _ = DetachedTask.Start(() => RunAsync(channelName));
             _isStarted = true;
             return true;
         }
     }
 
-    private async Task RunAsync(string socketName)
+    private async Task RunAsync(string channelName)
     {
-        var hasExited = await WaitForExitAsync(socketName);
-        Watches.TryRemove(socketName, out _);
+        var hasExited = await WaitForExitAsync(channelName);
+        Watches.TryRemove(channelName, out _);
         FailoverPolicy[] followers;
         lock (_gate)
         {
@@ -82,25 +88,23 @@ internal sealed class ProcessExitWatch
         }
 
         foreach (var follower in followers)
-            follower.OnProcessExited(socketName);
+            follower.OnProcessExited(channelName);
     }
 
     /// <summary>
-    /// Waits for the process that owns the liveness socket to exit. Returns false if the exit cannot be observed from
+    /// Waits for the process that owns the liveness channel to exit. Returns false if the exit cannot be observed from
     /// this process.
     /// </summary>
-    internal static async Task<bool> WaitForExitAsync(string socketName)
+    internal static async Task<bool> WaitForExitAsync(string channelName, ILivenessChannel? channel = null)
     {
+        channel ??= Channel;
         try
         {
-            // Without a usable owner file, the leader's process runs on another machine, in another container or as
-            // another user.
-            if (LivenessSocket.OwnerOf(socketName) is not { } process)
+            if (await channel.WaitForCloseAsync(channelName) is not { } hasExited)
                 return false;
-            await WaitForCloseAsync(socketName);
-            // A live leader's socket may close too, so confirm that the process is gone.
+            // A live leader's channel may close too, so confirm that the process is gone.
             var clock = BootClock.Instance;
-            for (var end = clock.After(ExitTimeout); !process.HasExited();)
+            for (var end = clock.After(ExitTimeout); !hasExited();)
             {
                 if (clock.GetTimestamp() >= end)
                     return false;
@@ -112,22 +116,6 @@ internal sealed class ProcessExitWatch
         catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException)
         {
             return false;
-        }
-    }
-
-    private static async Task WaitForCloseAsync(string socketName)
-    {
-        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(LivenessSocket.EndPointOf(socketName));
-            // No data is ever sent on the liveness socket, so the receive completes only when the socket closes.
-            await socket.ReceiveAsync(new byte[1]);
-        }
-        catch (SocketException exception)
-            when (exception.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
-        {
-            // The liveness socket closed before or during the connection.
         }
     }
 }

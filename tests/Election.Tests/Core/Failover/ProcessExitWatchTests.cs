@@ -24,10 +24,10 @@ public sealed class ProcessExitWatchTests : IDisposable
 
     public ProcessExitWatchTests()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "The library detects the exit of a local leader only on Linux.");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux uses a liveness socket.");
         _socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         // Creating this process's own liveness socket also creates the folder that holds the sockets.
-        Assert.NotNull(LivenessSocket.Name);
+        Assert.NotNull(ProcessExitWatch.Channel.OwnName);
         // Bind under a temporary name and rename the file: disposing a socket deletes the bound path, whereas a killed
         // process leaves its socket file behind.
         _socket.Bind(LivenessSocket.EndPointOf(_socketName + "-"));
