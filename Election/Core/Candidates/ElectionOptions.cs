@@ -137,7 +137,7 @@ public sealed class ElectionOptions
     /// exited, instead of after its lease expires. Set the same value on every node. The default is true.
     /// </summary>
     /// <remarks>
-    /// A follower can detect the exit only on the same Linux machine, under the same user and not across containers.
+    /// A follower can detect the exit only on the same machine, under the same user and not across containers.
     /// Unfenced external work that the old leader started, such as an HTTP call or a child process, may still be
     /// running when the next leader starts.
     /// </remarks>

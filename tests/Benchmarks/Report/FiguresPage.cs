@@ -50,7 +50,10 @@ internal static class FiguresPage
             .Concat(findings.Rows.Where(r => r.Failed > 0).Select(
                 r => $"\n\"{r.Figure}\": {r.Failed} of {r.Failed + r.Rounds} rounds failed and are excluded.\n"));
         var separate = string.Concat(
-            findings.Notes.Where(n => n.Contains(Findings.Separately, StringComparison.Ordinal)).Select(n => $"; {n}"));
+            findings.Notes.Where(n => n.Contains(Findings.Separately, StringComparison.Ordinal))
+                .Select(note => note.Split(": ", 2))
+                .GroupBy(note => note[1], note => note[0])
+                .Select(run => $"; {string.Join(", ", run)}: {run.Key}"));
         return string.Create(CultureInfo.InvariantCulture, $"""
             # Benchmarks
 
@@ -107,23 +110,15 @@ internal static class FiguresPage
 
             All libraries ran as real processes against the same servers, on one machine.
 
-            | component | value |
-            |---|---|
-            | run | {findings.Began:yyyy-MM-dd}, commit {machine.Commit}{separate} |
-            | machine | {machine.Cores} cores, {machine.Memory:0} GB, {machine.System} |
-            | load average | {machine.LoadBefore:0.00} at the start, {machine.LoadAfter:0.00} at the end |
-            | .NET | {machine.DotNet} |
-            {string.Join('\n', machine.Servers.Select(s => $"| {s.Key} | {s.Value} |"))}
+            - **Run:** {findings.Began:yyyy-MM-dd}, commit {machine.Commit}{separate}.
+            - **Machine:** {machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, .NET {machine.DotNet}.
+            - **Load average:** {machine.LoadBefore:0.00} at the start, {machine.LoadAfter:0.00} at the end.
+            - **Versions:** {string.Join(", ", machine.Servers.Select(s => $"{s.Key} {s.Value}"))}.
 
             ## Run the benchmarks
 
-            | command | effect |
-            |---|---|
-            | `./run bench` | Measures everything, in about {findings.Seconds / 60:0} minutes. |
-            | `./run bench --only PART` | Measures one part. |
-            | `./run bench --quick` | Takes under two minutes, and fails if the library has become slower. |
-            | `./run bench --commit-table` | Regenerates this page from the last full run. |
-
+            `./run bench` takes about {findings.Seconds / 60:0} minutes, and `--only PART` selects a part.
+            `--quick` takes under two minutes, and fails on a regression. `--commit-table` regenerates this page.
             The Kubernetes rows need `kube-apiserver`, from `PATH` or fetched from conda-forge.
 
             """).ReplaceLineEndings("\n");

@@ -8,13 +8,13 @@ internal static class PartitionNames
 
     public const string JoinTime = "join: time until even";
     public const string JoinGap = "join: longest gap";
-    public const string JoinMoves = "join: moves relative to the minimum";
+    public const string JoinMoves = "join: relative moves";
     public const string Busiest = "join: partitions on the busiest node";
     public const string StopGap = "stop: longest gap";
-    public const string StopMoves = "stop: moves relative to the minimum";
+    public const string StopMoves = "stop: relative moves";
     public const string CrashGap = "crash: longest gap";
     public const string PlainGap = "crash: gap of a plain election";
-    public const string CrashMoves = "crash: moves relative to the minimum";
+    public const string CrashMoves = "crash: relative moves";
     public const string UpdateMoves = "rolling update: moves per partition";
     public const string UpdateGap = "rolling update: longest gap";
     public const string Overlaps = "overlaps";

@@ -9,8 +9,9 @@ internal sealed class PartitionTables(Findings findings)
 {
     private const string Method = """
         - A **gap** is the time from the stop of a partition's instance, or from the SIGKILL, until the next instance
-          starts. Both are read from the machine's monotonic clock. A **move** is the start of an instance, and an
-          **overlap** is a start while another instance of that partition runs.
+          starts. Both are read from the machine's monotonic clock. A **move** is the start of an instance.
+          **Relative moves** are divided by the fewest possible.
+          An **overlap** is a start while another instance of that partition runs.
         - A **join** is timed from the start of the fourth process, and includes the settling time.
         - In the **rolling update**, an old node stops as soon as the host of its replacement has started.
         - The node that **stops or crashes** is the leader, or with DistributedLock the node with the most locks.
