@@ -31,6 +31,7 @@ public sealed class AspireDashboardTests(AspireRun run)
 
         await AspireRun.Expect(RowOf(page, "cache-warming")).ToContainTextAsync("every 10s");
         await AspireRun.Expect(RowOf(page, "counters")).ToContainTextAsync("12 partitions, 12 running");
+        await AspireRun.Expect(page.GetByText("Unhealthy")).ToHaveCountAsync(0);
         await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 1280, height: 710);
     }
 

@@ -9,43 +9,58 @@ namespace AspireElection.Stores;
 /// </summary>
 internal sealed class LoginThrottle(Func<Exception, bool> isRefusal, TimeProvider clock)
 {
-    /// <summary>A store with two kinds of connections stays below one login per default retry period.</summary>
+    /// <summary>Below one login per default retry period, even if the driver tries twice, as Npgsql does.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
-    private ExceptionDispatchInfo? _refusal;
-    private long _nextAt;
+    private readonly Dictionary<string, (ExceptionDispatchInfo Error, bool IsRetried)> _refusals = [];
+    private long _nextAt = long.MinValue;
 
-    public async Task<T> RunAsync<T>(Func<Task<T>> logIn)
+    /// <param name="logIn">Opens a connection.</param>
+    /// <param name="source">
+    /// Where it comes from. Only a source that was refused has to wait, because a pool can work without a login.
+    /// </param>
+    public async Task<T> RunAsync<T>(Func<Task<T>> logIn, string source = "")
     {
-        Admit();
+        Admit(source);
         try
         {
             var result = await logIn();
-            lock (_gate)
-                _refusal = null;
+            Clear(source);
             return result;
+        }
+        catch (Exception exception) when (isRefusal(exception))
+        {
+            lock (_gate)
+                _refusals[source] = (ExceptionDispatchInfo.Capture(exception), _refusals.ContainsKey(source));
+            throw;
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            lock (_gate)
-            {
-                // One retry is immediate, because a token may have been renewed, or a pool may have a connection left.
-                _nextAt = _refusal is null ? long.MinValue : _nextAt;
-                _refusal = isRefusal(exception) ? ExceptionDispatchInfo.Capture(exception) : null;
-            }
-
+            Clear(source);
             throw;
         }
     }
 
-    private void Admit()
+    private void Admit(string source)
     {
         lock (_gate)
         {
-            if (clock.GetTimestamp() < _nextAt)
-                _refusal?.Throw();
+            if (!_refusals.TryGetValue(source, out var refusal))
+                return;
+            // One retry is immediate, because a token may have been renewed, or a pooled connection returned.
+            if (refusal.IsRetried && clock.GetTimestamp() < _nextAt)
+                refusal.Error.Throw();
             _nextAt = clock.After(Interval);
+        }
+    }
+
+    private void Clear(string source)
+    {
+        lock (_gate)
+        {
+            if (_refusals.Remove(source))
+                _nextAt = long.MinValue;
         }
     }
 }

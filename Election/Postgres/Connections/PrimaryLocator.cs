@@ -43,6 +43,9 @@ internal sealed class PrimaryLocator : IDisposable
     /// <summary>The server that the most recent connection reached.</summary>
     public Primary? Current => _current;
 
+    /// <summary>The throttle of the primary, or of the first host while none is known.</summary>
+    public LoginThrottle Logins => _logins.GetValueOrDefault(_current?.Host ?? "", _logins[_hosts[0]]);
+
     /// <summary>Returns the application's connection settings, restricted to one host.</summary>
     public NpgsqlConnectionStringBuilder SettingsFor(string host)
     {

@@ -16,7 +16,6 @@ internal sealed class StoreConnections : IDisposable
     private readonly DataSourceChoice _login;
     private readonly DataSourceCopies _copies;
     private readonly PrimaryLocator _locator;
-    private readonly LoginThrottle _pooledLogins;
     private readonly TimeProvider _clock;
     private volatile bool _sourceLacksTypes;
     private long _endSessionAt;
@@ -26,7 +25,6 @@ internal sealed class StoreConnections : IDisposable
         _login = login;
         _copies = new DataSourceCopies(() => login.Current);
         _locator = new PrimaryLocator(_copies, errors, clock);
-        _pooledLogins = new LoginThrottle(PostgresErrors.IsLoginRefused, clock);
         _clock = clock;
     }
 
@@ -53,7 +51,7 @@ internal sealed class StoreConnections : IDisposable
     public async Task<DedicatedSession> OpenSessionAsync(
         TimeSpan leaseDuration, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        await _login.ChooseAsync(_pooledLogins, cancellationToken);
+        await _login.ChooseAsync(_locator.Logins, cancellationToken);
         var (connection, primary) =
             await _locator.ConnectAsync(Configure, DedicatedSession.ProbeDelayFor(leaseDuration), cancellationToken);
         return new DedicatedSession(connection, primary, leaseDuration, _clock);
@@ -84,7 +82,7 @@ internal sealed class StoreConnections : IDisposable
         Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.StartRequest();
-        await _login.ChooseAsync(_pooledLogins, cancellationToken);
+        await _login.ChooseAsync(_locator.Logins, cancellationToken);
         if (!HasSeveralHosts && !_sourceLacksTypes)
         {
             try
@@ -120,7 +118,7 @@ internal sealed class StoreConnections : IDisposable
 
         async Task<T> RunAsync(Func<Task<NpgsqlConnection>> open)
         {
-            await using var connection = await _pooledLogins.RunAsync(open);
+            await using var connection = await _locator.Logins.RunAsync(open, "pool");
             try
             {
                 return await statements(connection);

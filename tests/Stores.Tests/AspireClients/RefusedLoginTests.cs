@@ -41,7 +41,7 @@ public sealed class RefusedLoginTests(PostgresServer postgres, RedisServer redis
         port => $"{mariaDb.ConnectionString};Port={port};User ID={_user};Password=secret;SslMode=None",
         election => election.UseSql(services =>
             new MySqlConnection(services.GetRequiredService<IConfiguration>().GetConnectionString("store"))),
-        () => mariaDb.QueryAsync($"GRANT ALL ON *.* TO {_user}@'127.0.0.1' IDENTIFIED BY 'secret'"));
+        () => mariaDb.QueryAsync($"GRANT ALL ON *.* TO {_user} IDENTIFIED BY 'secret'"));
 
     private async Task CheckAsync(
         RealServer server, Func<int, string> connectionString, Action<ElectionBuilder> useStore, Func<Task> createUser)
