@@ -84,7 +84,7 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
 
         static long Parse(string number) => long.Parse(number, CultureInfo.InvariantCulture);
 
-        // Migrations have no stored request, so only the time tells their runs apart. All replicas share this clock.
+        // Migrations have no stored request, so only the time identifies their runs. All replicas share this clock.
         void Collect(ReplicaReport? report)
         {
             foreach (var run in report?.Work?.Runs ?? [])

@@ -1,5 +1,4 @@
 using System.Runtime.ExceptionServices;
-using AspireElection.Timing;
 
 namespace AspireElection.Stores;
 
@@ -7,14 +6,17 @@ namespace AspireElection.Stores;
 /// Limits the logins to a server that keeps refusing them, however many loops and partitions retry: each refusal is
 /// logged there, and may count towards a lockout. Between attempts, callers get the last refusal. Thread-safe.
 /// </summary>
-internal sealed class LoginThrottle(Func<Exception, bool> isRefusal, TimeProvider clock)
+/// <param name="isRefusal">Whether an exception reports wrong credentials.</param>
+/// <param name="clock">Times the attempts.</param>
+/// <param name="loginsPerAttempt">How often the driver logs in before it gives up.</param>
+internal sealed class LoginThrottle(Func<Exception, bool> isRefusal, TimeProvider clock, int loginsPerAttempt = 1)
 {
-    /// <summary>Below one login per default retry period, even if the driver tries twice, as Npgsql does.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    /// <summary>Just above the default retry period, so that a leader can retry within its trust window.</summary>
+    private readonly TimeSpan _interval = TimeSpan.FromSeconds(2.5) * loginsPerAttempt;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (ExceptionDispatchInfo Error, bool IsRetried)> _refusals = [];
-    private long _nextAt = long.MinValue;
+    private (string Source, long At)? _lastRetry;
 
     /// <param name="logIn">Opens a connection.</param>
     /// <param name="source">
@@ -42,25 +44,28 @@ internal sealed class LoginThrottle(Func<Exception, bool> isRefusal, TimeProvide
         }
     }
 
+    /// <summary>Lets a source try again, because it has a connection that works.</summary>
+    public void Clear(string source)
+    {
+        lock (_gate)
+        {
+            if (_refusals.Remove(source, out var refusal) && refusal.IsRetried)
+                _lastRetry = null;
+        }
+    }
+
     private void Admit(string source)
     {
         lock (_gate)
         {
             if (!_refusals.TryGetValue(source, out var refusal))
                 return;
+            // The sources take turns.
+            var delay = _refusals.Count > 1 && _lastRetry?.Source == source ? _interval * 1.5 : _interval;
             // One retry is immediate, because a token may have been renewed, or a pooled connection returned.
-            if (refusal.IsRetried && clock.GetTimestamp() < _nextAt)
+            if (refusal.IsRetried && _lastRetry is { } last && clock.GetElapsedTime(last.At) < delay)
                 refusal.Error.Throw();
-            _nextAt = clock.After(Interval);
-        }
-    }
-
-    private void Clear(string source)
-    {
-        lock (_gate)
-        {
-            if (_refusals.Remove(source))
-                _nextAt = long.MinValue;
+            _lastRetry = (source, clock.GetTimestamp());
         }
     }
 }

@@ -35,7 +35,9 @@ internal sealed class PrimaryLocator : IDisposable
     {
         (_copies, _errors, _clock) = (copies, errors, clock);
         _hosts = [.. (copies.CreateSettings().Host ?? "").Split(',', StringSplitOptions.TrimEntries).Distinct()];
-        _logins = _hosts.ToDictionary(host => host, _ => new LoginThrottle(PostgresErrors.IsLoginRefused, clock));
+        // Npgsql repeats a failed login without optional encryption.
+        _logins = _hosts.ToDictionary(
+            host => host, _ => new LoginThrottle(PostgresErrors.IsLoginRefused, clock, loginsPerAttempt: 2));
     }
 
     public bool HasSeveralHosts => _hosts.Length > 1;

@@ -11,6 +11,7 @@ internal sealed class StoreConnections : IDisposable
     /// </summary>
     public const int PoolSize = 2;
 
+    private const string Pool = "pool";
     private const string FailedStatement = "Include Failed Batched Command";
 
     private readonly DataSourceChoice _login;
@@ -118,10 +119,12 @@ internal sealed class StoreConnections : IDisposable
 
         async Task<T> RunAsync(Func<Task<NpgsqlConnection>> open)
         {
-            await using var connection = await _locator.Logins.RunAsync(open, "pool");
+            await using var connection = await _locator.Logins.RunAsync(open, Pool);
             try
             {
-                return await statements(connection);
+                var result = await statements(connection);
+                _locator.Logins.Clear(Pool);
+                return result;
             }
             catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction)
             {

@@ -17,7 +17,7 @@ internal sealed class LazyRedisStore(
 {
     private readonly Lock _lock = new();
     private readonly LoginThrottle _logins =
-        new(exception => exception is StoreUnavailableException { IsDenied: true }, BootClock.Instance);
+        new(error => error is StoreUnavailableException { IsDenied: true }, BootClock.Instance, loginsPerAttempt: 2);
 
     private Task<IElectionStore>? _store;
 

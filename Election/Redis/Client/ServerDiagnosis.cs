@@ -86,6 +86,9 @@ internal sealed class ServerDiagnosis
         // With Sentinel, the options hold the addresses of the Sentinels and the client holds those of the servers.
         if (_connection.GetEndPoints(true) is [var server, ..])
             _latest = await RunAsync(server, _connection.CopyOptions(), null, _clock);
+        // The client's own reconnects already use up the refused logins that a server should see.
+        if (_latest is { } problem && ErrorResponses.IsDenial(problem))
+            Interlocked.Exchange(ref _nextAt, _clock.After(TimeSpan.FromMinutes(1)));
     }
 
     /// <summary>Detects a service name that is wrong, or missing although the server is a Sentinel.</summary>

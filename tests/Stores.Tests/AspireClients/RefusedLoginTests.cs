@@ -1,10 +1,13 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Tests.Servers;
+using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using MySqlConnector;
+using Npgsql;
 using StackExchange.Redis;
 
 namespace AspireElection.Stores.Tests.AspireClients;
@@ -42,6 +45,25 @@ public sealed class RefusedLoginTests(PostgresServer postgres, RedisServer redis
         election => election.UseSql(services =>
             new MySqlConnection(services.GetRequiredService<IConfiguration>().GetConnectionString("store"))),
         () => mariaDb.QueryAsync($"GRANT ALL ON *.* TO {_user} IDENTIFIED BY 'secret'"));
+
+    [Fact]
+    public async Task A_Postgres_leader_keeps_writing_through_its_pool_after_its_password_has_changed()
+    {
+        await postgres.QueryAsync($"CREATE USER {_user} SUPERUSER PASSWORD 'old'");
+        await using var source = NpgsqlDataSource.Create($"{postgres.ConnectionString};Username={_user};Password=old");
+        await using var store = new PostgresStore(source, BootClock.Instance);
+        var grant = await store.AcquireAsync(new(_user, new("one", "1"), TimeSpan.FromMinutes(1)), default);
+        await store.WriteAsync(grant.Term, "key", "before", default);
+
+        await postgres.QueryAsync($"ALTER USER {_user} PASSWORD 'new'");
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => store
+                .AcquireAsync(new(_user, new("two", "2"), TimeSpan.FromMinutes(2)), default).AsTask()
+                .WaitAsync(s_window));
+            await store.WriteAsync(grant.Term, "key", "after", default);
+        }
+    }
 
     private async Task CheckAsync(
         RealServer server, Func<int, string> connectionString, Action<ElectionBuilder> useStore, Func<Task> createUser)

@@ -5,7 +5,7 @@ using AspireElection.Tests.Hosting;
 
 namespace AspireElection.Tests.Simulation.Work.Ordinary;
 
-/// <summary>Tests that work which stands still is reported with its reason, and only until it recovers.</summary>
+/// <summary>Tests that stalled work is reported with its reason, and only until it recovers.</summary>
 [Collection(ProcessWideListeners.Name)]
 public sealed class StalledWorkTests
 {
