@@ -78,7 +78,7 @@ internal sealed class LivenessPipe : ILivenessChannel
         {
             var name = RandomNumberGenerator.GetHexString(LivenessSocket.Length, lowercase: true);
             var first = Listen(name);
-            _ = DetachedTask.Start(() => ServeAsync(name, first));
+            _ = DetachedTask.Start(() => AcceptAsync(name, first));
             return name;
         }
         catch (Exception exception) when (IsSystemError(exception))
@@ -87,23 +87,39 @@ internal sealed class LivenessPipe : ILivenessChannel
         }
     }
 
-    /// <summary>Serves one follower until it exits, and starts the instance of the pipe for the next.</summary>
-    private static async Task ServeAsync(string name, NamedPipeServerStream pipe)
+    private static async Task AcceptAsync(string name, NamedPipeServerStream first)
+    {
+        for (var next = first; ;)
+        {
+            var pipe = next;
+            try
+            {
+                (pipe, next) = (next ?? Listen(name), null);
+                await pipe.WaitForConnectionAsync();
+                // On macOS, the pipe's socket closes with its last instance.
+                next = Listen(name);
+                _ = ServeAsync(pipe);
+            }
+            catch (Exception exception) when (IsSystemError(exception))
+            {
+                await (pipe?.DisposeAsync() ?? ValueTask.CompletedTask);
+                await Task.Delay(TimeSpan.FromSeconds(1), BootClock.Instance);
+            }
+        }
+    }
+
+    /// <summary>Keeps the connection open until the follower exits.</summary>
+    private static async Task ServeAsync(NamedPipeServerStream pipe)
     {
         await using var instance = pipe;
         try
         {
-            var accepted = pipe.WaitForConnectionAsync();
-            await accepted.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            if (accepted.IsFaulted)
-                await Task.Delay(TimeSpan.FromSeconds(1), BootClock.Instance);
-            _ = ServeAsync(name, Listen(name));
             await pipe.WriteAsync(BitConverter.GetBytes(Environment.ProcessId));
             _ = await pipe.ReadAsync(new byte[1]);
         }
         catch (Exception exception) when (IsSystemError(exception))
         {
-            // That follower has exited, or waits for the lease to expire.
+            // The follower has exited.
         }
     }
 
@@ -112,10 +128,16 @@ internal sealed class LivenessPipe : ILivenessChannel
         foreach (var delay in ConnectDelaysInMilliseconds)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(delay), BootClock.Instance);
-            // With a longer timeout, the client spins on a thread for every leader on another machine.
-            await pipe.ConnectAsync(timeout: 0).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (pipe.IsConnected)
+            try
+            {
+                // With a longer timeout, the client spins on a thread for every leader on another machine.
+                await pipe.ConnectAsync(timeout: 0);
                 return true;
+            }
+            catch (TimeoutException)
+            {
+                // The pipe is missing or busy.
+            }
         }
 
         return false;
