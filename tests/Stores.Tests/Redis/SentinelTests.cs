@@ -100,20 +100,23 @@ public sealed class SentinelTests : RespServerTests
     [Fact]
     public async Task A_Sentinel_with_an_older_epoch_does_not_move_the_store_to_its_primary()
     {
-        var (redis, lagging) = (await DeployAsync(), await DeployAsync());
-        await redis.FailOverAsync();
+        var redis = await DeployAsync();
+        var lagging = DisposeAfterTest(redis.CreateLaggingSentinel());
+        await lagging.StartAsync();
         var proxy = DisposeAfterTest(new TcpProxy(redis.Sentinels[0].Port));
+        // The client must know both servers, because it drops its connections if a Sentinel names an unknown one.
         var store = await StoreAsync($"127.0.0.1:{proxy.Port},serviceName={SentinelDeployment.Service}");
+        await redis.FailOverAsync();
         var term = (await AcquireWhenAvailable(store, () => CreateCandidacy("node-1"))).Term;
 
-        proxy.MoveTo(lagging.Sentinels[0].Port);
+        proxy.MoveTo(lagging.Port);
         proxy.Cut();
 
         await Until(
             async () =>
             {
                 Assert.Equal(RenewAnswer.Renewed, await store.RenewAsync(term, LongLease, TestCancellation));
-                return (await lagging.Sentinels[0].SendAsync("CLIENT LIST"))
+                return (await lagging.SendAsync("CLIENT LIST"))
                     .Contains("get-master-addr-by-name", StringComparison.Ordinal);
             },
             "the store queries the lagging Sentinel");

@@ -51,6 +51,16 @@ internal sealed class SentinelDeployment : IAsyncDisposable
         (Primary, Replica) = (Replica, Primary);
     }
 
+    /// <summary>Creates a Sentinel that keeps naming the current primary, because it cannot reach the others.</summary>
+    public RespServer CreateLaggingSentinel() => new Member(
+        $"""
+        sentinel monitor {Service} 127.0.0.1 {Primary.Port} 2
+        sentinel rename-command {Service} SUBSCRIBE disabled
+        sentinel rename-command {Service} PUBLISH disabled
+        sentinel rename-command {Service} SLAVEOF disabled
+        """,
+        "--sentinel");
+
     public Task UntilReplicatingAsync() => Primary.UntilRespondsAsync("INFO replication", "state=online");
 
     public async ValueTask DisposeAsync()
