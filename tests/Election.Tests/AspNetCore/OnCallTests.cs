@@ -17,7 +17,8 @@ public sealed class OnCallTests
             Extend = election => election.AddLeaderJob(
                 "import",
                 JobSchedule.Manual,
-                (_, _) => throw new IOException("Outer.", new TimeoutException("Inner."))),
+                (_, _) => throw new IOException("Outer.", new TimeoutException("Inner.")),
+                JobRetry.Never),
         };
         var leader = await replicas.StartLeaderAsync("a");
         await leader.Node.RunJobAsync("import");
