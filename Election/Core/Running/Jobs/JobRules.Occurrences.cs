@@ -32,11 +32,13 @@ internal static partial class JobRules
         Occurrence.DueAt(plan.Schedule.LatestDue(plan.Scheduled!.Value.Wall, now.Wall));
 
     /// <summary>Earlier releases record only since when a success is missing, and when the last run started.</summary>
-    private static Occurrence? InferUnfinished(JobHistory past, JobSchedule schedule) =>
-        past is { Plan.DueSince: { } since, LastRun: { } last }
-            ? Occurrence.DueAt(schedule.Expression is null ? last : schedule.LatestDue(since, last))
-                with { Attempts = Math.Max(past.Plan.Failures, 1) }
-            : null;
+    private static Occurrence? InferUnfinished(JobHistory past, JobSchedule schedule)
+    {
+        if (past is not { Plan.DueSince: { } since, LastRun: { } last })
+            return null;
+        var due = schedule.Expression is null ? last : schedule.LatestDue(since, last);
+        return Occurrence.DueAt(due) with { Attempts = Math.Max(past.Plan.Failures, 1) };
+    }
 
     private static JobPlan? TryCancel(JobPlan plan, CancelCommand cancel, Moment now)
     {

@@ -95,7 +95,7 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
             : null;
 
     public KeyRequests KeyRequestsOf(string job) =>
-        Read($"key-requests/{job}", JobControlJson.Default.KeyRequests) is (< MaxOrder and var id, { } requests)
+        Read($"key-requests/{job}", JobControlJson.Default.KeyRequests) is (var id, { } requests) && id < MaxOrder
             ? new(id, [.. requests.Where(request => request?.Id <= id).Take(KeyRequests.MaxCount)])
             : KeyRequests.None;
 
