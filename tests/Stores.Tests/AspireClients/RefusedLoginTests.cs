@@ -1,6 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Tests.Etcd;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
@@ -47,6 +48,30 @@ public sealed class RefusedLoginTests(PostgresServer postgres, RedisServer redis
         () => mariaDb.QueryAsync($"GRANT ALL ON *.* TO {_user} IDENTIFIED BY 'secret'"));
 
     [Fact]
+    public async Task Etcd_sees_at_most_one_login_per_retry_period()
+    {
+        await using var etcd = new EtcdServer();
+        await etcd.StartAsync();
+        using var admin = EtcdTests.CreateClient($"{etcd.ConnectionString};Username=root;Password=secret");
+        await CreateUserAsync("root");
+        await EtcdHelpers.SendAsync(admin, (c, options) => c.Users.AuthEnableAsync(new(), options));
+
+        await CheckAsync(
+            etcd,
+            port => $"http://127.0.0.1:{port};Username={_user};Password=secret",
+            election => election.UseEtcd("store"),
+            () => CreateUserAsync(_user));
+
+        async Task CreateUserAsync(string name)
+        {
+            await EtcdHelpers.SendAsync(
+                admin, (c, options) => c.Users.UserAddAsync(new() { Name = name, Password = "secret" }, options));
+            await EtcdHelpers.SendAsync(
+                admin, (c, options) => c.Users.UserGrantRoleAsync(new() { User = name, Role = "root" }, options));
+        }
+    }
+
+    [Fact]
     public async Task A_Postgres_leader_keeps_writing_through_its_pool_after_its_password_has_changed()
     {
         await postgres.QueryAsync($"CREATE USER {_user} SUPERUSER PASSWORD 'old'");
@@ -72,9 +97,11 @@ public sealed class RefusedLoginTests(PostgresServer postgres, RedisServer redis
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Configuration["ConnectionStrings:store"] = connectionString(proxy.Port);
         var schedule = JobSchedule.Every(TimeSpan.FromSeconds(1));
-        useStore(builder.AddElection("shop")
-            .AddLeaderJob("report", schedule, (_, _) => Task.CompletedTask)
-            .AddPartitionedJob("bill", schedule, 12, (_, _) => Task.CompletedTask));
+        var election = builder.AddElection("shop").AddLeaderJob("report", schedule, (_, _) => Task.CompletedTask);
+        // The etcd store does not run partitions.
+        if (server is not EtcdServer)
+            election.AddPartitionedJob("bill", schedule, 12, (_, _) => Task.CompletedTask);
+        useStore(election);
         using var host = builder.Build();
         await host.StartAsync();
         var node = host.GetElection("shop");
