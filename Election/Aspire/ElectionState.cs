@@ -7,8 +7,9 @@ namespace AspireElection.Resources;
 internal sealed class ElectionState(string name)
 {
     private readonly ConcurrentDictionary<string, ReplicaReport> _reports = new();
+    private readonly ConcurrentDictionary<string, string> _refusals = new();
 
-    /// <summary>Raised after each report, and with null when a replica has disconnected.</summary>
+    /// <summary>Raised after each report, and with null when a replica has refused one or disconnected.</summary>
     public event Action<ReplicaReport?>? Changed;
 
     public string Name => name;
@@ -22,6 +23,9 @@ internal sealed class ElectionState(string name)
         .. _reports.Values.OrderByDescending(r => (r.Work?.StoreError is null, r.Term, r.IsLeader, !r.IsPassive))
             .ThenBy(r => r.Name, StringComparer.Ordinal),
     ];
+
+    /// <summary>The response of each connected replica that does not have this election, by its name.</summary>
+    public IReadOnlyDictionary<string, string> Refusals => _refusals;
 
     public ReplicaReport? Leader => _reports.Values.MaxBy(r => (r.Term, r.IsLeader)) is { IsLeader: true } leader
         ? leader
@@ -52,9 +56,16 @@ internal sealed class ElectionState(string name)
         Changed?.Invoke(report);
     }
 
+    public void Refuse(string replica, string reason)
+    {
+        _refusals[replica] = $"{replica} {reason}. Pass the same name to WithElection and AddElection.";
+        Changed?.Invoke(null);
+    }
+
     public void Remove(string replica)
     {
         _reports.TryRemove(replica, out _);
+        _refusals.TryRemove(replica, out _);
         Changed?.Invoke(null);
     }
 

@@ -81,8 +81,7 @@ public sealed class JobRowTests : IAsyncDisposable
         await StartAsync(_ => { }, "migrations");
 
         await UntilAsync("migrations", "election.job.status", "Failed");
-        var failing = await app.ResourceNotifications.WaitForResourceAsync(
-            "plain", e => e.Snapshot.HealthReports.Any(r => $"{r.Description}".Contains("is down")), timeout.Token);
+        var failing = await UntilUnhealthyAsync("plain", "is down");
         Assert.Equal(HealthStatus.Unhealthy, failing.Snapshot.HealthStatus);
         await app.ResourceNotifications.WaitForResourceAsync("report", "Blocked", timeout.Token);
 
@@ -108,6 +107,25 @@ public sealed class JobRowTests : IAsyncDisposable
         Assert.Equal(!isObserver, row.Snapshot.HealthReports.Any(r => r.Description!.Contains("'plain' and 'second'")));
     }
 
+    [Fact]
+    public async Task A_misspelled_election_is_reported_and_its_project_still_waits_for_its_migrations()
+    {
+        const string Cause = "second-1 has no election 'shpo'; it has: shop, mail";
+        await StartAsync(
+            builder => builder.AddProject<Projects.PlainWorker>("second")
+                .WithEnvironment("Folder", folder.FullName)
+                .WithElection("shpo"),
+            "migrations");
+
+        await UntilUnhealthyAsync("shpo", Cause);
+        await UntilUnhealthyAsync("second", "The migrations of 'shop'");
+        var error = await Assert.ThrowsAsync<ArgumentException>(() => app.WaitForLeaderAsync("shpo", timeout.Token));
+        Assert.Contains(Cause, error.Message, StringComparison.Ordinal);
+
+        File.Delete(FileOf("migrations"));
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("second", timeout.Token);
+    }
+
     private string FileOf(string work) => Path.Combine(folder.FullName, $"{work}.fails");
 
     private async Task StartAsync(Action<IDistributedApplicationBuilder> extend, params string[] failing)
@@ -130,5 +148,12 @@ public sealed class JobRowTests : IAsyncDisposable
         app.ResourceNotifications.WaitForResourceAsync(
             resource,
             e => values.Contains(e.Snapshot.Properties.FirstOrDefault(p => p.Name == property)?.Value as string),
+            timeout.Token);
+
+    private Task<ResourceEvent> UntilUnhealthyAsync(string resource, string cause) =>
+        app.ResourceNotifications.WaitForResourceAsync(
+            resource,
+            e => e.Snapshot.HealthReports
+                .Any(report => report.Status == HealthStatus.Unhealthy && $"{report.Description}".Contains(cause)),
             timeout.Token);
 }

@@ -51,6 +51,7 @@ internal sealed partial class WorkerRoles(
             var (state, polledAt) = (elections[election.Name], clock.GetTimestamp());
             var withRows = state.NeedsRowsFrom(project, connection.Replica);
             var work = await connection.RequestWorkAsync(election.Name, withRows, stoppingToken);
+            // Each report covers all of the replica's migrations, also if WithElection has a wrong name.
             pendingMigrations ??= work?.PendingMigrations;
             switch (await connection.RequestAsync([AppHostProtocol.Status, election.Name], stoppingToken))
             {
@@ -66,6 +67,7 @@ internal sealed partial class WorkerRoles(
                 case [AppHostProtocol.Error, var reason, ..]:
                     if (logsErrors)
                         LogNoRole(loggers.GetLogger(connection.Replica), connection.Replica, reason);
+                    state.Refuse(connection.Replica, reason);
                     statuses.Add(ReplicaStatus.None(election));
                     break;
                 default:

@@ -16,12 +16,12 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
     /// <summary>An earlier report may be from a replica that the test has just stopped.</summary>
     private List<ReplicaReport> Current => election.Replicas.FindAll(IsCurrent);
 
-    /// <summary>The replicas that have not reported yet, and have neither ended nor been left unstarted.</summary>
+    /// <summary>The replicas that have not responded yet, and have neither ended nor been left unstarted.</summary>
     private IEnumerable<string> Starting =>
         from project in election.Projects.Keys
         from number in Enumerable.Range(1, project.GetReplicaCount())
         let name = $"{project.Name}-{number}"
-        where !Current.Exists(replica => replica.Name == name)
+        where !Current.Exists(replica => replica.Name == name) && !election.Refusals.ContainsKey(name)
         let state = resources.TryGetCurrentState(name, out var known) ? known.Snapshot.State?.Text : null
         where state != KnownResourceStates.NotStarted && !KnownResourceStates.TerminalStates.Contains(state)
         select name;
@@ -130,6 +130,8 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
     {
         while (!condition())
         {
+            if (election.Refusals.Values.Min() is { } refusal && !Starting.Any() && election.Replicas is [])
+                throw new ArgumentException(refusal);
             if (cancellationToken.IsCancellationRequested)
                 throw new OperationCanceledException(Explain(subject), cancellationToken);
             if (clock.GetElapsedTime(_startedAt) > TimeLimit)

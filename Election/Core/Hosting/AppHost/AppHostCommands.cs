@@ -17,8 +17,11 @@ internal sealed class AppHostCommands(IServiceProvider services)
         var elections = services.GetRequiredService<Elections>();
         switch (request, request is [_, var name, ..] ? elections.Find(name) : null)
         {
-            case ([Work, _, .. var options], { } node):
-                var report = await ReporterOf(node).CreateAsync(options is [WithRows, ..]) with
+            case ([Work, _, .. var options], var node):
+                var work = node is null
+                    ? new WorkReport(new Dictionary<string, string>(), [])
+                    : await ReporterOf(node).CreateAsync(options is [WithRows, ..]);
+                var report = work with
                 {
                     PagePath = services.GetRequiredService<ElectionPagePath>().Value,
                     PendingMigrations = elections.Candidates
