@@ -9,6 +9,22 @@ namespace AspireElection.Stores;
 public sealed class FileStoreTests : FolderFixture
 {
     [Fact]
+    public async Task Disposing_the_store_waits_for_a_write_that_its_caller_did_not_await()
+    {
+        var reader = CreateStore();
+        for (var token = 1; token <= 20; token++)
+        {
+            var writer = CreateStore();
+            var write = writer.WriteAsync(new("shop", new("one", "1"), token), "key", $"{token}", default);
+
+            await writer.DisposeAsync();
+
+            Assert.Equal($"{token}", (await reader.ReadAsync("shop", "key", default)).GetValueOrDefault("key"));
+            await write;
+        }
+    }
+
+    [Fact]
     public async Task Leases_and_fencing_tokens_are_correct_when_the_clocks_of_processes_disagree()
     {
         var (ahead, behind) = (

@@ -29,6 +29,8 @@ namespace AspireElection.Stores.Files;
 /// </param>
 public sealed class FileStore(string directory, TimeProvider clock) : IElectionStore, IStoreCapabilities
 {
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(5);
+
     private readonly StoreFolder _folder = new(directory, clock);
     private readonly ConcurrentDictionary<string, Files> _elections = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _disposing = new();
@@ -206,6 +208,9 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         lock (_gate)
             (watch, _watch) = (_watch, null);
         watch?.Return();
+        // A candidate stops without waiting for its history to be written, and the caller may delete the folder next.
+        await Task.WhenAll(_elections.Values.Select(files => files.Ledger.CloseAsync()))
+            .CompletesWithinAsync(FlushTimeout, clock);
     }
 
     private async ValueTask<T> ReadLedgerAsync<T>(

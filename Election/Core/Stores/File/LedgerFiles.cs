@@ -35,7 +35,8 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
 
     private readonly Lock _gate = new();
     private readonly List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> _pending = [];
-    private bool _isWriting;
+    private Task? _writing;
+    private bool _isClosed;
 
     public LedgerDocument Read()
     {
@@ -57,14 +58,22 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_pending)
         {
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(FileStore));
             _pending.Add((term, change, written));
-            if (_isWriting)
-                return written.Task;
-            _isWriting = true;
+            _writing ??= DetachedTask.Start(() => Task.Run(WritePendingAsync));
         }
 
-        _ = DetachedTask.Start(() => Task.Run(WritePendingAsync));
         return written.Task;
+    }
+
+    /// <summary>Refuses further changes. The task completes when the pending ones have been flushed.</summary>
+    public Task CloseAsync()
+    {
+        lock (_pending)
+        {
+            _isClosed = true;
+            return _writing ?? Task.CompletedTask;
+        }
     }
 
     private Task WritePendingAsync()
@@ -77,9 +86,12 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
                 // Batch ledger writes by term, because an older term may still be writing and each term is fenced
                 // separately.
                 batch = [.. _pending.Where(w => w.Term == _pending[0].Term)];
-                _isWriting = batch.Count > 0;
-                if (!_isWriting)
+                if (batch.Count == 0)
+                {
+                    _writing = null;
                     return Task.CompletedTask;
+                }
+
                 _pending.RemoveAll(batch.Contains);
             }
 
