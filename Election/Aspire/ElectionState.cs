@@ -7,9 +7,9 @@ namespace AspireElection.Resources;
 internal sealed class ElectionState(string name)
 {
     private readonly ConcurrentDictionary<string, ReplicaReport> _reports = new();
-    private readonly ConcurrentDictionary<string, string> _refusals = new();
+    private readonly ConcurrentDictionary<string, string> _mismatches = new();
 
-    /// <summary>Raised after each report, and with null when a replica has refused one or disconnected.</summary>
+    /// <summary>Raised after each report, and with null when a replica lacks the election or disconnects.</summary>
     public event Action<ReplicaReport?>? Changed;
 
     public string Name => name;
@@ -24,8 +24,8 @@ internal sealed class ElectionState(string name)
             .ThenBy(r => r.Name, StringComparer.Ordinal),
     ];
 
-    /// <summary>The response of each connected replica that does not have this election, by its name.</summary>
-    public IReadOnlyDictionary<string, string> Refusals => _refusals;
+    /// <summary>An error for each connected replica that has no election of this name, by replica.</summary>
+    public IReadOnlyDictionary<string, string> NameMismatches => _mismatches;
 
     public ReplicaReport? Leader => _reports.Values.MaxBy(r => (r.Term, r.IsLeader)) is { IsLeader: true } leader
         ? leader
@@ -56,16 +56,16 @@ internal sealed class ElectionState(string name)
         Changed?.Invoke(report);
     }
 
-    public void Refuse(string replica, string reason)
+    public void AddNameMismatch(string replica, string reason)
     {
-        _refusals[replica] = $"{replica} {reason}. Pass the same name to WithElection and AddElection.";
+        _mismatches[replica] = $"{replica} {reason}. Pass the same name to WithElection and AddElection.";
         Changed?.Invoke(null);
     }
 
     public void Remove(string replica)
     {
         _reports.TryRemove(replica, out _);
-        _refusals.TryRemove(replica, out _);
+        _mismatches.TryRemove(replica, out _);
         Changed?.Invoke(null);
     }
 

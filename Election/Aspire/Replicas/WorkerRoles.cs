@@ -67,7 +67,7 @@ internal sealed partial class WorkerRoles(
                 case [AppHostProtocol.Error, var reason, ..]:
                     if (logsErrors)
                         LogNoRole(loggers.GetLogger(connection.Replica), connection.Replica, reason);
-                    state.Refuse(connection.Replica, reason);
+                    state.AddNameMismatch(connection.Replica, reason);
                     statuses.Add(ReplicaStatus.None(election));
                     break;
                 default:

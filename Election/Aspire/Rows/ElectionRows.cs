@@ -79,11 +79,11 @@ internal sealed partial class ElectionRows(
         var leader = election.Leader;
         if (leader is not null && Interlocked.Exchange(ref _loggedTerm, leader.Term) != leader.Term)
             Write(_parent, isError: false, $"{leader.Name} leads in term {leader.Term}");
-        var problem = election.Refusals.Values.Min() ?? CheckProjects() ??
+        var problem = election.NameMismatches.Values.Min() ?? CheckProjects() ??
             replicas.Where(replica => replica.Work?.StoreError is not null)
                 .Select(replica => $"{replica.Name}: {replica.Work!.StoreError}").Min();
         var (state, summary) = leader is not null ? (KnownResourceStates.Running, $"{leader.Name} leads")
-            : replicas.Count + election.Refusals.Count > 0 ? (Row.NoLeader, "no replica leads")
+            : replicas.Count + election.NameMismatches.Count > 0 ? (Row.NoLeader, "no replica leads")
             : (Row.Unknown, "unknown: no replica is connected");
         var note = problem ??
             (replicas.Exists(replica => replica.Work is null) ? "update the project's packages to see its jobs"

@@ -21,7 +21,7 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
         from project in election.Projects.Keys
         from number in Enumerable.Range(1, project.GetReplicaCount())
         let name = $"{project.Name}-{number}"
-        where !Current.Exists(replica => replica.Name == name) && !election.Refusals.ContainsKey(name)
+        where !Current.Exists(replica => replica.Name == name) && !election.NameMismatches.ContainsKey(name)
         let state = resources.TryGetCurrentState(name, out var known) ? known.Snapshot.State?.Text : null
         where state != KnownResourceStates.NotStarted && !KnownResourceStates.TerminalStates.Contains(state)
         select name;
@@ -130,8 +130,8 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
     {
         while (!condition())
         {
-            if (election.Refusals.Values.Min() is { } refusal && !Starting.Any() && election.Replicas is [])
-                throw new ArgumentException(refusal);
+            if (election.NameMismatches.Values.Min() is { } mismatch && !Starting.Any() && election.Replicas is [])
+                throw new ArgumentException(mismatch);
             if (cancellationToken.IsCancellationRequested)
                 throw new OperationCanceledException(Explain(subject), cancellationToken);
             if (clock.GetElapsedTime(_startedAt) > TimeLimit)

@@ -60,7 +60,7 @@ internal sealed class LoginThrottle(Func<Exception, bool> isRefusal, TimeProvide
         {
             if (!_refusals.TryGetValue(source, out var refusal))
                 return;
-            // The sources take turns.
+            // The source that tried last waits longer, so that it cannot starve the others.
             var delay = _refusals.Count > 1 && _lastRetry?.Source == source ? _interval * 1.5 : _interval;
             // One retry is immediate, because a token may have been renewed, or a pooled connection returned.
             if (refusal.IsRetried && _lastRetry is { } last && clock.GetElapsedTime(last.At) < delay)

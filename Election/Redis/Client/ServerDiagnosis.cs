@@ -23,6 +23,9 @@ internal sealed class ServerDiagnosis
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Each diagnosis adds a refused login to those of the client's own reconnects.</summary>
+    private static readonly TimeSpan IntervalAfterDenial = TimeSpan.FromMinutes(1);
+
     private readonly IConnectionMultiplexer _connection;
     private readonly TimeProvider _clock;
     private volatile string? _latest;
@@ -86,9 +89,8 @@ internal sealed class ServerDiagnosis
         // With Sentinel, the options hold the addresses of the Sentinels and the client holds those of the servers.
         if (_connection.GetEndPoints(true) is [var server, ..])
             _latest = await RunAsync(server, _connection.CopyOptions(), null, _clock);
-        // The client's own reconnects already use up the refused logins that a server should see.
         if (_latest is { } problem && ErrorResponses.IsDenial(problem))
-            Interlocked.Exchange(ref _nextAt, _clock.After(TimeSpan.FromMinutes(1)));
+            Interlocked.Exchange(ref _nextAt, _clock.After(IntervalAfterDenial));
     }
 
     /// <summary>Detects a service name that is wrong, or missing although the server is a Sentinel.</summary>
