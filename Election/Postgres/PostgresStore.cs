@@ -116,7 +116,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     public string Kind => "postgres";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= StoreCapabilities.OfKind(Kind) with { Clock = _clock };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = _clock, RenewBlocking = _leases.RenewBlocking };
 
     /// <inheritdoc/>
     public ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)

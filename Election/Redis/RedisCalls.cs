@@ -150,7 +150,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     }
 
     /// <summary>The channel prefixes in the format that <c>Lease.lua</c> parses.</summary>
-    private string Prefixes(string election, int database)
+    public string Prefixes(string election, int database)
     {
         var routed = IsCluster ? RedisKeys.RoutedPrefix(KeyPrefix, election, database) : "";
         return $"{RedisKeys.ChannelPrefix(KeyPrefix, election, database)}|{routed}|{_clientChannelPrefix}";

@@ -35,6 +35,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     private readonly RedisLedger _ledger;
     private readonly Observations _observations;
     private readonly ReplicaConfirmation? _confirmation;
+    private readonly BlockingRenewer? _blockingRenewer;
     private readonly HeldTerms<HeldLease> _held = new();
     private readonly ConcurrentDictionary<(string Election, CandidateId Id), RedisQueueEntry> _queueEntries = new();
 
@@ -79,6 +80,10 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         ConfirmByReplicas = confirmByReplicas;
         if (confirmByReplicas > 0)
             _confirmation = ReplicaConfirmation.For(connection, _calls, clock, confirmByReplicas);
+        // With replicas to confirm or with Sentinels, a safe renewal needs more than the script.
+        var usesSentinel = _calls.UsesSentinel || !string.IsNullOrEmpty(connection.CopyOptions().ServiceName);
+        if (confirmByReplicas == 0 && !usesSentinel)
+            _blockingRenewer = new BlockingRenewer(connection, _calls, _held);
         _connection = new ConnectionWatch(connection, Listeners);
     }
 
@@ -101,8 +106,11 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     /// <inheritdoc/>
     public string Kind => "redis";
 
-    StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= StoreCapabilities.OfKind(Kind) with { Clock = _clock };
+    StoreCapabilities IStoreCapabilities.Capabilities => field ??= StoreCapabilities.OfKind(Kind) with
+    {
+        Clock = _clock,
+        RenewBlocking = _blockingRenewer is null ? null : _blockingRenewer.Renew,
+    };
 
     /// <inheritdoc/>
     public string Promise => GetGuarantee(ConfirmByReplicas);
@@ -261,6 +269,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
     {
         using var detached = CallerContext.Leave();
         _connection.Dispose();
+        _blockingRenewer?.Dispose();
         _calls.DeadConnectionTimeout?.Restore(ConnectionType.Interactive);
         _calls.DeadConnectionTimeout?.Restore(ConnectionType.Subscription);
         foreach (var lease in _held.All)

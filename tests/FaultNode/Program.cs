@@ -8,9 +8,10 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.FaultNodes;
 
 /// <summary>
-/// The worker for fault tests. It is the regular worker plus extra jobs, one of which writes continuously, and an
-/// endpoint that starves the thread pool. The first argument can select another mode: <c>crowd</c> hosts many
-/// candidates, <c>leaders</c> leads many elections, and <c>shop</c> runs a typical user application.
+/// The worker for fault tests. It is the regular worker plus extra jobs, one of which writes continuously, and
+/// endpoints that starve the thread pool. The first argument can select another mode: <c>crowd</c> hosts many
+/// candidates, <c>leaders</c> leads many elections, <c>shop</c> runs a typical user application, and <c>busy</c> one
+/// whose work blocks the pool.
 /// </summary>
 internal static class Program
 {
@@ -23,6 +24,8 @@ internal static class Program
             return await LeadersCommand.RunAsync(leadersArguments);
         if (arguments is [ShopCommand.CommandName, .. var shopArguments])
             return await ShopCommand.RunAsync(shopArguments);
+        if (arguments is [BusyCommand.CommandName, .. var busyArguments])
+            return await BusyCommand.RunAsync(busyArguments);
         if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
         await using var output = Console.OpenStandardOutput();

@@ -8,13 +8,23 @@ internal static class Starvation
 {
     private const int BlockingWorkItems = 200;
 
-    public static void Map(WebApplication app) => app.MapPost("/starve", (int ms) =>
+    /// <summary>The execution context of the latest job run, in which blocking work counts as that job's.</summary>
+    public static ExecutionContext? JobContext { get; set; }
+
+    /// <summary>Maps <c>/starve</c>, which blocks as other code would, and <c>/busy</c>, as the job would.</summary>
+    public static void Map(WebApplication app)
     {
-        var duration = TimeSpan.FromMilliseconds(ms);
+        app.MapPost("/starve", (int ms) => Start(ExecutionContext.Capture()!, ms));
+        app.MapPost("/busy", (int ms) => Start(JobContext!, ms));
+    }
+
+    private static IResult Start(ExecutionContext context, int milliseconds)
+    {
+        var duration = TimeSpan.FromMilliseconds(milliseconds);
         // Starve the thread pool from a dedicated thread, because the pool still has to send the HTTP response.
-        new Thread(() => Starve(duration)) { IsBackground = true }.Start();
+        new Thread(() => ExecutionContext.Run(context, _ => Starve(duration), null)) { IsBackground = true }.Start();
         return Results.Accepted();
-    });
+    }
 
     private static void Starve(TimeSpan duration)
     {
@@ -25,7 +35,7 @@ internal static class Starvation
         using var remaining = new CountdownEvent(BlockingWorkItems);
         for (var i = 0; i < BlockingWorkItems; i++)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(_ =>
+            ThreadPool.QueueUserWorkItem(_ =>
             {
                 released.Wait();
                 remaining.Signal();

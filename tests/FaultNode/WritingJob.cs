@@ -37,6 +37,7 @@ internal sealed class WritingJob(WorkerSettings settings, IRegister register, Li
         // The callback runs on the canceling thread, so the loss of leadership is printed even if the thread pool is
         // starved.
         await using var registration = leadership.Lost.Register(() => PrintEvent("TOLD LOST", leadership));
+        Starvation.JobContext = ExecutionContext.Capture();
         PrintEvent("JOB STARTED", leadership);
         try
         {

@@ -17,10 +17,15 @@ internal sealed class LoopCheck(Candidate candidate) : IHealthCheck
             ? candidate.LeaseDuration * 3
             : MinStallTimeout;
         var sinceLastLoop = candidate.TimeSinceLastLoop;
-        return Task.FromResult(sinceLastLoop < stallTimeout
-            ? HealthCheckResult.Healthy()
-            : HealthCheckResult.Unhealthy(string.Create(
-                CultureInfo.InvariantCulture,
-                $"the election loop has been stalled for {sinceLastLoop.TotalSeconds:0.0} s")));
+        if (sinceLastLoop < stallTimeout)
+            return Task.FromResult(HealthCheckResult.Healthy());
+
+        // A restart would end the work for which the node is keeping its lease.
+        if (candidate.Context.Backup is { IsActive: true })
+            return Task.FromResult(HealthCheckResult.Degraded(StoreHealth.StarvedPool));
+
+        return Task.FromResult(HealthCheckResult.Unhealthy(string.Create(
+            CultureInfo.InvariantCulture,
+            $"the election loop has been stalled for {sinceLastLoop.TotalSeconds:0.0} s")));
     }
 }

@@ -76,6 +76,18 @@ public sealed class ElectionOptions
     public TimeSpan DrainLimit { get; set; } = TimeSpan.FromSeconds(4);
 
     /// <summary>
+    /// Gets or sets how long the thread pool may leave the leader loop waiting before a busy leader is replaced, from
+    /// zero to 24 hours. The default is 5 minutes, and zero turns the protection off.
+    /// </summary>
+    /// <remarks>
+    /// While a node's own jobs, migration steps or hosted services fill the thread pool, a dedicated thread renews its
+    /// leases for at most this time. If none of that work is executing on a pool thread, a node whose pool is blocked
+    /// is replaced after <see cref="LeaseDuration"/>. The protection applies to PostgreSQL, to files, and to Redis
+    /// without Sentinel or confirmation by replicas. It covers neither <see cref="WhileLeading"/> nor draining.
+    /// </remarks>
+    public TimeSpan StarvationLimit { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>
     /// Gets or sets how long after its last heartbeat a node is removed from the member list. Must be greater than
     /// <see cref="LeaseDuration"/> and, if set, at most 24 hours. The default is three times the lease duration.
     /// </summary>

@@ -88,6 +88,11 @@ public sealed class ElectionOptionsValidator : IValidateOptions<ElectionOptions>
         Check(times.RetryPeriod > TimeSpan.Zero && times.RetryPeriod < times.LeaseDuration, nameof(options.RetryPeriod),
             Format(times.RetryPeriod), $"above 0, below the lease duration of {Format(times.LeaseDuration)}");
         Check(times.DrainLimit >= TimeSpan.Zero, nameof(options.DrainLimit), Format(times.DrainLimit), "0 or more");
+        Check(
+            options.StarvationLimit >= TimeSpan.Zero,
+            nameof(options.StarvationLimit),
+            Format(options.StarvationLimit),
+            "0 or more");
         Check(times.NodeTimeout > times.LeaseDuration, nameof(options.NodeTimeout), Format(times.NodeTimeout),
             $"above the lease duration of {Format(times.LeaseDuration)}");
         return problems;
@@ -108,6 +113,7 @@ public sealed class ElectionOptionsValidator : IValidateOptions<ElectionOptions>
         (nameof(options.LeaseDuration), options.LeaseDuration), (nameof(options.Margin), options.Margin),
         (nameof(options.RenewPeriod), options.RenewPeriod), (nameof(options.RetryPeriod), options.RetryPeriod),
         (nameof(options.DrainLimit), options.DrainLimit), (nameof(options.NodeTimeout), options.NodeTimeout),
+        (nameof(options.StarvationLimit), options.StarvationLimit),
     ];
 
     private static string Quote(string? value) => $"'{value}'";

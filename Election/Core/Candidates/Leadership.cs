@@ -16,6 +16,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private LazyCancellation _resigning;
     private LazyCancellation _lost;
     private LazyCompletion _endNotified;
+    private PoolUsage? _poolUsage;
     private int _holders;
     private int _stopReason = -1;
     private int _lossReason = -1;
@@ -128,6 +129,9 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     long IDeadline.ExpiresAt => EndDueAt;
 
     void IDeadline.Expire() => End(LossReason.Expired);
+
+    /// <summary>Counts the pool threads that execute the jobs, migration steps and services of this term.</summary>
+    internal PoolUsage PoolUsage => LazyInitializer.EnsureInitialized(ref _poolUsage, static () => new PoolUsage());
 
     /// <summary>The time since this node became the leader.</summary>
     internal TimeSpan Age => _clock.GetElapsedTime(StartedAt);

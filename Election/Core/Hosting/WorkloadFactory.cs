@@ -6,6 +6,7 @@ using AspireElection.Stores;
 using AspireElection.Telemetry;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Hosting;
 
@@ -40,7 +41,11 @@ internal static class WorkloadFactory
             services.GetService<IConfiguration>(), election, all, ElectionName.AllOf(services));
         all.ForEach(work => work.Override = overrides[work.Name]);
         if (all.Count > 0)
+        {
             services.GetRequiredService<CandidateDisposal>().Candidate = candidate;
+            var hostStopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+            candidate.Context.Backup = new BackupRenewer(candidate.Context, options.StarvationLimit, hostStopping);
+        }
 
         var runs = services.GetKeyedService<RunQueue>(election);
         var context = candidate.Work.CreateContext(all, clock) with { OnRunEnded = runs is null ? null : runs.Add };

@@ -31,6 +31,7 @@ internal sealed class MigrationElection(string name, Candidate node, ElectionOpt
             context.Runtime,
             CandidatePurpose.Migrations);
         candidate.Context.OnCampaignEnded = context.OnCampaignEnded;
+        candidate.Context.Backup = context.Backup;
         return candidate;
     }
 }

@@ -71,6 +71,12 @@ public sealed class Candidacy
     /// </summary>
     public TimeSpan RetryPeriod { get => field > TimeSpan.Zero ? field : LeaseDuration / 5; init; }
 
+    /// <summary>How often the leader renews its lease.</summary>
+    internal TimeSpan RenewPeriod { get => field > TimeSpan.Zero ? field : LeaseDuration / 3; init; }
+
+    /// <summary>Whether the leader may renew through <see cref="Stores.StoreCapabilities.RenewBlocking"/>.</summary>
+    internal bool MayRenewBlocking { get; init; }
+
     /// <summary>See <see cref="ElectionOptions.FailoverOnDisconnect"/>.</summary>
     internal bool FailoverOnDisconnect { get; init; }
 

@@ -25,6 +25,15 @@ internal enum DisconnectFailover
     OptOut,
 }
 
+/// <summary>
+/// Renews leases as <see cref="ILeaseStore.RenewAsync"/> does, but blocks the calling thread instead of using the
+/// thread pool. It may overlap with other calls for the same terms.
+/// </summary>
+/// <returns>
+/// The renewal of each term, in order. Enumerating them may block. If one has failed, its outcome is unknown.
+/// </returns>
+internal delegate IEnumerable<Task<RenewAnswer>> BlockingRenewal(IReadOnlyList<Term> terms, TimeSpan leaseDuration);
+
 /// <summary>The differences between stores that the layers above have to take into account.</summary>
 internal sealed record StoreCapabilities
 {
@@ -51,6 +60,9 @@ internal sealed record StoreCapabilities
     /// joined may read a previous value. Null unless a normal write costs as much as the whole ledger.
     /// </summary>
     public Func<Term, string, string, CancellationToken, ValueTask>? WriteSeparatelyAsync { get; init; }
+
+    /// <summary>Null if every renewal needs the thread pool.</summary>
+    public BlockingRenewal? RenewBlocking { get; init; }
 
     public DisconnectFailover DisconnectFailover { get; init; }
 

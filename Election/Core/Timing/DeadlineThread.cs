@@ -14,7 +14,7 @@ internal sealed class DeadlineThread
 
     public DeadlineThread(TimeProvider clock) => (_clock, Pool) = (clock, new PoolMonitor(clock));
 
-    /// <summary>Checked while any lease is held.</summary>
+    /// <summary>Checked while any lease is held, and afterwards for as long as the pool stays busy.</summary>
     public PoolMonitor Pool { get; }
 
     public void Watch(IDeadline deadline, TimeSpan checkInterval)
@@ -65,7 +65,7 @@ internal sealed class DeadlineThread
             {
                 if (!_watched.TryPeek(out var next, out var queuedFor))
                 {
-                    Monitor.Wait(_gate);
+                    WaitWithoutDeadline();
                     continue;
                 }
 
@@ -78,10 +78,9 @@ internal sealed class DeadlineThread
                 {
                     _watched.DequeueEnqueue(next, deadline);
                 }
-                else if (_clock.Until(deadline) is var left && left > TimeSpan.Zero)
+                else if (_clock.GetTimestamp() < deadline)
                 {
-                    Pool.Check();
-                    Monitor.Wait(_gate, left < _checkInterval ? left + TimeSpan.FromMilliseconds(1) : _checkInterval);
+                    WaitUntil(deadline);
                 }
                 else
                 {
@@ -90,5 +89,28 @@ internal sealed class DeadlineThread
                 }
             }
         }
+    }
+
+    /// <summary>Waits until the deadline, the next check or a new deadline, whichever is first.</summary>
+    private void WaitUntil(long deadline)
+    {
+        Pool.Check();
+        var interval = _checkInterval;
+        if (Pool.IsBusy && PoolMonitor.BusyCheckInterval < interval)
+            interval = PoolMonitor.BusyCheckInterval;
+
+        var left = _clock.Until(deadline);
+        Monitor.Wait(_gate, left < interval ? left + TimeSpan.FromMilliseconds(1) : interval);
+    }
+
+    /// <summary>
+    /// Waits for a new deadline. A pool that has ended the last term also delays the requests that follow, and those
+    /// would be reported as an outage of the store if the checks ended with the term.
+    /// </summary>
+    private void WaitWithoutDeadline()
+    {
+        if (Pool.IsBusy)
+            Pool.Check();
+        Monitor.Wait(_gate, Pool.IsBusy ? PoolMonitor.BusyCheckInterval : Timeout.InfiniteTimeSpan);
     }
 }

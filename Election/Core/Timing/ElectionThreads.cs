@@ -17,6 +17,15 @@ internal abstract class ElectionThreads
     /// <inheritdoc cref="PoolMonitor.StarvedAt"/>
     public virtual long PoolStarvedAt => long.MinValue;
 
+    /// <inheritdoc cref="PoolUsage.IsExecuting"/>
+    public virtual bool IsExecuting(PoolUsage work) => work.IsExecuting;
+
+    /// <summary>
+    /// Calls the listener several times per second while work is waiting for the thread pool, until the result is
+    /// disposed. The listener must not block.
+    /// </summary>
+    public virtual IDisposable? WatchPool(Action onBusy) => null;
+
     /// <summary>
     /// Calls <see cref="IDeadline.Expire"/> when the clock reaches <see cref="IDeadline.ExpiresAt"/>, which may move
     /// in the meantime.
@@ -52,6 +61,9 @@ internal abstract class ElectionThreads
     /// </summary>
     public virtual Task StartLongRunning(Func<Task> work) => Start(work);
 
+    /// <summary>Runs blocking renewals on a dedicated thread, which application code never occupies.</summary>
+    public virtual Task StartRenewals(Func<Task> renewals) => Start(renewals);
+
     internal sealed class ProcessThreads(TimeProvider clock) : ElectionThreads
     {
         private const TaskCreationOptions Detached =
@@ -60,8 +72,15 @@ internal abstract class ElectionThreads
         private readonly DeadlineThread _deadlines = new(clock);
         private readonly DedicatedThreads _cancellations = new("election cancellations", MaxBlockedCancellations);
         private readonly DedicatedThreads _work = new("election work", int.MaxValue);
+        private readonly DedicatedThreads _renewals = new("election renewals", int.MaxValue);
 
         public override long PoolStarvedAt => _deadlines.Pool.StarvedAt;
+
+        public override IDisposable WatchPool(Action onBusy)
+        {
+            _deadlines.Pool.StillBusy += onBusy;
+            return new Undo(() => _deadlines.Pool.StillBusy -= onBusy);
+        }
 
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>
             _deadlines.Watch(deadline, checkInterval);
@@ -89,6 +108,8 @@ internal abstract class ElectionThreads
         public override Task Start(Func<Task> work) => Start(work, TaskScheduler.Default);
 
         public override Task StartLongRunning(Func<Task> work) => Start(work, _work);
+
+        public override Task StartRenewals(Func<Task> renewals) => Start(renewals, _renewals);
 
         private static Task Start(Func<Task> work, TaskScheduler scheduler) =>
             Task.Factory.StartNew(work, CancellationToken.None, Detached, scheduler).Unwrap();

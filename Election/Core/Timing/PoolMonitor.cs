@@ -1,22 +1,42 @@
 namespace AspireElection.Timing;
 
 /// <summary>
-/// Notices from a dedicated thread that the thread pool does not run queued work. It queues a probe only while other
-/// work is waiting, so it wakes no idle thread.
+/// Notices from a dedicated thread that work is waiting for the thread pool. It queues a probe only while other work is
+/// waiting, so it wakes no idle thread.
 /// </summary>
+/// <remarks>
+/// The pool is <i>busy</i> while its queue is not empty. It is <i>starved</i> if it has been busy for a second, and has
+/// left a probe waiting from one check to the next.
+/// </remarks>
 internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
 {
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(500);
+    /// <summary>
+    /// How often a busy pool is checked. A full pool adds a thread twice a second, and that thread runs the probe, so
+    /// less frequent checks could find every probe completed.
+    /// </summary>
+    public static readonly TimeSpan BusyCheckInterval = TimeSpan.FromMilliseconds(100);
 
-    private volatile bool _isQueued;
-    private long _queuedAt;
-    private bool _wasLate;
+    private static readonly TimeSpan StarvedAfter = TimeSpan.FromSeconds(1);
+
+    /// <summary>Limits what one check adds to the busy time, because the whole process may have been frozen.</summary>
+    private static readonly TimeSpan MaxStep = StarvedAfter / 2;
+
+    private volatile bool _isProbeQueued;
+    private long _checkedAt;
+    private TimeSpan _busyTime;
+    private long _probeLateAt = long.MinValue;
     private long _starvedAt = long.MinValue;
+
+    /// <summary>Raised by each check that finds the pool busy again. Handlers must not block.</summary>
+    public event Action? StillBusy;
 
     public Func<bool> HasPendingWork { get; init; } = static () => ThreadPool.PendingWorkItemCount > 0;
 
     public Action<IThreadPoolWorkItem> Queue { get; init; } =
         static probe => ThreadPool.UnsafeQueueUserWorkItem(probe, preferLocal: false);
+
+    /// <summary>Whether work was waiting at the last check.</summary>
+    public bool IsBusy { get; private set; }
 
     /// <summary>The timestamp at which the pool was last seen to be starved, or <see cref="long.MinValue"/>.</summary>
     public long StarvedAt => Volatile.Read(ref _starvedAt);
@@ -24,19 +44,42 @@ internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
     /// <summary>Called periodically, always by the same thread.</summary>
     public void Check()
     {
-        if (!_isQueued && HasPendingWork())
+        var now = clock.GetTimestamp();
+        var sinceLastCheck = clock.GetElapsedTime(_checkedAt, now);
+        var wasBusy = IsBusy;
+        // Each new term wakes the calling thread, and checks in quick succession prove nothing.
+        if (wasBusy && sinceLastCheck < BusyCheckInterval / 2)
+            return;
+
+        _checkedAt = now;
+        IsBusy = HasPendingWork();
+        if (!IsBusy)
         {
-            (_isQueued, _queuedAt, _wasLate) = (true, clock.GetTimestamp(), false);
-            Queue(this);
+            _busyTime = TimeSpan.Zero;
+            return;
         }
-        // A probe that is late only once may have been queued just before the whole process was frozen.
-        else if (_isQueued && clock.GetElapsedTime(_queuedAt) > MaxDelay)
-        {
-            if (_wasLate)
-                Volatile.Write(ref _starvedAt, clock.GetTimestamp());
-            (_queuedAt, _wasLate) = (clock.GetTimestamp(), true);
-        }
+
+        Probe(now);
+        if (!wasBusy)
+            return;
+
+        _busyTime += sinceLastCheck < MaxStep ? sinceLastCheck : MaxStep;
+        if (_busyTime >= StarvedAfter && _probeLateAt > clock.After(-StarvedAfter))
+            Volatile.Write(ref _starvedAt, now);
+        StillBusy?.Invoke();
     }
 
-    void IThreadPoolWorkItem.Execute() => _isQueued = false;
+    void IThreadPoolWorkItem.Execute() => _isProbeQueued = false;
+
+    private void Probe(long now)
+    {
+        if (_isProbeQueued)
+        {
+            _probeLateAt = now;
+            return;
+        }
+
+        _isProbeQueued = true;
+        Queue(this);
+    }
 }

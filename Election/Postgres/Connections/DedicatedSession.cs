@@ -16,8 +16,12 @@ internal sealed class DedicatedSession(
     private static readonly TimeSpan MinProbeDelay = TimeSpan.FromMilliseconds(500);
 
     private Task _call = Task.CompletedTask;
+    private volatile SessionThread? _thread;
 
     public NpgsqlConnection Connection => connection;
+
+    /// <summary>The thread that runs all calls, or null while they are asynchronous.</summary>
+    public SessionThread? Thread => _thread;
 
     public bool IsOpen => connection.State == ConnectionState.Open && !primary.Replaced.IsCompleted;
 
@@ -28,10 +32,14 @@ internal sealed class DedicatedSession(
 
     /// <param name="statements">Runs the SQL statements on <see cref="Connection"/>.</param>
     /// <param name="expected">How long the statements may legitimately block in the server.</param>
-    public Task RunAsync(Func<Task> statements, TimeSpan expected = default) =>
-        primary.Failure is { } failure
-            ? Task.FromException(failure)
-            : primary.WaitAsync(_call = statements(), expected, ProbeDelayFor(leaseDuration));
+    public Task RunAsync(Func<Task> statements, TimeSpan expected = default)
+    {
+        if (primary.Failure is { } failure)
+            return Task.FromException(failure);
+
+        _call = _thread?.RunAsync(statements) ?? statements();
+        return primary.WaitAsync(_call, expected, ProbeDelayFor(leaseDuration));
+    }
 
     /// <inheritdoc cref="RunAsync"/>
     public async Task<T> QueryAsync<T>(Func<Task<T>> statements, TimeSpan expected = default)
@@ -41,12 +49,39 @@ internal sealed class DedicatedSession(
         return await call!;
     }
 
+    /// <summary>Moves all further calls to a dedicated thread. No call may be pending.</summary>
+    public void StartThread(TimeSpan renewPeriod, Action notify) =>
+        _thread = new SessionThread(connection, renewPeriod, notify, clock);
+
+    /// <summary>Makes further calls asynchronous again.</summary>
+    public void StopThread() => Interlocked.Exchange(ref _thread, null)?.Stop();
+
     /// <summary>
     /// Waits until the signal is set, the deadline passes, or the server sends a message. A read stays pending during
-    /// the wait, so a closed session is detected immediately.
+    /// the wait, so a closed session is detected immediately. A <see cref="Thread"/> must be woken separately.
     /// </summary>
     /// <returns>The error that ended the session, or null if the session is still open.</returns>
-    public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
+    public Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until) =>
+        _thread is { } thread ? IdleOnThreadAsync(thread, until) : IdleOnPoolAsync(wakeSignal, until);
+
+    public ValueTask DisposeAsync()
+    {
+        StopThread();
+        if (!primary.Replaced.IsCompleted)
+            return connection.DisposeAsync();
+        _ = CloseLaterAsync();
+        return default;
+    }
+
+    private async Task<Exception?> IdleOnThreadAsync(SessionThread thread, long until)
+    {
+        var idle = thread.IdleAsync(until);
+        _call = idle;
+        await Task.WhenAny(idle, primary.Replaced);
+        return primary.Failure ?? await idle;
+    }
+
+    private async Task<Exception?> IdleOnPoolAsync(WakeSignal wakeSignal, long until)
     {
         var signaled = wakeSignal.WaitUntilAsync(until).AsTask();
         if (signaled.IsCompleted)
@@ -63,14 +98,6 @@ internal sealed class DedicatedSession(
             idle.Cancel();
         await Task.WhenAll(signaled, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return read.Exception?.InnerException ?? primary.Failure;
-    }
-
-    public ValueTask DisposeAsync()
-    {
-        if (!primary.Replaced.IsCompleted)
-            return connection.DisposeAsync();
-        _ = CloseLaterAsync();
-        return default;
     }
 
     /// <summary>

@@ -57,7 +57,7 @@ internal static class Sql
         this NpgsqlConnection connection, NpgsqlBatchCommand[] statements, CancellationToken cancellationToken)
     {
         await using var batch = connection.Batch(statements);
-        return await batch.ExecuteScalarAsync(cancellationToken);
+        return await batch.RunAsync(cancellationToken);
     }
 
     /// <summary>Runs the statements and returns the rows of the first result set.</summary>
@@ -68,8 +68,7 @@ internal static class Sql
         CancellationToken cancellationToken)
     {
         await using var batch = connection.Batch(statements);
-        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
-        return await reader.ReadRowsAsync(readRow, cancellationToken);
+        return await batch.QueryAsync(readRow, cancellationToken);
     }
 
     public static async Task<List<T>> ReadRowsAsync<T>(

@@ -6,9 +6,13 @@ namespace AspireElection.Stores.Postgres;
 /// The leases that one session holds. A single heartbeat renews all of them, and each is released when its term ends.
 /// </summary>
 /// <param name="clock">Measures lease expiry.</param>
-/// <param name="onChanged">Called outside all locks when a renewal or a release is pending.</param>
-internal sealed class HeldLeases(TimeProvider clock, Action onChanged)
+/// <param name="onRenewal">Called outside all locks when a renewal is pending.</param>
+/// <param name="onRelease">Called outside all locks when a release is pending.</param>
+internal sealed class HeldLeases(TimeProvider clock, Action onRenewal, Action onRelease)
 {
+    /// <summary>How long after its due time a renewal is usually requested, because timers fire late.</summary>
+    private static readonly TimeSpan TimerDelay = TimeSpan.FromMilliseconds(2);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<Term, HeldLease> _held = [];
     private List<HeldLease> _ended = [];
@@ -52,7 +56,7 @@ internal sealed class HeldLeases(TimeProvider clock, Action onChanged)
             result = _heartbeat.Task;
         }
 
-        onChanged();
+        onRenewal();
         return result;
     }
 
@@ -81,7 +85,7 @@ internal sealed class HeldLeases(TimeProvider clock, Action onChanged)
             End(lease);
         }
 
-        onChanged();
+        onRelease();
         return lease.Released;
     }
 
@@ -143,6 +147,26 @@ internal sealed class HeldLeases(TimeProvider clock, Action onChanged)
                 _nextExpiry = _held.Values.Select(s => s.ExpiresAt).DefaultIfEmpty(long.MaxValue).Min();
             return _nextExpiry;
         }
+    }
+
+    /// <summary>
+    /// Returns when to check for the next request to renew, so that it needs no wake-up: just after it is due, and then
+    /// at doubling intervals while it is overdue.
+    /// </summary>
+    public long GetNextRenewalCheckAt()
+    {
+        long dueAt;
+        lock (_gate)
+        {
+            if (_held.Count == 0)
+                return long.MaxValue;
+
+            dueAt = _held.Values.Min(
+                lease => lease.ExpiresAt - (lease.Duration - lease.Candidacy.RenewPeriod).ToTicksOf(clock));
+        }
+
+        var now = clock.GetTimestamp();
+        return now + Math.Abs(dueAt - now) + TimerDelay.ToTicksOf(clock);
     }
 
     private void End(HeldLease lease)

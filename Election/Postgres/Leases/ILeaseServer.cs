@@ -32,6 +32,12 @@ internal interface ILeaseSession : IAsyncDisposable
 {
     bool IsOpen { get; }
 
+    /// <summary>The thread that owns the session, or null while the session uses the thread pool.</summary>
+    SessionThread? Thread { get; }
+
+    /// <summary>Moves the session and its caller to a dedicated thread, until its last lease is released.</summary>
+    Task StartThreadAsync(TimeSpan renewPeriod);
+
     /// <summary>
     /// Acquires the leases that are free and returns the results in request order. Must not be called for a lease that
     /// this session holds.

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>
 /// Runs the single loop that manages a group of leases with the same lease duration. The loop owns their session and
 /// their queues, and other threads post changes to it. As a result, no state changes between a request to the server
-/// and its response.
+/// and its response. The loop runs on the thread pool, or on the session's <see cref="SessionThread"/> if it has one.
 /// </summary>
 internal sealed class LeaseKeeper : IAsyncDisposable
 {
@@ -38,7 +38,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
         // The keeper's loop continues inline, so the thread that detects the end of a killed leader also acquires its
         // lease.
         _wakeSignal = new WakeSignal(clock, TimeSpan.FromSeconds(1), runsInline: true);
-        Held = new HeldLeases(clock, _wakeSignal.Set);
+        Held = new HeldLeases(clock, onRenewal: WakeSoon, onRelease: Wake);
         _outbox = new NotificationOutbox(clock);
         _queues = new LeaseQueues(Held, _outbox, clock);
         _worker = new SessionWorker(_queues, Held, _outbox, errors, clock);
@@ -62,7 +62,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
             // joins.
             _posted.Enqueue(() => _queues.Leave(waiter));
             waiter.TrySetCanceled(cancellationToken);
-            _wakeSignal.Set();
+            Wake();
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _ = _closing.CancelAsync();
-        _wakeSignal.Set();
+        Wake();
         await _loop.WaitAsync(CloseTimeout, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _session?.Abort();
     }
@@ -81,7 +81,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     public void Post(Action change)
     {
         _posted.Enqueue(change);
-        _wakeSignal.Set();
+        Wake();
     }
 
     public void Listen() => _server.Listen(OnReleased);
@@ -123,6 +123,18 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private static async Task IgnoreErrorsAsync(Task task) =>
         await task.ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+    private void Wake()
+    {
+        _wakeSignal.Set();
+        Volatile.Read(ref _session)?.Thread?.Wake();
+    }
+
+    private void WakeSoon()
+    {
+        _wakeSignal.Set();
+        Volatile.Read(ref _session)?.Thread?.WakeSoon();
+    }
 
     private void OnReleased(string election) => Post(() => _queues.RetryNow(election));
 
@@ -181,9 +193,16 @@ internal sealed class LeaseKeeper : IAsyncDisposable
             : Math.Min(_closeUnusedAt, _clock.After(UnusedSessionTimeout));
         if (_session is null)
             await WaitForSignalAsync(_worker.NextDueAt);
-        else if (_clock.GetTimestamp() >= _closeUnusedAt ||
-            await _session.IdleAsync(_wakeSignal, Math.Min(_closeUnusedAt, _worker.NextDueAt)) is not null)
+        else if (_clock.GetTimestamp() >= _closeUnusedAt || await IdleAsync(_session) is not null)
             await AbandonSessionAsync();
+    }
+
+    private Task<Exception?> IdleAsync(ILeaseSession session)
+    {
+        var until = Math.Min(_closeUnusedAt, _worker.NextDueAt);
+        if (session.Thread is not null)
+            until = Math.Min(until, Held.GetNextRenewalCheckAt());
+        return session.IdleAsync(_wakeSignal, until);
     }
 
     /// <summary>

@@ -49,6 +49,26 @@ internal sealed class PostgresLeases(
         return lease.HasEnded ? RenewAnswer.Lost : result;
     }
 
+    /// <summary>Waits for ordinary heartbeats, which a session's thread sends without the thread pool.</summary>
+    public IEnumerable<Task<RenewAnswer>> RenewBlocking(IReadOnlyList<Term> terms, TimeSpan leaseDuration)
+    {
+        // All renewals are requested before the first wait, so that they share a heartbeat.
+        var deadline = clock.After(RequestTimeout.ForLease(leaseDuration));
+        var heartbeats = terms.Select(RequestHeartbeat).ToList();
+        foreach (var (term, heartbeat) in terms.Zip(heartbeats))
+        {
+            if (Task.WaitAny([heartbeat], clock.Until(deadline)) < 0)
+                yield return Task.FromException<RenewAnswer>(new TimeoutException());
+            else if (Find(term) is null)
+                yield return Task.FromResult(RenewAnswer.Lost);
+            else
+                yield return heartbeat;
+        }
+
+        Task<RenewAnswer> RequestHeartbeat(Term term) =>
+            Find(term) is var (held, lease) ? held.Renew(lease, lease.Duration) : Task.FromResult(RenewAnswer.Lost);
+    }
+
     public async ValueTask ReleaseAsync(Term term)
     {
         try

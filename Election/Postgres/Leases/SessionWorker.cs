@@ -123,6 +123,11 @@ internal sealed class SessionWorker(
             else
                 RetryOrFail(due[i], results[i]);
         }
+
+        // This runs before the loop next waits for the pool, because the work of a term may fill it from the start.
+        var needsThread = due.Find(queue => queue.Lease is { Candidacy.MayRenewBlocking: true });
+        if (needsThread is not null && session.Thread is null)
+            await session.StartThreadAsync(needsThread.Lease!.Candidacy.RenewPeriod);
     }
 
     private void RetryOrFail(LeaseQueue queue, AcquireResult result)

@@ -14,6 +14,9 @@ internal interface IListeningSession : IAsyncDisposable
 
     Task<List<LeaseSnapshot>> ReadLeasesAsync(List<string> elections, CancellationToken cancellationToken);
 
+    /// <summary>Sends an empty notification on each channel.</summary>
+    Task WakeAsync(List<string> channels, CancellationToken cancellationToken);
+
     /// <inheritdoc cref="DedicatedSession.IdleAsync"/>
     Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until);
 }
@@ -31,6 +34,7 @@ internal sealed class ListeningSession(
     public const string NotifyReleased =
         $"SELECT count(pg_notify('{ReleasedChannel}', e)::text) FROM unnest($1::text[]) AS e";
 
+    private const string NotifyChannels = "SELECT count(pg_notify(c, '')::text) FROM unnest($1::text[]) AS c";
     private const string Channel = "aspire_election";
     private const string ReleasedChannel = "aspire_election_free";
 
@@ -70,6 +74,9 @@ internal sealed class ListeningSession(
                     [LeaseQuery.Create(elections)],
                     row => LeaseQuery.Read(row, clock),
                     cancellationToken));
+
+    public Task WakeAsync(List<string> channels, CancellationToken cancellationToken) =>
+        _session!.RunAsync(() => NotifyAsync(_session.Connection, NotifyChannels, channels, cancellationToken));
 
     public Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until) => _session!.IdleAsync(wakeSignal, until);
 

@@ -17,6 +17,7 @@ internal sealed class PostgresObservation(
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, Watch> _watches = new(StringComparer.Ordinal);
     private readonly HashSet<string> _pendingReads = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _pendingWakeUps = new(StringComparer.Ordinal);
     private readonly WakeSignal _wakeSignal = new(clock, TimeSpan.FromSeconds(1));
     private readonly CancellationTokenSource _closing = new();
     private Action<string>? _onReleased;
@@ -47,6 +48,20 @@ internal sealed class PostgresObservation(
     /// </summary>
     public void Listen(Action<string> onReleased) =>
         UpdateAndListen(() => _onReleased = _onReleased - onReleased + onReleased);
+
+    /// <summary>Sends a notification on a <see cref="WakeChannel"/>, unless no listening session is open.</summary>
+    public void Wake(string channel)
+    {
+        lock (_gate)
+        {
+            if (_listening is null)
+                return;
+
+            _pendingWakeUps.Add(channel);
+        }
+
+        _wakeSignal.Set();
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -80,6 +95,8 @@ internal sealed class PostgresObservation(
             while (GetDueElections(ref pollAt) is { } elections)
             {
                 closing.ThrowIfCancellationRequested();
+                if (TakeWakeUps() is { Count: > 0 } channels)
+                    await session.WakeAsync(channels, closing);
                 if (elections.Count > 0)
                     pollAt = Math.Min(pollAt, clock.After(Publish(await session.ReadLeasesAsync(elections, closing))));
                 else if (await session.IdleAsync(_wakeSignal, pollAt) is { } end)
@@ -92,6 +109,16 @@ internal sealed class PostgresObservation(
                 closing.IsCancellationRequested
                     ? new ObjectDisposedException(nameof(PostgresStore))
                     : errors.Translate(exception));
+        }
+    }
+
+    private List<string> TakeWakeUps()
+    {
+        lock (_gate)
+        {
+            List<string> channels = [.. _pendingWakeUps];
+            _pendingWakeUps.Clear();
+            return channels;
         }
     }
 

@@ -126,9 +126,7 @@ internal sealed class AcquireStatement(
             candidacies.Column(c => c.WaitsForExpiry), backend);
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         var results = new AcquireResult[requests.Count];
-        await using var reader = await _batch.ExecuteReaderAsync(cancellationToken);
-        while (await reader.ReadAsync(cancellationToken))
-            results[reader.GetInt64(0) - 1] = ReadResult(reader);
+        await _batch.QueryAsync(row => results[row.GetInt64(0) - 1] = ReadResult(row), cancellationToken);
         return results is [null, ..]
             ? throw new InvalidOperationException(
                 "The statement ran on a different server backend, which holds no lease.")

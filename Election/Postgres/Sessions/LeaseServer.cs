@@ -101,6 +101,7 @@ internal sealed class LeaseServer(
                 leaseDuration),
             Release = new ReleaseStatement(connection, backend, keys),
             Wait = new WaitStatement(connection, maxWait, piggybacked, observation, clock),
+            WakeChannel = new WakeChannel(connection, backend, observation),
         };
         using (cancellationToken.Register(session.Abort))
             await session.WarmUpAsync(first);

@@ -29,6 +29,10 @@ internal sealed class LeaseSession(
 
     public required WaitStatement Wait { get; init; }
 
+    public required WakeChannel WakeChannel { get; init; }
+
+    public SessionThread? Thread => session.Thread;
+
     public bool IsOpen => session.IsOpen && !_abort.IsCancellationRequested;
 
     public Task<AcquireResult[]> AcquireAsync(IReadOnlyList<AcquireRequest> requests) => session.QueryAsync(async () =>
@@ -55,12 +59,26 @@ internal sealed class LeaseSession(
         }
     });
 
-    public Task ReleaseAsync(IReadOnlyList<HeldLease> leases, bool isLast) => session.RunAsync(async () =>
+    public Task StartThreadAsync(TimeSpan renewPeriod)
     {
-        await Release.RunAsync(leases, holderKey, isLast, _abort.Token);
-        if (isLast)
-            holderKey++;
-    });
+        session.StartThread(renewPeriod, WakeChannel.Notify);
+        return session.RunAsync(() => WakeChannel.ListenAsync(_abort.Token));
+    }
+
+    public async Task ReleaseAsync(IReadOnlyList<HeldLease> leases, bool isLast)
+    {
+        await session.RunAsync(() => Release.RunAsync(leases, holderKey, isLast, _abort.Token));
+        if (!isLast)
+            return;
+
+        holderKey++;
+        if (Thread is null)
+            return;
+
+        // Without a lease, the session returns to the thread pool, so that a starved node does not win the next one.
+        await session.RunAsync(() => WakeChannel.UnlistenAsync(_abort.Token));
+        session.StopThread();
+    }
 
     public Task PublishAsync(IReadOnlyList<WaiterChange> waiters, IReadOnlyList<string> elections) =>
         session.RunAsync(async () =>
@@ -78,7 +96,7 @@ internal sealed class LeaseSession(
         await using var batch = _connection.Batch(
             leaseDuration == idleTimeout ? [heartbeat] : [heartbeat, SessionSettings.CreateTcpTimeouts(leaseDuration)]);
         batch.Timeout = Sql.Seconds(leaseDuration);
-        var respondingBackend = (int)(await batch.ExecuteScalarAsync(_abort.Token))!;
+        var respondingBackend = (int)(await batch.RunAsync(_abort.Token))!;
         idleTimeout = leaseDuration;
         return respondingBackend == backend;
     });

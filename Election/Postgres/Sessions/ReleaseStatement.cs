@@ -55,7 +55,7 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         try
         {
-            await _batch.ExecuteNonQueryAsync(cancellationToken);
+            await _batch.RunAsync(cancellationToken);
         }
         catch (PostgresException refused) when (refused.BatchCommand == mark)
         {

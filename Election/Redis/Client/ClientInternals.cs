@@ -1,11 +1,13 @@
+using System.Net.Security;
 using System.Runtime.CompilerServices;
 using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Reads a multiplexer's live options and Sentinel connection, which StackExchange.Redis does not expose. Both are
-/// unavailable if the application wraps the multiplexer, or if a later client version renames the members.
+/// Reads a multiplexer's live options, certificate callbacks and Sentinel connection, which StackExchange.Redis does
+/// not expose. They are unavailable if the application wraps the multiplexer, or if a later client version renames the
+/// members.
 /// </summary>
 internal static class ClientInternals
 {
@@ -29,6 +31,19 @@ internal static class ClientInternals
             : ConfigurationOptions.Parse(connection.Configuration, ignoreUnknown: true);
     }
 
+    /// <summary>The callbacks that the options' certificate events and <c>TrustIssuer</c> have set.</summary>
+    public static CertificateCallbacks CertificateCallbacks(this ConfigurationOptions options)
+    {
+        try
+        {
+            return new CertificateCallbacks(ValidationCallback(options), SelectionCallback(options));
+        }
+        catch (MissingMemberException)
+        {
+            return new CertificateCallbacks(null, null);
+        }
+    }
+
     private static T? Read<T>(IConnectionMultiplexer connection, Func<ConnectionMultiplexer, T?> member)
         where T : class
     {
@@ -47,4 +62,14 @@ internal static class ClientInternals
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "sentinelConnection")]
     private static extern ref ConnectionMultiplexer? SentinelConnection(ConnectionMultiplexer client);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CertificateValidationCallback")]
+    private static extern RemoteCertificateValidationCallback? ValidationCallback(ConfigurationOptions options);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CertificateSelectionCallback")]
+    private static extern LocalCertificateSelectionCallback? SelectionCallback(ConfigurationOptions options);
 }
+
+/// <summary>How the client validates the server's certificate and selects its own. Null means the default.</summary>
+internal sealed record CertificateCallbacks(
+    RemoteCertificateValidationCallback? Validation, LocalCertificateSelectionCallback? Selection);

@@ -20,8 +20,10 @@ internal sealed class LazyRedisStore(
         new(error => error is StoreUnavailableException { IsDenied: true }, BootClock.Instance, loginsPerAttempt: 2);
 
     private Task<IElectionStore>? _store;
+    private volatile StoreCapabilities _capabilities = RedisStore.CommonCapabilities;
 
-    internal override StoreCapabilities Capabilities { get; } = RedisStore.CommonCapabilities;
+    /// <summary>Blocking renewals are added when the client is created, because they depend on its options.</summary>
+    internal override StoreCapabilities Capabilities => _capabilities;
 
     public override string Promise => RedisStore.GetGuarantee(confirmByReplicas);
 
@@ -54,7 +56,9 @@ internal sealed class LazyRedisStore(
     {
         try
         {
-            return createStore(connect());
+            var store = createStore(connect());
+            _capabilities = _capabilities with { RenewBlocking = StoreCapabilities.Of(store).RenewBlocking };
+            return store;
         }
         catch (RedisConnectionException exception)
         {

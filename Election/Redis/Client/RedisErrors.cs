@@ -56,7 +56,7 @@ internal static class RedisErrors
         var problem = error is ['-', ..]
             ? DescribeErrorResponse(error[1..], options)
             : $"did not accept the leader's dedicated connection ({Quote(error, options)}); "
-                + "check maxclients, and that the connection string alone is sufficient to connect";
+                + "check maxclients, and that the server is reachable without a tunnel";
         return $"redis {Servers(connection)} {problem}";
     }
 

@@ -1,8 +1,5 @@
-using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
-using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
@@ -109,7 +106,7 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             if (_disposed.IsSet)
                 return "";
             socket.Connect(server);
-            using var stream = OpenStream(socket, server, options);
+            using var stream = BlockingStreams.Secure(new NetworkStream(socket), server, options);
             // Complete the handshake before subscribing, so that a server that is at its connection limit or requires a
             // password does not end the term.
             stream.ReadTimeout = HandshakeTimeoutMilliseconds;
@@ -131,17 +128,6 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
         {
             return calls.LeaderConnectionError(exception.Message);
         }
-    }
-
-    private static Stream OpenStream(Socket socket, EndPoint server, ConfigurationOptions options)
-    {
-        var plain = new NetworkStream(socket);
-        if (!options.Ssl)
-            return plain;
-        var secure = new SslStream(plain);
-        secure.AuthenticateAsClient(
-            options.SslHost ?? (server as DnsEndPoint)?.Host ?? (server as IPEndPoint)?.Address.ToString() ?? "");
-        return secure;
     }
 
     private string Read(Stream stream) => Encoding.UTF8.GetString(_buffer, 0, stream.Read(_buffer));

@@ -47,6 +47,9 @@ public sealed class OptionsTests
     [InlineData("NodeTimeout", 10_000, "NodeTimeout")]
     [InlineData("NodeTimeout", 5_000, "NodeTimeout")]
     [InlineData("DrainLimit", 86_400_000, null)]
+    [InlineData("StarvationLimit", 0, null)]
+    [InlineData("StarvationLimit", -1, "StarvationLimit")]
+    [InlineData("StarvationLimit", 86_400_001, "StarvationLimit")]
     [InlineData("DrainLimit", 0, null)]
     [InlineData("DrainLimit", -1, "DrainLimit")]
     public void Duration_options_are_validated_against_a_10_second_lease_duration_and_against_each_other(

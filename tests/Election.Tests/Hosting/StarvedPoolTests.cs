@@ -49,4 +49,25 @@ public sealed class StarvedPoolTests
 
             Assert.Equal([false, false, true], isStarved);
         });
+
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(1, false)]
+    public void A_pool_whose_queue_is_never_empty_is_starved_if_it_runs_the_probe_only_twice_a_second(
+        int checksPerProbe, bool isStarved) =>
+        SimulatedWorld.Run(async world =>
+        {
+            IThreadPoolWorkItem? probe = null;
+            var monitor = new PoolMonitor(world.Clock) { HasPendingWork = () => true, Queue = item => probe = item };
+
+            for (var check = 1; check <= 20; check++)
+            {
+                monitor.Check();
+                if (check % checksPerProbe == 0)
+                    probe!.Execute();
+                await world.DelayAsync(PoolMonitor.BusyCheckInterval);
+            }
+
+            Assert.Equal(isStarved, monitor.StarvedAt != long.MinValue);
+        });
 }

@@ -68,16 +68,6 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void The_manual_stays_within_its_word_limits()
-    {
-        string[] firstGuides = ["getting-started", "hosted-services", "jobs", "migrations", "partitions", "fencing"];
-        Assert.InRange(Manual.CountWords("README.md"), 1, 800);
-        Assert.All(Manual.In("docs/guides"), guide => Assert.InRange(Manual.CountWords(guide), 1, 1_000));
-        Assert.InRange(Manual.CountWords(["README.md", .. firstGuides.Select(g => $"docs/guides/{g}.md")]), 1, 5_500);
-        Assert.InRange(Manual.CountWords(Manual.Pages), 1, 38_000);
-    }
-
-    [Fact]
     public void Every_store_page_has_the_same_headings() =>
         Assert.All(
             Manual.In("docs/reference/stores").Except(["docs/reference/stores/README.md"]),

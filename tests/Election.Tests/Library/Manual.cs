@@ -14,8 +14,4 @@ internal static class Manual
 
     public static string Read(string page) =>
         File.ReadAllText(Path.Combine(SourceFolder.Root, page)).ReplaceLineEndings("\n");
-
-    /// <summary>Counts words as <c>wc -w</c> does.</summary>
-    public static int CountWords(params IEnumerable<string> pages) =>
-        pages.Sum(page => Read(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length);
 }

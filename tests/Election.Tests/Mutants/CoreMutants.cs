@@ -5,6 +5,7 @@ internal static class CoreMutants
 {
     private const string CandidateLoop = "Core/Candidates/Leading/CandidateLoop.cs";
     private const string LeaderLoop = "Core/Candidates/Leading/LeaderLoop.cs";
+    private const string BackupRenewer = "Core/Candidates/Leading/BackupRenewer.cs";
     private const string Campaign = "Core/Candidates/Leading/Campaign.cs";
     private const string TrustWindow = "Core/Candidates/Leading/TrustWindow.cs";
     private const string YieldPolicy = "Core/Candidates/Leading/YieldPolicy.cs";
@@ -93,6 +94,17 @@ internal static class CoreMutants
                 "!_isInDoubt && Clock.GetTimestamp() < _renewAt)")),
         new("a lost term continues", "the leader does not step down when the store reports that the lease is lost",
             new Edit(LeaderLoop, "if (result == RenewAnswer.Lost)", "if (result == RenewAnswer.Lost && _isInDoubt)")),
+
+        // Backup renewals.
+        new("no backup renewals", "a leader whose work fills the thread pool loses its lease, and the work starts over",
+            new Edit(BackupRenewer, "await RenewAsync(renew, terms);", "await Task.CompletedTask;")),
+        new("a backup renewal is anchored at its response", "a slow one extends the trust window beyond the lease",
+            new Edit(BackupRenewer, "ApplyRenewal(sentAt, answer)", "ApplyRenewal(Clock.GetTimestamp(), answer)")),
+        new("a failed backup renewal counts as a success", "a busy leader that is cut off never steps down",
+            new Edit(
+                BackupRenewer,
+                "failure = exception;",
+                "failure = exception; term.ApplyRenewal(sentAt, RenewAnswer.Renewed);")),
 
         // The end of a term.
         new("the loss is not signaled", "the Lost token is never canceled, so work overlaps with the next leader's",

@@ -15,6 +15,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private readonly List<Candidate> _candidates = [];
+    private Action? _onPoolBusy;
     private int _thread;
     private bool _wasPostedToFromOutside;
 
@@ -31,6 +32,24 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 
     /// <summary>Whether the library is to see a starved thread pool. The pool itself keeps running.</summary>
     public bool IsPoolStarved { get; set; }
+
+    /// <summary>Returns whether the library is to see a term's work executing on a pool thread.</summary>
+    public Func<PoolUsage, bool> IsExecuting { get; set; } = static _ => false;
+
+    /// <summary>Notifies the library of queued pool work, as its deadline thread would.</summary>
+    public void ReportBusyPool() => _onPoolBusy?.Invoke();
+
+    /// <summary>Lets time pass with a starved thread pool, which stays starved afterwards.</summary>
+    public async Task StarvePoolAsync(TimeSpan duration)
+    {
+        IsPoolStarved = true;
+        var end = Clock.Now + duration.Ticks;
+        while (Clock.Now < end)
+        {
+            await DelayAsync(PoolMonitor.BusyCheckInterval);
+            ReportBusyPool();
+        }
+    }
 
     public override void Post(SendOrPostCallback d, object? state)
     {
@@ -132,6 +151,14 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     private sealed class InlineThreads(SimulatedWorld world) : ElectionThreads
     {
         public override long PoolStarvedAt => world.IsPoolStarved ? world.Clock.Now : long.MinValue;
+
+        public override bool IsExecuting(PoolUsage work) => world.IsExecuting(work);
+
+        public override IDisposable WatchPool(Action onBusy)
+        {
+            world._onPoolBusy += onBusy;
+            return new Undo(() => world._onPoolBusy -= onBusy);
+        }
 
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) => _ = WatchAsync(deadline);
 

@@ -79,6 +79,10 @@ public sealed class NativeAotTests(PackageFeed feed) : IClassFixture<PackageFeed
         Assert.Equal(2L, await postgres.QueryAsync("SELECT count(*) FROM items"));
     }
 
+    [Fact]
+    public async Task A_native_worker_finishes_a_job_that_blocks_the_thread_pool() =>
+        await PackagedWorker.FinishBusyJobsAsync((await PublishAsync()).Executable);
+
     private static bool IsOnPath(string tool) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(f => File.Exists(Path.Combine(f, tool)));
 

@@ -54,6 +54,8 @@ public sealed partial class PackageTests(PackageFeed feed)
 
         using var locks = new LockFolder();
         await PackagedWorker.FailOverAsync($"{folder}/built/Minimum", "file", locks.Path);
+        // The worker has the oldest supported Npgsql and StackExchange.Redis.
+        await PackagedWorker.FinishBusyJobsAsync($"{folder}/built/Minimum");
     }
 
     /// <summary>The Aspire package is for an AppHost, in which Aspire itself requires a later version.</summary>

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using AspireElection.Stores.Tests.Busy;
+using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 
@@ -11,11 +13,40 @@ internal static class PackagedWorker
     public const string MinimumHosting = "Microsoft.Extensions.Hosting/10.0.0";
 
     /// <summary>Writes the project and returns its folder.</summary>
-    public static async Task<string> CreateAsync(PackageFeed feed, string name) => await feed.CreateProjectAsync(
-        name,
-        "Microsoft.NET.Sdk.Worker",
-        ["AspireElection", MinimumHosting, PackageFeed.Current("Microsoft.Data.Sqlite")],
-        await ReadSourceAsync("PackagedWorker"));
+    public static Task<string> CreateAsync(PackageFeed feed, string name) =>
+        CreateAsync(feed, name, ["AspireElection", MinimumHosting, PackageFeed.Current("Microsoft.Data.Sqlite")]);
+
+    /// <summary>Writes the project with the given packages, and returns its folder.</summary>
+    /// <param name="feed">The packages of the checkout.</param>
+    /// <param name="name">The name of the project.</param>
+    /// <param name="packages">See <see cref="PackageFeed.CreateProjectAsync"/>.</param>
+    /// <param name="directives">Preprocessor directives that precede the program.</param>
+    public static async Task<string> CreateAsync(
+        PackageFeed feed, string name, IEnumerable<string> packages, string directives = "")
+    {
+        var program = directives + await ReadSourceAsync("PackagedWorker");
+        var folder = await feed.CreateProjectAsync(name, "Microsoft.NET.Sdk.Worker", packages, program);
+        File.Copy(Path.Combine(SourceFolder.Root, "tests", "FaultNode", "BusyCommand.cs"), $"{folder}/BusyCommand.cs");
+        return folder;
+    }
+
+    /// <summary>Asserts that a job that blocks the thread pool finishes, on Redis and on PostgreSQL with TLS.</summary>
+    public static async Task FinishBusyJobsAsync(string executable, params IReadOnlyList<string> variables)
+    {
+        await using var redis = new RedisServer();
+        await using var postgres = new PostgresServer();
+        await redis.StartAsync();
+        await postgres.StartAsync();
+        using var certificate = await postgres.EnableTlsAsync();
+
+        await Task.WhenAll(
+            FinishAsync("redis", redis.ConnectionString),
+            FinishAsync("postgres", $"{postgres.ConnectionString};SSL Mode=Require"));
+
+        Task FinishAsync(string store, string connectionString) =>
+            new BusyWorker(store, connectionString) { Executable = executable, Settings = variables }
+                .AssertFinishesAsync();
+    }
 
     /// <summary>Reads a <c>.cs.txt</c> file, whose path is relative to this folder and has no extension.</summary>
     public static Task<string> ReadSourceAsync(string path) =>

@@ -19,9 +19,9 @@ internal static class FaultTable
 
     public static IReadOnlyList<Fault> All { get; } =
         [
-            .. ProcessFaults.All, .. ConnectionFaults.All, .. ServerFaults.All, .. RedisFaults.All,
-            .. PostgresFaults.All, .. EtcdFaults.All, .. KubernetesFaults.All, .. FileFaults.All, .. QuorumFaults.All,
-            .. RecordFaults.All,
+            .. ProcessFaults.All, .. ThreadPoolFaults.All, .. ConnectionFaults.All, .. ServerFaults.All,
+            .. RedisFaults.All, .. PostgresFaults.All, .. EtcdFaults.All, .. KubernetesFaults.All, .. FileFaults.All,
+            .. QuorumFaults.All, .. RecordFaults.All,
         ];
 
     public static Fault Find(string name) => All.Single(f => f.Name == name);
@@ -29,9 +29,9 @@ internal static class FaultTable
     /// <summary>Returns every fault that applies to a store.</summary>
     public static IEnumerable<Fault> On(string store) => All.Where(f => f.Stores.Contains(store));
 
-    /// <summary>Returns the faults that apply only to a store, and the death of its leader.</summary>
-    public static IEnumerable<Fault> SpecificTo(string store) =>
-        On(store).Where(f => f.Stores.Count == 1 || f.Name == "leader killed");
+    /// <summary>Returns the faults that reach code that only this store has, and the death of its leader.</summary>
+    public static IEnumerable<Fault> SpecificTo(string store) => On(store)
+        .Where(f => f.Stores.Count == 1 || f.Stores == ThreadPoolFaults.ProtectedStores || f.Name == "leader killed");
 
     /// <summary>Returns the faults in which a record store can differ from the others.</summary>
     public static IEnumerable<Fault> OnAdapter(string store) => On(store).Where(f => s_adapterFaults.Contains(f.Name));

@@ -32,11 +32,6 @@ internal static class ProcessFaults
             Fault.AllStores,
             (_, lease) => RecoveryBounds.LeaseExpiry(lease),
             FrozenAsync),
-        new(
-            "leader's thread pool starved for three leases",
-            Fault.AllStores,
-            (_, lease) => RecoveryBounds.LeaseExpiry(lease),
-            StarvedAsync) { NeedsStableTerm = true },
     ];
 
     /// <summary>Returns how long a job drains, so that the leader must renew its lease meanwhile.</summary>
@@ -92,35 +87,10 @@ internal static class ProcessFaults
     }
 
     /// <summary>
-    /// A successor is elected when the lease expires. The old leader's work must be canceled before that, by a thread
-    /// that does not depend on the thread pool.
-    /// </summary>
-    private static async Task StarvedAsync(FaultInjection injection)
-    {
-        if (!await WaitForJobAsync(injection))
-            return;
-        var at = RunClock.Now;
-        await injection.Leader.Process.PostAsync($"/starve?ms={(injection.LeaseDuration * 3).TotalMilliseconds}");
-        var next = await injection.ExpectNewTermAsync(at);
-        var old = injection.Cluster.Recording.Periods.Single(r => r.Term == injection.Term);
-        // Node output is read from pipes, so the old leader's loss event may arrive after its successor's "became
-        // leader" event.
-        await RunClock.UntilAsync(() => old.EndedAt is not null, TimingBounds.Limit(injection.LeaseDuration * 3), () =>
-            "the starved leader's work to be canceled");
-        var late = old.EndedAt!.Value - next.Start - SchedulingDelay.Allowance(at, next.Start);
-        if (late > TimeSpan.Zero)
-            injection.ReportUnlessStalled(
-                at,
-                next.Start,
-                $"the starved leader's work was canceled {late.TotalMilliseconds:0} ms after the next leader started");
-        await FaultInjection.WaitUntilAsync(at + injection.LeaseDuration * 3);
-    }
-
-    /// <summary>
     /// Waits until the leader's job is running. A new leader first reads the job states and runs its run-once jobs, and
     /// until then there is nothing to drain or cancel.
     /// </summary>
-    private static async Task<bool> WaitForJobAsync(FaultInjection injection)
+    public static async Task<bool> WaitForJobAsync(FaultInjection injection)
     {
         var isRunning = await injection.Cluster.WaitForJobAsync(injection.Leader, injection.Term);
         if (!isRunning)

@@ -19,6 +19,9 @@ internal static class RecoveryBounds
     /// </summary>
     public static readonly TimeSpan SessionEndOverlap = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>That overlap if the leader's work fills the thread pool, which is checked every 100 ms.</summary>
+    public static readonly TimeSpan BusySessionEndOverlap = TimeSpan.FromMilliseconds(200);
+
     /// <summary>
     /// The maximum recovery time if two candidates ahead in the queue are unresponsive. Each adds a grace period of at
     /// most 250 ms.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using AspireElection.Stores.Redis;
+using AspireElection.Stores.Tests.Busy;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
@@ -221,6 +222,10 @@ public sealed class ClusterTests : IAsyncLifetime
             await client.GetServers()[0].ExecuteAsync("CLUSTER", "SETSLOT", slot, "NODE", toId);
         }
     }
+
+    [Fact]
+    public Task A_busy_node_keeps_its_partitions_in_any_hash_slot() =>
+        new BusyWorker("redis", ConnectionString) { Work = $"{Elections}" }.AssertFinishesAsync();
 
     private static async Task<RedisServer> ReplicaOfAsync(RedisServer primary)
     {

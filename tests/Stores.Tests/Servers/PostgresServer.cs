@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography.X509Certificates;
 using AspireElection.AppHost.Servers;
 using AspireElection.Tests.Machine;
 using Npgsql;
@@ -47,6 +48,20 @@ public sealed class PostgresServer : RealServer
             NpgsqlDataSource.Create(database is null ? ConnectionString : $"{ConnectionString};Database={database}");
         await using var command = source.CreateCommand(sql);
         return await command.ExecuteScalarAsync();
+    }
+
+    /// <summary>Restarts the server with TLS, and returns its self-signed certificate.</summary>
+    public async Task<X509Certificate2> EnableTlsAsync()
+    {
+        var certificate = TestCertificate.Create();
+        // The PostgreSQL server writes the certificate and key files itself, because it must own its key file.
+        await QueryAsync($"""
+            COPY (SELECT string_to_table('{certificate.ExportPemWithKey()}', chr(10)))
+            TO PROGRAM 'umask 077 && tee server.crt > server.key'
+            """);
+        await QueryAsync("ALTER SYSTEM SET ssl = on");
+        await RestartAsync(keepData: true);
+        return certificate;
     }
 
     internal override async Task ProbeAsync(CancellationToken cancellation)

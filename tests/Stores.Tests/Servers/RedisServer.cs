@@ -40,6 +40,14 @@ public sealed class RedisServer : RealServer
         { BusPort = bus };
     }
 
+    /// <summary>Creates a server that also accepts TLS connections, on a second port.</summary>
+    /// <param name="tlsPort">The second port.</param>
+    /// <param name="pemFile">The server's self-signed certificate and its private key.</param>
+    public static RedisServer CreateWithTls(int tlsPort, string pemFile) => new(() => Locate() with
+    {
+        Flags = $"--tls-port {tlsPort} --tls-cert-file {pemFile} --tls-key-file {pemFile} --tls-auth-clients no",
+    });
+
     internal override async Task ProbeAsync(CancellationToken cancellation)
     {
         using var client = new TcpClient();

@@ -108,8 +108,6 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
         context.Telemetry.LostLeadership(at - leadership.Since, reason);
         ElectionLog.LostLeadership(
             context.Logger, Labels.Own, context.Election, leadership.Token, ElectionTelemetry.Text(reason));
-        if (reason == LossReason.Expired)
-            context.Health.ReportStarvation();
         Publish(new ElectionChange.LostLeadership(at, leadership, reason));
         Publish(new ElectionChange.Leaderless(at));
     }

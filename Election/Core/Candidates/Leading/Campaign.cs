@@ -175,6 +175,8 @@ internal sealed class Campaign
             _context.Election, node.Id, times.LeaseDuration, node.AdvertisedPriority, node.Address, _failover)
         {
             RetryPeriod = times.RetryPeriod,
+            RenewPeriod = times.RenewPeriod,
+            MayRenewBlocking = _context.Backup is { IsEnabled: true },
             FailoverOnDisconnect = _failover.Mode.OnDisconnect == true,
             WaitsForExpiry = _failover.Mode.OnDisconnect == false,
             IsForSideElection = node.Purpose is CandidatePurpose.Migrations or CandidatePurpose.Partition,

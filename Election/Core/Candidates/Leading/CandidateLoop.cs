@@ -164,6 +164,8 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         if (!term.IsReleasing)
             Heartbeat.Refresh();
         _events.LostLeadership(leadership, reason, at);
+        if (reason == LossReason.Expired && _context.Backup?.ReportLimit(term) != true)
+            _context.Health.ReportStarvedTerm();
         term.OnEnded();
     }
 

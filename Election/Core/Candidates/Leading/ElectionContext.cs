@@ -54,6 +54,12 @@ internal sealed class ElectionContext
     public NodeLabels Labels { get; }
 
     /// <summary>
+    /// Keeps this candidate's leases while the node's work fills the thread pool. Null if the candidate runs no jobs or
+    /// services. Must be set before the candidate starts.
+    /// </summary>
+    public BackupRenewer? Backup { get; set; }
+
+    /// <summary>
     /// Called on the election loop when a campaign ends: with the exception if it failed, or with null if it acquired
     /// the lease. Must be set before the candidate starts, and must not throw.
     /// </summary>

@@ -31,6 +31,7 @@ internal sealed class LeaderLoop : IClockJumpListener
     private long _clockJumpTicks;
     private long _renewAt;
     private long _lastIterationAt;
+    private long _doubtedAt = long.MinValue;
     private long? _drainEndsAt;
     private bool _reportedOverrun;
 
@@ -70,9 +71,30 @@ internal sealed class LeaderLoop : IClockJumpListener
     /// <summary>The timestamp of the leader loop's last iteration.</summary>
     public long LastIterationAt => Volatile.Read(ref _lastIterationAt);
 
+    /// <summary>The timestamp at which the last confirmed request was sent. Valid while the term is trusted.</summary>
+    public long ConfirmedAt => Math.Max(Leadership.EndDueAt, 0) - Times.TrustDuration.ToTicksOf(Clock);
+
+    /// <summary>Whether no renewal that was sent after the last <see cref="Doubt"/> has been confirmed.</summary>
+    public bool HasUnresolvedDoubt => Volatile.Read(ref _doubtedAt) > ConfirmedAt;
+
+    public bool IsResigning => ResignReason is not null;
+
+    /// <summary>Extends the trust window or steps down, as the store has responded to a renewal.</summary>
+    /// <param name="sentAt">A timestamp from before the renewal was sent.</param>
+    /// <param name="result">The store's response.</param>
+    public void ApplyRenewal(long sentAt, RenewAnswer result)
+    {
+        _context.Health.RecordSuccess();
+        if (result == RenewAnswer.Lost)
+            StepDownAsLost();
+        else if (Leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock)))
+            _events.Renewed(Leadership);
+    }
+
     /// <summary>Renews immediately, because the store or the clock suggests that the lease may be lost.</summary>
     public void Doubt()
     {
+        Volatile.Write(ref _doubtedAt, Clock.GetTimestamp());
         _isInDoubt = true;
         _wake.Set();
     }
@@ -121,6 +143,7 @@ internal sealed class LeaderLoop : IClockJumpListener
 
     public async Task RunAsync(IReadOnlyList<Func<Leadership, Task>> whileLeading)
     {
+        using var protection = _context.Backup?.Protect(this);
         ClockJumps.Add(this);
         ((IClockJumpListener)this).OnClockJumped(ClockJumps.Offset);
         try
@@ -210,11 +233,7 @@ internal sealed class LeaderLoop : IClockJumpListener
             var result = await _context.Store.RenewAsync(Leadership.Term, Times.LeaseDuration, limit.Token)
                 .WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
             ReportRenewal(span, sentAt, null, result == RenewAnswer.Lost);
-            _context.Health.RecordSuccess();
-            if (result == RenewAnswer.Lost)
-                StepDownAsLost();
-            else if (Leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock)))
-                _events.Renewed(Leadership);
+            ApplyRenewal(sentAt, result);
         }
         catch (Exception thrown)
         {

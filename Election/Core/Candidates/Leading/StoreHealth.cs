@@ -9,8 +9,8 @@ namespace AspireElection;
 internal sealed class StoreHealth(ElectionContext context)
 {
     public const string StarvedPool =
-        "The thread pool is starved, which delays lease renewals. Make blocking work asynchronous, move it to " +
-        "dedicated threads, or give the process more CPU time.";
+        "The thread pool is starved, which delays lease renewals. Limit the parallelism of blocking work, make it " +
+        "asynchronous, move it to dedicated threads, or give the process more CPU time.";
 
     private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(1);
 
@@ -19,6 +19,7 @@ internal sealed class StoreHealth(ElectionContext context)
     private long _failedAt = long.MinValue;
     private long _longOutageAt = long.MinValue;
     private long _starvationReminder = long.MinValue;
+    private long _delayedAt = long.MinValue;
     private string? _error;
     private bool _hasLoggedDenial;
     private volatile bool _refusesHeartbeats;
@@ -52,7 +53,7 @@ internal sealed class StoreHealth(ElectionContext context)
 
     /// <summary>Whether a starved thread pool has recently delayed a renewal or another request.</summary>
     public bool IsStarved => WasPoolStarved && Volatile.Read(ref _error) is null or StarvedPool &&
-        (Outage > TimeSpan.Zero || context.Clock.GetTimestamp() < Interlocked.Read(ref _starvationReminder));
+        (Outage > TimeSpan.Zero || Interlocked.Read(ref _delayedAt) > context.Clock.After(-ReminderInterval));
 
     private bool WasPoolStarved => context.Threads.PoolStarvedAt > context.Clock.After(-context.Times.LeaseDuration);
 
@@ -112,11 +113,27 @@ internal sealed class StoreHealth(ElectionContext context)
     {
         if (!WasPoolStarved)
             return false;
+        Interlocked.Exchange(ref _delayedAt, context.Clock.GetTimestamp());
         var dueAt = Interlocked.Read(ref _starvationReminder);
         if (context.Clock.GetTimestamp() >= dueAt &&
             Interlocked.CompareExchange(ref _starvationReminder, context.Clock.After(ReminderInterval), dueAt) == dueAt)
-            ElectionLog.PoolStarved(context.Logger, context.Election, ThreadPool.ThreadCount, StarvedPool);
+            LogStarvation(StarvedPool);
         return true;
+    }
+
+    /// <summary>Logs if the pool was starved when a term expired.</summary>
+    public void ReportStarvedTerm()
+    {
+        if (WasPoolStarved)
+            LogStarvation($"A term has expired. {StarvedPool}");
+    }
+
+    /// <summary>Logs that the pool is starved, however recently that was last logged.</summary>
+    public void LogStarvation(string advice)
+    {
+        Interlocked.Exchange(ref _delayedAt, context.Clock.GetTimestamp());
+        Interlocked.Exchange(ref _starvationReminder, context.Clock.After(ReminderInterval));
+        ElectionLog.PoolStarved(context.Logger, context.Election, ThreadPool.ThreadCount, advice);
     }
 
     public void RecordFailure(Exception exception)

@@ -151,6 +151,11 @@ internal static partial class ElectionLog
     [LoggerMessage(56, LogLevel.Warning, "Election '{Election}': queued work waits for {Threads} threads. {Advice}")]
     public static partial void PoolStarved(ILogger logger, string election, int threads, string advice);
 
+    [LoggerMessage(86, LogLevel.Warning,
+        "Election '{Election}': busy work is not protected. It fills the thread pool, "
+        + "and the lease could not be renewed from a dedicated thread: {Reason}")]
+    public static partial void BusyWorkUnprotected(ILogger logger, string election, string reason);
+
     [LoggerMessage(52, LogLevel.Warning,
         "The election page at {Path} requires no authorization, and shows node addresses, job errors and partition "
         + "keys. Add .RequireAuthorization(…) to MapElectionDashboard, with a policy that admits only operators")]

@@ -13,9 +13,15 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
 {
     public override string Promise => store.Promise;
 
-    /// <summary>Separate writes would bypass the injected faults.</summary>
-    internal override StoreCapabilities Capabilities =>
-        field ??= StoreCapabilities.Of(store) with { WriteSeparatelyAsync = null };
+    /// <summary>The inner store's capabilities, which may grow when it connects. None may bypass the faults.</summary>
+    internal override StoreCapabilities Capabilities
+    {
+        get
+        {
+            var inner = StoreCapabilities.Of(store);
+            return inner with { WriteSeparatelyAsync = null, RenewBlocking = InjectFaults(inner.RenewBlocking) };
+        }
+    }
 
     /// <summary>
     /// Registers an election's <see cref="Drill"/>, and wraps its store if <paramref name="isEnabled"/> returns true
@@ -84,6 +90,22 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
     {
         drill.ThrowIfCut();
         return Task.FromResult(store);
+    }
+
+    private BlockingRenewal? InjectFaults(BlockingRenewal? renew)
+    {
+        if (renew is null)
+            return null;
+
+        return (terms, leaseDuration) =>
+        {
+            drill.ThrowIfPaused();
+            return renew(terms, leaseDuration).Select(renewal =>
+            {
+                drill.ThrowIfPaused();
+                return renewal;
+            });
+        };
     }
 
     private static StoreUnavailableException CreateCutException() =>

@@ -34,6 +34,7 @@ internal sealed class OptionsConfiguration(IConfiguration? configuration, IEnume
         Duration(nameof(ElectionOptions.Margin), (options, value) => options.Margin = value),
         Duration(nameof(ElectionOptions.RetryPeriod), (options, value) => options.RetryPeriod = value),
         Duration(nameof(ElectionOptions.DrainLimit), (options, value) => options.DrainLimit = value),
+        Duration(nameof(ElectionOptions.StarvationLimit), (options, value) => options.StarvationLimit = value),
         Duration(nameof(ElectionOptions.NodeTimeout), (options, value) => options.NodeTimeout = value),
         Flag(nameof(ElectionOptions.FailoverOnProcessExit), (options, value) => options.FailoverOnProcessExit = value),
         Flag(nameof(ElectionOptions.FailoverOnDisconnect), (options, value) => options.FailoverOnDisconnect = value),

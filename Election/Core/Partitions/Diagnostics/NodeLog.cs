@@ -37,7 +37,7 @@ internal sealed class NodeLog(PartitionService service)
         if (count == 0)
             return;
         PartitionLog.Lost(Context.Logger, Context.Election, service.Name, count);
-        Context.Health.ReportStarvation();
+        Context.Health.ReportStarvedTerm();
     }
 
     /// <param name="error">Why the tick failed or a partition cannot be taken, or null.</param>

@@ -58,6 +58,7 @@ internal sealed class PartitionLease
         Slot.RunRecorded += (_, _) => (Slot.IsYielding ? local.OnChanged : null)?.Invoke();
         Candidate.Context.OnLeaseChanged = local.OnChanged;
         Candidate.Context.OnCampaignEnded = error => _error = error;
+        Candidate.Context.Backup = service.Context.Backup;
         Candidate.AddWork(RunTermAsync);
         SetIntent(LeaseIntent.Observe);
         Candidate.Lifetime.TryStart();

@@ -95,6 +95,7 @@ internal sealed class JobRun(JobDefinition job, WorkTerm term, Occurrence occurr
         if (_policy.FinishOnHandover ? !term.Leadership.IsTrusted : term.IsEnding)
             return null;
         Current.Value = this;
+        term.Leadership.PoolUsage.Track();
         await using var scope = job.Scopes?.CreateAsyncScope();
         PartitionScope.Enter(scope?.ServiceProvider, term.Partition);
         var context = new JobContext(term.Leadership, term.Context.Ledger, report)

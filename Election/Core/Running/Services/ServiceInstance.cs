@@ -141,12 +141,13 @@ internal sealed class ServiceInstance(ServiceDefinition definition, WorkTerm ter
         async Task CallAsync(ServicePhase phase, Func<Task>? call)
         {
             await _allowed[(int)phase].Task;
-            await (call is null ? Task.CompletedTask : term.Election.Threads.StartLongRunning(() =>
+            await (call is null ? Task.CompletedTask : term.Election.Threads.StartLongRunning(async () =>
             {
                 if (IsStopping || token.IsCancellationRequested)
                     throw new OperationCanceledException(token);
                 WasCalled |= phase != ServicePhase.Create;
-                return call();
+                term.Leadership.PoolUsage.Track();
+                await call();
             }));
             if (phase != ServicePhase.Started)
                 _completed[(int)phase].TrySetResult();

@@ -96,7 +96,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
     public string Kind => "file";
 
     StoreCapabilities IStoreCapabilities.Capabilities =>
-        field ??= StoreCapabilities.OfKind(Kind) with { Clock = clock };
+        field ??= StoreCapabilities.OfKind(Kind) with { Clock = clock, RenewBlocking = RenewBlocking };
 
     /// <inheritdoc/>
     public async ValueTask<Grant> AcquireAsync(Candidacy candidacy, CancellationToken cancellationToken)
@@ -212,6 +212,10 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         await Task.WhenAll(_elections.Values.Select(files => files.Ledger.CloseAsync()))
             .CompletesWithinAsync(FlushTimeout, clock);
     }
+
+    /// <summary>An ordinary renewal needs no pool thread, because it consists of synchronous file operations.</summary>
+    private IEnumerable<Task<RenewAnswer>> RenewBlocking(IReadOnlyList<Term> terms, TimeSpan leaseDuration) =>
+        terms.Select(term => RenewAsync(term, leaseDuration, CancellationToken.None).AsTask());
 
     private async ValueTask<T> ReadLedgerAsync<T>(
         string election, Func<LedgerDocument, T> read, CancellationToken cancellationToken)

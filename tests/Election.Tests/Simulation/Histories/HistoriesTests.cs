@@ -62,8 +62,13 @@ public sealed class HistoriesTests(ITestOutputHelper output)
     [InlineData(7167, StoreKind.Records)]
     [InlineData(15878, StoreKind.Records)]
     [InlineData(16449, StoreKind.Records)]
-    public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store) =>
-        Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
+    public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store)
+    {
+        // These seeds failed without a busy pool, and with one they would replay other histories.
+        var plan = PlanGenerator.Generate((ulong)seed, (StoreKind)store, WorldMutant.None);
+        var faults = plan.Faults.Where(fault => fault.Kind != FaultKind.BusyPool).ToList();
+        Assert.Null(new History(plan with { Faults = faults }).Run()?.Text());
+    }
 
     [Fact]
     public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL() =>

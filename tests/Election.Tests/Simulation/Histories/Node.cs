@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
+using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Simulation.Histories;
@@ -201,7 +202,7 @@ internal sealed class Node
 
         Work = new LeaderWork(_history, this, _plan, random);
         options.WhileLeading.Add(Work.WriteAsync);
-        var candidate = new Candidate(Election, store, options, null, new(host.Clock, host.Threads, random));
+        var candidate = CreateMainCandidate(host, store, options, random);
         List<WorkDefinition> jobs =
             [.. Work.Jobs().Select(job => new JobDefinition(job, Election, host.Clock, NullLogger.Instance))];
         // The checkers know only the planned elections, so the commands come from an empty store. The partition
@@ -221,6 +222,19 @@ internal sealed class Node
             .. _history.Elections.Skip(1)
                 .Select((election, i) => StartSideCandidate(host, store, election, i + 1, random)),
         ];
+    }
+
+    private Candidate CreateMainCandidate(Host host, IElectionStore store, ElectionOptions options, SeededRandom random)
+    {
+        var runtime = new ElectionRuntime(host.Clock, host.Threads, random);
+        if (!_plan.Faults.Any(fault => fault.Kind == FaultKind.BusyPool))
+            return new Candidate(Election, store, options, null, runtime);
+
+        host.Threads.IsPoolFull = () => _history.ActiveFaults.Exists(f => f.Kind == FaultKind.BusyPool);
+        var busyStore = new BusyPoolStore(store, host.Clock, host.Threads.IsPoolFull);
+        var candidate = new Candidate(Election, busyStore, options, null, runtime);
+        candidate.Context.Backup = new BackupRenewer(candidate.Context, options.StarvationLimit, hostStopping: default);
+        return candidate;
     }
 
     private SideNode StartSideCandidate(

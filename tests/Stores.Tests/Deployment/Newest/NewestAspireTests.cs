@@ -22,8 +22,7 @@ public sealed class NewestAspireTests(PackageFeed feed)
             ("ASPIRE_HOME", $"{cli}/home"),
             ("ASPIRE_CLI_TELEMETRY_OPTOUT", "1"),
         ];
-        var worker = await feed.CreateProjectAsync(
-            "Replica", Sdk, NewestApplication.Packages, await PackagedWorker.ReadSourceAsync("PackagedWorker"));
+        var worker = await PackagedWorker.CreateAsync(feed, "Replica", NewestApplication.Packages);
         await NewestApplication.BuildAsync(worker);
         var appHost = await feed.CreateProjectAsync(
             "NewestAppHost",

@@ -90,25 +90,34 @@ public sealed class NewestDependencyTests(PackageFeed feed)
         Assert.Equal(2L, await postgres.QueryAsync("SELECT count(*) FROM items"));
     }
 
+    [Fact]
+    public async Task A_worker_finishes_a_job_that_blocks_the_thread_pool() =>
+        await PackagedWorker.FinishBusyJobsAsync(await GetWorkerAsync(), await GetRuntimeVariablesAsync());
+
     private async Task<string> InspectAsync(params string[] arguments) => await Command.SucceedAsync(
-        await (s_inspector ??= BuildAsync("Inspector", "Microsoft.NET.Sdk.Web", "Newest/Inspector")),
+        await (s_inspector ??= BuildInspectorAsync()),
         arguments,
         await GetRuntimeAsync());
 
     private async Task<IReadOnlyList<string>> FailOverAsync(string store, string connectionString) =>
         await PackagedWorker.FailOverAsync(
-            await (s_worker ??= BuildAsync("NewestWorker", "Microsoft.NET.Sdk.Worker", "PackagedWorker")),
-            store,
-            connectionString,
-            (await GetRuntimeAsync()).Select(variable => $"{variable.Name}={variable.Value}"));
+            await GetWorkerAsync(), store, connectionString, await GetRuntimeVariablesAsync());
+
+    private async Task<List<string>> GetRuntimeVariablesAsync() =>
+        [.. (await GetRuntimeAsync()).Select(variable => $"{variable.Name}={variable.Value}")];
 
     private async Task<(string Name, string? Value)[]> GetRuntimeAsync() =>
         await (s_runtime ??= NewestRuntime.InstallAsync(await feed.CreateFolderAsync("Runtime")));
 
-    private async Task<string> BuildAsync(string name, string sdk, string source)
+    private Task<string> GetWorkerAsync() => s_worker ??= BuildWorkerAsync();
+
+    private async Task<string> BuildWorkerAsync() => await NewestApplication.BuildAsync(
+        await PackagedWorker.CreateAsync(feed, "NewestWorker", NewestApplication.Packages, "#define ALL_PACKAGES\n"));
+
+    private async Task<string> BuildInspectorAsync()
     {
-        var program = $"#define ALL_PACKAGES\n{await PackagedWorker.ReadSourceAsync(source)}";
+        var program = await PackagedWorker.ReadSourceAsync("Newest/Inspector");
         return await NewestApplication.BuildAsync(
-            await feed.CreateProjectAsync(name, sdk, NewestApplication.Packages, program));
+            await feed.CreateProjectAsync("Inspector", "Microsoft.NET.Sdk.Web", NewestApplication.Packages, program));
     }
 }

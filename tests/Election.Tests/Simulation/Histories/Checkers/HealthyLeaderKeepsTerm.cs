@@ -13,6 +13,10 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
         if (period.Leadership.EndedBecause is not LossReason.Expired || period.Node.Host != period.Host ||
             period.Node.Connection is not { IsUp: true } connection)
             return;
+        // A full thread pool is no excuse, except during a drain, which has no backup renewals.
+        var wasDraining = period.Leadership.StopReason is not (null or LossReason.Expired);
+        if (wasDraining && WasPoolFullSince(Now - period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks)))
+            return;
         // Allow for one renewal that was sent before the last fault ended, plus a quarter of the renew period until the
         // retry.
         var retryWindow = period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks * 5 / 12) +
@@ -31,4 +35,7 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
                 $"although no fault prevented a renewal in the last {retryWindow / 1e4:0} ms");
         }
     }
+
+    private bool WasPoolFullSince(long time) =>
+        History.Plan.Faults.Any(fault => fault.Kind == FaultKind.BusyPool && fault.At <= Now && fault.EndsAt >= time);
 }

@@ -31,6 +31,9 @@ internal enum FaultKind
     SlowWrites,
     RepeatedWrites,
     SpuriousConflicts,
+
+    /// <summary>A node's work fills its thread pool, so that only backup renewals reach the store.</summary>
+    BusyPool,
 }
 
 /// <summary>A fault to inject, generated before the simulated history starts.</summary>

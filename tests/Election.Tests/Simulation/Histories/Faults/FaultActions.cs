@@ -29,6 +29,9 @@ internal static class FaultActions
             case FaultKind.SlowWrites or FaultKind.RepeatedWrites or FaultKind.SpuriousConflicts:
                 // The record server looks these up among the active faults.
                 break;
+            case FaultKind.BusyPool:
+                // The nodes look it up among the active faults.
+                break;
             case FaultKind.Resign:
                 foreach (var leader in history.Nodes.Where(n => n.CurrentPeriod is not null))
                     leader.Resign();

@@ -143,6 +143,17 @@ internal static class FaultGenerator
         }
     }
 
+    /// <summary>Fills the thread pools of all nodes for a while, whichever other faults are active then.</summary>
+    public static IEnumerable<Fault> GenerateBusyPool(SeededRandom random, long leaseTicks, int nodes, long until)
+    {
+        if (!random.NextBool(0.25))
+            yield break;
+
+        var at = random.NextInt64(until / 2);
+        var duration = Math.Min(until - at, random.Pick(2 * leaseTicks, 5 * leaseTicks, until));
+        yield return new Fault(FaultKind.BusyPool, at, duration, (1 << nodes) - 1);
+    }
+
     private static Fault GenerateFault(SeededRandom random, FaultKind kind, long leaseTicks, int nodes, long at)
     {
         var oneNode = 1 << random.Next(nodes);

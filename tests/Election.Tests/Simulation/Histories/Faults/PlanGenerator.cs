@@ -65,6 +65,11 @@ internal static class PlanGenerator
             ];
         }
 
+        var faultsEndAt = Math.Max(leaseDuration.Ticks, faults.Select(f => f.EndsAt).DefaultIfEmpty().Max());
+        if (kind is StoreKind.Lease or StoreKind.Session or StoreKind.Folder)
+            faults.AddRange(
+                FaultGenerator.GenerateBusyPool(random.Fork(92), leaseDuration.Ticks, nodes.Count, faultsEndAt));
+
         return new Plan(
             seed,
             kind,
@@ -78,7 +83,7 @@ internal static class PlanGenerator
             wallClocksAgree,
             nodes,
             faults,
-            Math.Max(leaseDuration.Ticks, faults.Select(f => f.EndsAt).DefaultIfEmpty().Max()))
+            faultsEndAt)
         {
             StoreHasNoTimeouts = random.Fork(98).NextBool(0.25),
             SideElectionCount = sides,

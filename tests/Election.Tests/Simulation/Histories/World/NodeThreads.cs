@@ -11,6 +11,18 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
 {
     private readonly Queue<CancellationTokenSource> _cancelling = new();
     private readonly List<IDeadline> _deadlines = [];
+    private Action? _onPoolBusy;
+
+    /// <summary>Returns whether the node's work fills its thread pool.</summary>
+    public Func<bool> IsPoolFull { get; set; } = static () => false;
+
+    public override bool IsExecuting(PoolUsage work) => IsPoolFull();
+
+    public override IDisposable WatchPool(Action onBusy)
+    {
+        _onPoolBusy += onBusy;
+        return new Undo(() => _onPoolBusy -= onBusy);
+    }
 
     /// <summary>
     /// Waits for the deadline in short intervals, as the real watcher thread does, because timers do not advance during
@@ -31,9 +43,14 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
                 return;
             var left = host.Clock.Until(until);
             if (left <= TimeSpan.Zero)
+            {
                 deadline.Expire();
-            else
-                timer!.Change(left < checkInterval ? left.ForTimer() : checkInterval, Timeout.InfiniteTimeSpan);
+                return;
+            }
+
+            if (IsPoolFull())
+                _onPoolBusy?.Invoke();
+            timer!.Change(left < checkInterval ? left.ForTimer() : checkInterval, Timeout.InfiniteTimeSpan);
         }
     }
 

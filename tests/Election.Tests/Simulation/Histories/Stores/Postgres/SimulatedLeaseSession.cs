@@ -22,6 +22,11 @@ internal sealed class SimulatedLeaseSession(
 
     public int Pid => backend.Pid;
 
+    /// <summary>The simulation has one thread, on which a busy pool delays only the leader loop.</summary>
+    public SessionThread? Thread => null;
+
+    public Task StartThreadAsync(TimeSpan renewPeriod) => Task.CompletedTask;
+
     /// <summary>Marks the session as closed, because the server ended it or the client abandoned it.</summary>
     public void End()
     {

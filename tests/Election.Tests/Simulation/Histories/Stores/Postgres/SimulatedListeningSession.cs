@@ -33,6 +33,9 @@ internal sealed class SimulatedListeningSession(SessionClient client, SessionSer
         ];
     }
 
+    public Task WakeAsync(List<string> channels, CancellationToken cancellationToken) =>
+        throw new NotSupportedException("A simulated session has no thread to wake.");
+
     public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
     {
         _idle = wakeSignal;

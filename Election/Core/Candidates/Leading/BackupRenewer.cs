@@ -1,0 +1,181 @@
+using System.Globalization;
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection;
+
+/// <summary>
+/// Renews a node's leases from a dedicated thread while the node's own work fills the thread pool and delays the leader
+/// loops. Another node would only start that work over, and fill its own pool.
+/// </summary>
+/// <remarks>
+/// One instance serves the election, its migrations and its partitions, because they share the pool: while one tenant's
+/// job executes, the jobs of the others wait in its queue. A node whose pool is blocked by other code is not protected.
+/// </remarks>
+/// <param name="main">The context of the main election.</param>
+/// <param name="starvationLimit">See <see cref="ElectionOptions.StarvationLimit"/>.</param>
+/// <param name="hostStopping">Canceled when shutdown is requested, even if a full pool delays the shutdown.</param>
+internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLimit, CancellationToken hostStopping)
+{
+    private readonly Lock _gate = new();
+    private readonly HashSet<LeaderLoop> _terms = [];
+    private IDisposable? _poolWatch;
+    private int _isRenewing;
+    private bool _hasWarned;
+    private long _retryAt = long.MinValue;
+    private long _renewedAt = long.MinValue;
+    private long _limitReachedAt = long.MinValue;
+    private long _limitReportedAt = long.MinValue;
+
+    /// <summary>Whether the options and the store allow backup renewals.</summary>
+    public bool IsEnabled => starvationLimit > TimeSpan.Zero && RenewBlocking is not null;
+
+    /// <summary>Whether a backup renewal has succeeded within the last lease duration.</summary>
+    public bool IsActive => IsRecent(Volatile.Read(ref _renewedAt));
+
+    private BlockingRenewal? RenewBlocking => StoreCapabilities.Of(main.Store).RenewBlocking;
+
+    private ElectionDurations Times => main.Times;
+
+    private TimeProvider Clock => main.Clock;
+
+    /// <summary>A renewal is late once its loop has used a quarter of the time left for its confirmation.</summary>
+    private TimeSpan LateAfter => Times.RenewPeriod + (Times.TrustDuration - Times.RenewPeriod) / 4;
+
+    /// <summary>Protects a term until the result is disposed.</summary>
+    public IDisposable Protect(LeaderLoop term)
+    {
+        lock (_gate)
+        {
+            _terms.Add(term);
+            _poolWatch ??= main.Threads.WatchPool(OnPoolBusy);
+        }
+
+        return new Undo(() => Remove(term));
+    }
+
+    /// <summary>Returns whether the starvation limit is why a term has expired, and then logs that.</summary>
+    public bool ReportLimit(LeaderLoop expired)
+    {
+        if (!HasReachedLimit(expired) || !IsRecent(Volatile.Read(ref _limitReachedAt)))
+            return false;
+
+        // Thousands of partitions can expire together.
+        if (!IsRecent(Interlocked.Exchange(ref _limitReportedAt, Clock.GetTimestamp())))
+        {
+            main.Health.LogStarvation(string.Create(
+                CultureInfo.InvariantCulture,
+                $"A term has expired, because the pool left its leader loop waiting for longer than the " +
+                $"{nameof(ElectionOptions.StarvationLimit)} of {starvationLimit.TotalSeconds:0.###} s. " +
+                $"Limit the work's parallelism, for example with Parallel.ForEachAsync, or raise that option."));
+        }
+
+        return true;
+    }
+
+    private void Remove(LeaderLoop term)
+    {
+        lock (_gate)
+        {
+            _terms.Remove(term);
+            if (_terms.Count > 0)
+                return;
+
+            _poolWatch?.Dispose();
+            _poolWatch = null;
+        }
+    }
+
+    /// <summary>Called by the deadline thread, which must not wait for the store.</summary>
+    private void OnPoolBusy()
+    {
+        if (Interlocked.Exchange(ref _isRenewing, 1) == 0)
+            _ = main.Threads.StartRenewals(RenewLateTermsAsync);
+    }
+
+    private async Task RenewLateTermsAsync()
+    {
+        try
+        {
+            var isAllowed = !hostStopping.IsCancellationRequested && Clock.GetTimestamp() >= _retryAt;
+            if (isAllowed && RenewBlocking is { } renew && SelectTerms() is { Count: > 0 } terms)
+                await RenewAsync(renew, terms);
+        }
+        catch (Exception exception)
+        {
+            OnFailed(exception);
+        }
+        finally
+        {
+            Volatile.Write(ref _isRenewing, 0);
+        }
+    }
+
+    /// <summary>Returns the terms that need a backup renewal and may have one.</summary>
+    private List<LeaderLoop> SelectTerms()
+    {
+        List<LeaderLoop> current;
+        lock (_gate)
+            current = [.. _terms.Where(term => term.Leadership.IsTrusted)];
+
+        // Only current terms count, so work that has outlived its term protects nothing.
+        if (!current.Exists(term => main.Threads.IsExecuting(term.Leadership.PoolUsage)))
+            return [];
+
+        var late = current.FindAll(term => !term.IsResigning && IsLate(term));
+        if (late.RemoveAll(HasReachedLimit) > 0)
+            Volatile.Write(ref _limitReachedAt, Clock.GetTimestamp());
+        return late;
+    }
+
+    private async Task RenewAsync(BlockingRenewal renew, List<LeaderLoop> terms)
+    {
+        // Each request is sent after this instant, so a trust window that counts from it ends before the lease does.
+        var sentAt = Clock.GetTimestamp();
+        var renewals = renew(terms.ConvertAll(term => term.Leadership.Term), Times.LeaseDuration);
+        Exception? failure = null;
+        foreach (var (term, renewal) in terms.Zip(renewals))
+        {
+            try
+            {
+                var answer = await renewal;
+                term.ApplyRenewal(sentAt, answer);
+                OnConfirmed();
+            }
+            catch (Exception exception)
+            {
+                // The renewal may or may not have been applied, so the trust window is neither extended nor closed.
+                failure = exception;
+            }
+        }
+
+        if (failure is null)
+            _hasWarned = false;
+        else
+            OnFailed(failure);
+    }
+
+    private void OnConfirmed()
+    {
+        Volatile.Write(ref _renewedAt, Clock.GetTimestamp());
+        main.Health.ReportStarvation();
+    }
+
+    private void OnFailed(Exception exception)
+    {
+        _retryAt = Clock.After(Times.RenewPeriod / 4);
+        if (_hasWarned)
+            return;
+
+        _hasWarned = true;
+        ElectionLog.BusyWorkUnprotected(main.Logger, main.Election, main.Health.Describe(exception));
+    }
+
+    private bool IsLate(LeaderLoop term) =>
+        term.HasUnresolvedDoubt || Clock.GetElapsedTime(term.ConfirmedAt) > LateAfter;
+
+    private bool HasReachedLimit(LeaderLoop term) => Clock.GetElapsedTime(term.LastIterationAt) >= starvationLimit;
+
+    private bool IsRecent(long timestamp) => timestamp > Clock.After(-Times.LeaseDuration);
+}

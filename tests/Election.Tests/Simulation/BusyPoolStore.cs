@@ -1,0 +1,45 @@
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection.Tests.Simulation;
+
+/// <summary>
+/// Simulates what a full thread pool does to a store: an ordinary renewal is not sent before its timeout, while a
+/// blocking one still reaches the server.
+/// </summary>
+internal sealed class BusyPoolStore(IElectionStore store, TimeProvider clock, Func<bool> isPoolFull)
+    : DelegatingStore(store.Kind)
+{
+    /// <summary>Returns the error with which blocking renewals fail, or null.</summary>
+    public Func<Exception?> Outage { get; init; } = static () => null;
+
+    public override string Promise => store.Promise;
+
+    internal override StoreCapabilities Capabilities =>
+        field ??= StoreCapabilities.Of(store) with { RenewBlocking = RenewBlocking };
+
+    public override async ValueTask<RenewAnswer> RenewAsync(
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    {
+        if (isPoolFull())
+            await Task.Delay(Timeout.InfiniteTimeSpan, clock, cancellationToken);
+        return await store.RenewAsync(term, leaseDuration, cancellationToken);
+    }
+
+    public override ValueTask DisposeAsync() => store.DisposeAsync();
+
+    protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) => Task.FromResult(store);
+
+    private List<Task<RenewAnswer>> RenewBlocking(IReadOnlyList<Term> terms, TimeSpan leaseDuration) =>
+        [.. terms.Select(term => RenewWithTimeoutAsync(term, leaseDuration))];
+
+    private async Task<RenewAnswer> RenewWithTimeoutAsync(Term term, TimeSpan leaseDuration)
+    {
+        if (Outage() is { } error)
+            throw error;
+
+        using var limit = new CancellationTokenSource(leaseDuration / 6, clock);
+        return await store.RenewAsync(term, leaseDuration, limit.Token)
+            .WithTimeout(Timeout.InfiniteTimeSpan, clock, limit.Token);
+    }
+}
