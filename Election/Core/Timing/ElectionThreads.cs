@@ -21,10 +21,10 @@ internal abstract class ElectionThreads
     public virtual bool IsExecuting(PoolUsage work) => work.IsExecuting;
 
     /// <summary>
-    /// Calls the listener several times per second while work is waiting for the thread pool, until the result is
-    /// disposed. The listener must not block.
+    /// Calls the listener several times per second while the thread pool is full, until the result is disposed. The
+    /// listener must not block.
     /// </summary>
-    public virtual IDisposable? WatchPool(Action onBusy) => null;
+    public virtual IDisposable? WatchPool(Action onFull) => null;
 
     /// <summary>
     /// Calls <see cref="IDeadline.Expire"/> when the clock reaches <see cref="IDeadline.ExpiresAt"/>, which may move
@@ -76,10 +76,10 @@ internal abstract class ElectionThreads
 
         public override long PoolStarvedAt => _deadlines.Pool.StarvedAt;
 
-        public override IDisposable WatchPool(Action onBusy)
+        public override IDisposable WatchPool(Action onFull)
         {
-            _deadlines.Pool.StillBusy += onBusy;
-            return new Undo(() => _deadlines.Pool.StillBusy -= onBusy);
+            _deadlines.Pool.Full += onFull;
+            return new Undo(() => _deadlines.Pool.Full -= onFull);
         }
 
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>

@@ -5,8 +5,8 @@ namespace AspireElection.Timing;
 /// waiting, so it wakes no idle thread.
 /// </summary>
 /// <remarks>
-/// The pool is <i>busy</i> while its queue is not empty. It is <i>starved</i> if it has been busy for a second, and has
-/// left a probe waiting from one check to the next.
+/// The pool is <i>busy</i> while its queue is not empty, which is normal under load. It is <i>full</i> if it has also
+/// left a recent probe waiting, and <i>starved</i> if it is full after having been busy for a second.
 /// </remarks>
 internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
 {
@@ -16,19 +16,21 @@ internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
     /// </summary>
     public static readonly TimeSpan BusyCheckInterval = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan MaxProbeDelay = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan StarvedAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>Limits what one check adds to the busy time, because the whole process may have been frozen.</summary>
     private static readonly TimeSpan MaxStep = StarvedAfter / 2;
 
     private volatile bool _isProbeQueued;
+    private long _probeQueuedAt;
     private long _checkedAt;
     private TimeSpan _busyTime;
     private long _probeLateAt = long.MinValue;
     private long _starvedAt = long.MinValue;
 
-    /// <summary>Raised by each check that finds the pool busy again. Handlers must not block.</summary>
-    public event Action? StillBusy;
+    /// <summary>Raised by each check that finds the pool full. Handlers must not block.</summary>
+    public event Action? Full;
 
     public Func<bool> HasPendingWork { get; init; } = static () => ThreadPool.PendingWorkItemCount > 0;
 
@@ -64,22 +66,27 @@ internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
             return;
 
         _busyTime += sinceLastCheck < MaxStep ? sinceLastCheck : MaxStep;
-        if (_busyTime >= StarvedAfter && _probeLateAt > clock.After(-StarvedAfter))
+        if (_probeLateAt < clock.After(-StarvedAfter))
+            return;
+
+        if (_busyTime >= StarvedAfter)
             Volatile.Write(ref _starvedAt, now);
-        StillBusy?.Invoke();
+        Full?.Invoke();
     }
 
     void IThreadPoolWorkItem.Execute() => _isProbeQueued = false;
 
     private void Probe(long now)
     {
-        if (_isProbeQueued)
+        if (!_isProbeQueued)
+        {
+            _isProbeQueued = true;
+            _probeQueuedAt = now;
+            Queue(this);
+        }
+        else if (clock.GetElapsedTime(_probeQueuedAt, now) >= MaxProbeDelay)
         {
             _probeLateAt = now;
-            return;
         }
-
-        _isProbeQueued = true;
-        Queue(this);
     }
 }

@@ -2,7 +2,7 @@ namespace AspireElection.Timing;
 
 /// <summary>Counts the thread pool threads that are executing the work of one term.</summary>
 /// <remarks>
-/// The work is recognized by its execution context, which flows into <c>Task.Run</c>, <c>Parallel</c>, PLINQ and every
+/// The work is recognized by its execution context, which flows into the tasks that it starts, parallel loops and every
 /// continuation. Work that suppresses that flow is not counted.
 /// </remarks>
 internal sealed class PoolUsage

@@ -4,7 +4,7 @@ namespace AspireElection.Stores.Postgres;
 
 /// <summary>
 /// Executes a batch asynchronously, or synchronously on a <see cref="SessionThread"/>. There, only the command timeout
-/// ends a statement that has started.
+/// ends a statement that has started, and a batch of several statements still needs the thread pool.
 /// </summary>
 internal static class BatchExecution
 {

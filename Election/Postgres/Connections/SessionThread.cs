@@ -17,7 +17,8 @@ namespace AspireElection.Stores.Postgres;
 [SuppressMessage("Design", "CA1001", Justification = "The queue has no wait handle to free.")]
 internal sealed class SessionThread
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+    /// <summary>Even if its wake-up is lost, a release completes before its caller stops waiting.</summary>
+    private static readonly TimeSpan LongestWait = LeaseKeeper.CloseTimeout * 0.9;
 
     [ThreadStatic]
     private static bool t_isRunningCall;

@@ -38,6 +38,9 @@ internal interface ILeaseSession : IAsyncDisposable
     /// <summary>Moves the session and its caller to a dedicated thread, until its last lease is released.</summary>
     Task StartThreadAsync(TimeSpan renewPeriod);
 
+    /// <summary>Resumes that thread if it has missed a response. Blocks, and does not throw.</summary>
+    void UnblockThread();
+
     /// <summary>
     /// Acquires the leases that are free and returns the results in request order. Must not be called for a lease that
     /// this session holds.

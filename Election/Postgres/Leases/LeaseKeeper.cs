@@ -29,6 +29,7 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     private readonly Task _loop;
     private ILeaseSession? _session;
     private ILeaseSession? _registered;
+    private Task _unblocking = Task.CompletedTask;
     private long _closeUnusedAt = long.MaxValue;
 
     public LeaseKeeper(
@@ -82,6 +83,19 @@ internal sealed class LeaseKeeper : IAsyncDisposable
     {
         _posted.Enqueue(change);
         Wake();
+    }
+
+    /// <summary>Called if a heartbeat is overdue while the thread pool is full. Does not wait for the server.</summary>
+    public void UnblockThread()
+    {
+        if (!_unblocking.IsCompleted || Volatile.Read(ref _session) is not { Thread: not null } session)
+            return;
+
+        _unblocking = _threads.StartRenewals(() =>
+        {
+            session.UnblockThread();
+            return Task.CompletedTask;
+        });
     }
 
     public void Listen() => _server.Listen(OnReleased);

@@ -10,6 +10,9 @@ namespace AspireElection.Stores.Postgres;
 internal sealed class PostgresLeases(
     ILeaseServer server, PostgresErrors errors, TimeProvider clock, ElectionThreads threads) : IAsyncDisposable
 {
+    /// <summary>The share of its timeout after which a heartbeat is overdue, which outlasts an idle wait.</summary>
+    private const double OverdueShare = 0.4;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<(TimeSpan LeaseDuration, bool IsSideElection), LeaseKeeper> _keepers = [];
     private bool _closed;
@@ -35,7 +38,7 @@ internal sealed class PostgresLeases(
     public async ValueTask<RenewAnswer> RenewAsync(
         Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
-        if (Find(term) is not var (held, lease))
+        if (Find(term) is not var (keeper, lease))
             return RenewAnswer.Lost;
         if (leaseDuration > lease.Duration)
         {
@@ -45,36 +48,38 @@ internal sealed class PostgresLeases(
             lease.Duration = leaseDuration;
         }
 
-        var result = await threads.Track(held.Renew(lease, leaseDuration)).WaitAsync(cancellationToken);
+        var result = await threads.Track(keeper.Held.Renew(lease, leaseDuration)).WaitAsync(cancellationToken);
         return lease.HasEnded ? RenewAnswer.Lost : result;
     }
 
     /// <summary>Waits for ordinary heartbeats, which a session's thread sends without the thread pool.</summary>
     public IEnumerable<Task<RenewAnswer>> RenewBlocking(IReadOnlyList<Term> terms, TimeSpan leaseDuration)
     {
+        var timeout = RequestTimeout.ForLease(leaseDuration);
+        var overdueAt = clock.After(timeout * OverdueShare);
+        var deadline = clock.After(timeout);
         // All renewals are requested before the first wait, so that they share a heartbeat.
-        var deadline = clock.After(RequestTimeout.ForLease(leaseDuration));
         var heartbeats = terms.Select(RequestHeartbeat).ToList();
         foreach (var (term, heartbeat) in terms.Zip(heartbeats))
         {
-            if (Task.WaitAny([heartbeat], clock.Until(deadline)) < 0)
+            if (!CompletesBy(heartbeat, overdueAt) && clock.GetTimestamp() < deadline)
+                Find(term)?.Keeper.UnblockThread();
+
+            if (!CompletesBy(heartbeat, deadline))
                 yield return Task.FromException<RenewAnswer>(new TimeoutException());
             else if (Find(term) is null)
                 yield return Task.FromResult(RenewAnswer.Lost);
             else
                 yield return heartbeat;
         }
-
-        Task<RenewAnswer> RequestHeartbeat(Term term) =>
-            Find(term) is var (held, lease) ? held.Renew(lease, lease.Duration) : Task.FromResult(RenewAnswer.Lost);
     }
 
     public async ValueTask ReleaseAsync(Term term)
     {
         try
         {
-            if (Find(term) is var (held, lease))
-                await threads.Track(held.Release(lease, isReleasedByLeader: true))
+            if (Find(term) is var (keeper, lease))
+                await threads.Track(keeper.Held.Release(lease, isReleasedByLeader: true))
                     .WaitAsync(LeaseKeeper.CloseTimeout, clock);
         }
         catch (TimeoutException)
@@ -93,17 +98,29 @@ internal sealed class PostgresLeases(
         await Task.WhenAll(_keepers.Values.Select(k => k.DisposeAsync().AsTask()));
     }
 
-    private (HeldLeases Held, HeldLease Lease)? Find(Term term)
+    private Task<RenewAnswer> RequestHeartbeat(Term term)
+    {
+        if (Find(term) is not var (keeper, lease))
+            return Task.FromResult(RenewAnswer.Lost);
+
+        return keeper.Held.Renew(lease, lease.Duration);
+    }
+
+    private bool CompletesBy(Task task, long timestamp) => Task.WaitAny([task], clock.Until(timestamp)) == 0;
+
+    private KeptLease? Find(Term term)
     {
         lock (_gate)
         {
             foreach (var keeper in _keepers.Values)
             {
                 if (keeper.Held.Find(term) is { } lease)
-                    return (keeper.Held, lease);
+                    return new KeptLease(keeper, lease);
             }
         }
 
         return null;
     }
+
+    private readonly record struct KeptLease(LeaseKeeper Keeper, HeldLease Lease);
 }

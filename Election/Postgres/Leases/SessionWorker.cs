@@ -1,3 +1,4 @@
+using AspireElection.Timing;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -89,12 +90,16 @@ internal sealed class SessionWorker(
             // these leases.
             if (exception is not NpgsqlException || !session.IsOpen || isLast || ++_failures % MaxReleaseFailures == 0)
                 throw;
-            await Task.Delay(LeaseKeeper.RetryDelay, clock);
+            await DelayRetryAsync(session);
             return;
         }
 
         ended.ForEach(queues.OnReleased);
     }
+
+    /// <summary>A timer would move the loop from the session's thread to the thread pool, which may be full.</summary>
+    private Task DelayRetryAsync(ILeaseSession session) =>
+        session.Thread?.IdleAsync(clock.After(LeaseKeeper.RetryDelay)) ?? Task.Delay(LeaseKeeper.RetryDelay, clock);
 
     private async Task AcquireAsync(ILeaseSession session, List<LeaseQueue> due)
     {

@@ -65,6 +65,8 @@ internal sealed class LeaseSession(
         return session.RunAsync(() => WakeChannel.ListenAsync(_abort.Token));
     }
 
+    public void UnblockThread() => WakeChannel.NotifyBlocking();
+
     public async Task ReleaseAsync(IReadOnlyList<HeldLease> leases, bool isLast)
     {
         await session.RunAsync(() => Release.RunAsync(leases, holderKey, isLast, _abort.Token));

@@ -1,3 +1,4 @@
+using System.Data;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
@@ -12,16 +13,6 @@ namespace AspireElection.Stores.Postgres;
 /// </remarks>
 internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend, AdvisoryLockKeys keys)
 {
-    // If the leader stopped renewing, the term is not marked as released. The row only records that this session no
-    // longer holds the lease.
-    private const string MarkReleased = """
-        UPDATE election_terms t SET released_token = CASE WHEN own.given THEN t.token ELSE t.released_token END,
-            lock_key = CASE WHEN own.given THEN t.lock_key ELSE own.old_key END
-        FROM unnest($1::text[], $2::bigint[], $3::bool[], $4::bigint[]) AS own (election, token, given, old_key)
-        WHERE t.ctid = (SELECT ctid FROM election_terms
-            WHERE election = own.election AND token = own.token AND lock_key = $5 FOR UPDATE SKIP LOCKED)
-        """;
-
     // The holder's advisory lock is kept until the commit, so the sessions that it wakes see the terms marked as
     // released. Unlocking a lock that is not held only raises a warning.
     private const string Unlock = $"""
@@ -33,7 +24,21 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
         FROM unnest($1::bigint[], $2::bigint[]) AS s (lease_key, old_key) WHERE pg_backend_pid() = $5
         """;
 
-    private readonly NpgsqlBatch _batch = connection.Batch([new(MarkReleased), new(Unlock)]);
+    // If the leader stopped renewing, the term is not marked as released. The row only records that this session no
+    // longer holds the lease. The last condition makes the update precede the unlocking. This is one statement, because
+    // Npgsql sends any further one from the thread pool, even in a synchronous call.
+    private const string MarkAndUnlock = $"""
+        WITH marked AS (
+            UPDATE election_terms t SET released_token = CASE WHEN own.given THEN t.token ELSE t.released_token END,
+                lock_key = CASE WHEN own.given THEN t.lock_key ELSE own.old_key END
+            FROM unnest($6::text[], $7::bigint[], $8::bool[], $2::bigint[]) AS own (election, token, given, old_key)
+            WHERE t.ctid = (SELECT ctid FROM election_terms
+                WHERE election = own.election AND token = own.token AND lock_key = $3 FOR UPDATE SKIP LOCKED)
+            RETURNING 1)
+        {Unlock} AND (SELECT count(*) FROM marked) >= 0
+        """;
+
+    private readonly NpgsqlBatch _batch = connection.Batch([new(MarkAndUnlock)]);
     private Task? _prepared;
 
     /// <summary>
@@ -43,21 +48,23 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
     public async Task RunAsync(
         IReadOnlyList<HeldLease> leases, long holder, bool isLast, CancellationToken cancellationToken)
     {
-        var (leaseKeys, legacyKeys) =
-            (leases.Column(s => keys.For(s.Candidacy).Lease), leases.Column(s => keys.For(s.Candidacy).Legacy));
-        var mark = _batch.BatchCommands[0].WithParameters(
+        var leaseKeys = leases.Column(s => keys.For(s.Candidacy).Lease);
+        var legacyKeys = leases.Column(s => keys.For(s.Candidacy).Legacy);
+        _batch.BatchCommands[0].WithParameters(
+            leaseKeys,
+            legacyKeys,
+            holder,
+            isLast,
+            backend,
             leases.Column(s => s.Term.Election),
             leases.Column(s => s.Term.Token),
-            leases.Column(s => s.IsReleasedByLeader),
-            legacyKeys,
-            holder);
-        _batch.BatchCommands[1].WithParameters(leaseKeys, legacyKeys, holder, isLast, backend);
+            leases.Column(s => s.IsReleasedByLeader));
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         try
         {
             await _batch.RunAsync(cancellationToken);
         }
-        catch (PostgresException refused) when (refused.BatchCommand == mark)
+        catch (PostgresException) when (connection.State == ConnectionState.Open)
         {
             await connection.RunAsync(
                 [Sql.Command(Unlock, leaseKeys, legacyKeys, holder, isLast, backend)], cancellationToken);

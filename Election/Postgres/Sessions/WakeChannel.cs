@@ -19,6 +19,26 @@ internal sealed class WakeChannel(NpgsqlConnection connection, int backend, Post
 
     public void Notify() => observation.Wake(_name);
 
+    /// <summary>Sends a notification without the thread pool, on a new connection.</summary>
+    /// <remarks>
+    /// On Unix, if a response arrives just as a synchronous read begins to wait, .NET leaves it to the pool to resume
+    /// that read. Any further data on the socket resumes it directly.
+    /// </remarks>
+    public void NotifyBlocking()
+    {
+        try
+        {
+            using var sender = (NpgsqlConnection)((ICloneable)connection).Clone();
+            sender.Open();
+            using var notify = new NpgsqlCommand($"NOTIFY {_name}", sender);
+            notify.ExecuteNonQuery();
+        }
+        catch (Exception)
+        {
+            // If the heartbeat stays overdue, its caller reports that.
+        }
+    }
+
     private async Task TryRunAsync(string statement, CancellationToken cancellationToken)
     {
         try

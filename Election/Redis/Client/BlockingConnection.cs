@@ -20,15 +20,15 @@ internal sealed class BlockingConnection : IDisposable
     }
 
     /// <summary>Connects, logs in and selects the database.</summary>
-    /// <exception cref="ErrorResponseException">The server refused the connection.</exception>
+    /// <exception cref="IOException">The server refused. The message is its response, unredacted.</exception>
     public static BlockingConnection Open(EndPoint server, ConfigurationOptions options, int database, TimeSpan timeout)
     {
         var connection = new BlockingConnection(BlockingStreams.Connect(server, options, timeout));
         try
         {
-            connection.Send([Resp.Handshake(options)]);
+            connection.Execute(Resp.Handshake(options));
             if (database != 0)
-                connection.Send([Resp.Command("SELECT", database.ToString(CultureInfo.InvariantCulture))]);
+                connection.Execute(Resp.Command("SELECT", database.ToString(CultureInfo.InvariantCulture)));
             return connection;
         }
         catch
@@ -38,8 +38,7 @@ internal sealed class BlockingConnection : IDisposable
         }
     }
 
-    /// <summary>Sends the commands together, and returns their responses, such as <c>:1</c>.</summary>
-    /// <exception cref="ErrorResponseException">A command failed. The connection cannot be used again.</exception>
+    /// <summary>Sends the commands together, and returns their responses, such as <c>:1</c> or <c>-ERR</c>.</summary>
     public List<string> Send(IReadOnlyList<byte[]> commands)
     {
         _stream.Write([.. commands.SelectMany(command => command)]);
@@ -48,15 +47,13 @@ internal sealed class BlockingConnection : IDisposable
 
     public void Dispose() => _reader.Dispose();
 
-    private string ReadResponse()
+    private void Execute(byte[] command)
     {
-        var response = _reader.ReadLine() ?? throw new EndOfStreamException("The server closed the connection.");
-        if (response.StartsWith('-'))
-            throw new ErrorResponseException(response);
-
-        return response;
+        var response = Send([command])[0];
+        if (!response.StartsWith('+'))
+            throw new IOException(response);
     }
-}
 
-/// <summary>An error response on a <see cref="BlockingConnection"/>. It may quote a password.</summary>
-internal sealed class ErrorResponseException(string response) : Exception(response);
+    private string ReadResponse() =>
+        _reader.ReadLine() ?? throw new EndOfStreamException("The server closed the connection.");
+}

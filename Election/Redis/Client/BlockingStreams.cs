@@ -11,6 +11,10 @@ internal static class BlockingStreams
     /// <summary>Connects to a server. The timeout applies to each address, read and write.</summary>
     public static Stream Connect(EndPoint server, ConfigurationOptions options, TimeSpan timeout)
     {
+        // A direct connection would send the password past the tunnel.
+        if (options.Tunnel is not null)
+            throw new NotSupportedException("The client uses a tunnel.");
+
         var plain = new PollingStream(ConnectSocket(server, timeout), timeout);
         try
         {

@@ -43,18 +43,20 @@ internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls 
     /// <summary>Returns the primary that the client last knew of, because asking it would need the pool.</summary>
     private EndPoint FindPrimary(IServer[] servers, Term term)
     {
-        var primaries = Array.FindAll(servers, server => !server.IsReplica);
-        if (primaries.Length > 1)
-            primaries = Array.FindAll(primaries, server => server.IsConnected);
-
-        var cluster = Array.Find(primaries, server => server.ServerType == ServerType.Cluster)?.ClusterConfiguration;
+        // A client that gets no pool thread may have dropped all its connections.
+        var known = Array.Exists(servers, server => server.IsConnected)
+            ? Array.FindAll(servers, server => server.IsConnected)
+            : servers;
+        var cluster = known.Select(server => server.ClusterConfiguration).FirstOrDefault(each => each is not null);
         if (cluster?.GetBySlot(KeysOf(term)[0])?.EndPoint is { } owner)
             return owner;
+
+        var primaries = Array.FindAll(known, server => !server.IsReplica);
         if (primaries is [var primary])
             return primary.EndPoint;
 
         throw RedisErrors.Unavailable(
-            client, $"has {primaries.Length} connected primaries; list each server once, and only one primary");
+            client, $"has {primaries.Length} known primaries; list each server once, and only one primary");
     }
 
     private void RenewOn(EndPoint server, List<Renewal> renewals, TimeSpan leaseDuration)
@@ -67,17 +69,18 @@ internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls 
                 // Sending the script's text first ensures that the server knows its hash.
                 var commands = pipeline.Select((renewal, i) => CreateCommand(renewal.Term, leaseDuration, i == 0));
                 foreach (var (renewal, response) in pipeline.Zip(connection.Send([.. commands])))
-                    renewal.SetResult(ReadAnswer(renewal.Term, response));
+                    Complete(renewal, response);
             }
         }
         catch (Exception exception)
         {
-            // A late response on this connection would be taken for that of the next renewal.
-            _connections.Remove(server, out var failed);
-            failed?.Dispose();
-            var error = new StoreUnavailableException(calls.LeaderConnectionError(exception.Message));
+            var error = CreateError(exception.Message);
             renewals.ForEach(renewal => renewal.TrySetException(error));
         }
+
+        // A late response would be taken for that of the next renewal, and the address may now name another server.
+        if (renewals.Exists(renewal => renewal.Task.IsFaulted) && _connections.Remove(server, out var failed))
+            failed.Dispose();
     }
 
     private BlockingConnection GetConnection(EndPoint server, TimeSpan leaseDuration)
@@ -110,14 +113,19 @@ internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls 
         ]);
     }
 
-    private RenewAnswer ReadAnswer(Term term, string response) => response switch
+    private void Complete(Renewal renewal, string response)
     {
         // With failover on disconnect, a successor may already lead once the leader's connection has closed.
-        ":1" when held.Find(term)?.Connection is { HasClosed: true } => RenewAnswer.Lost,
-        ":1" => RenewAnswer.Renewed,
-        ":0" => RenewAnswer.Lost,
-        _ => throw new InvalidDataException("The response to a renewal is not 0 or 1."),
-    };
+        var hasDisconnected = held.Find(renewal.Term)?.Connection is { HasClosed: true };
+        if (response == ":0" || hasDisconnected)
+            renewal.SetResult(RenewAnswer.Lost);
+        else if (response == ":1")
+            renewal.SetResult(RenewAnswer.Renewed);
+        else
+            renewal.SetException(CreateError(response));
+    }
+
+    private StoreUnavailableException CreateError(string problem) => new(calls.LeaderConnectionError(problem));
 
     private string[] KeysOf(Term term) =>
         Array.ConvertAll(RedisKeys.LeaseScriptKeys(term.Election), key => calls.KeyPrefix + key.ToString());

@@ -93,12 +93,14 @@ public sealed class BusyLeaderTests : SimulatedHostTests
         Assert.EndsWith("no route to the server", warning, StringComparison.Ordinal);
     });
 
-    [Fact]
-    public void A_busy_leader_whose_lease_is_lost_steps_down_without_waiting_for_its_trust_window() => Run(async () =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_starved_leader_whose_lease_is_lost_does_not_wait_for_its_trust_window(bool isBusy) => Run(async () =>
     {
         await using var leader = await StartLeaderAsync();
-        World.IsExecuting = _ => true;
-        await World.StarvePoolAsync(Lease * 2);
+        World.IsExecuting = _ => isBusy;
+        await World.StarvePoolAsync(Lease / 2);
 
         await Store.ReleaseAsync(_runs[0].Term, CancellationToken.None);
         await World.DelayAsync(TimeSpan.FromMilliseconds(1));
@@ -144,7 +146,7 @@ public sealed class BusyLeaderTests : SimulatedHostTests
         while (World.Clock.Now < end)
         {
             World.Clock.Skip(TimeSpan.FromMilliseconds(100));
-            World.ReportBusyPool();
+            World.ReportFullPool();
             if (!_runs[0].IsTrusted)
                 _runs[0].End(LossReason.Expired);
         }

@@ -15,7 +15,8 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
 
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
     private readonly List<Candidate> _candidates = [];
-    private Action? _onPoolBusy;
+    private Action? _onPoolFull;
+    private long _poolFullAt = long.MinValue;
     private int _thread;
     private bool _wasPostedToFromOutside;
 
@@ -36,8 +37,12 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     /// <summary>Returns whether the library is to see a term's work executing on a pool thread.</summary>
     public Func<PoolUsage, bool> IsExecuting { get; set; } = static _ => false;
 
-    /// <summary>Notifies the library of queued pool work, as its deadline thread would.</summary>
-    public void ReportBusyPool() => _onPoolBusy?.Invoke();
+    /// <summary>Notifies the library of a full thread pool, as its deadline thread would.</summary>
+    public void ReportFullPool()
+    {
+        _poolFullAt = Clock.Now;
+        _onPoolFull?.Invoke();
+    }
 
     /// <summary>Lets time pass with a starved thread pool, which stays starved afterwards.</summary>
     public async Task StarvePoolAsync(TimeSpan duration)
@@ -47,7 +52,7 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
         while (Clock.Now < end)
         {
             await DelayAsync(PoolMonitor.BusyCheckInterval);
-            ReportBusyPool();
+            ReportFullPool();
         }
     }
 
@@ -150,14 +155,14 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     /// </summary>
     private sealed class InlineThreads(SimulatedWorld world) : ElectionThreads
     {
-        public override long PoolStarvedAt => world.IsPoolStarved ? world.Clock.Now : long.MinValue;
+        public override long PoolStarvedAt => world.IsPoolStarved ? world.Clock.Now : world._poolFullAt;
 
         public override bool IsExecuting(PoolUsage work) => world.IsExecuting(work);
 
-        public override IDisposable WatchPool(Action onBusy)
+        public override IDisposable WatchPool(Action onFull)
         {
-            world._onPoolBusy += onBusy;
-            return new Undo(() => world._onPoolBusy -= onBusy);
+            world._onPoolFull += onFull;
+            return new Undo(() => world._onPoolFull -= onFull);
         }
 
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) => _ = WatchAsync(deadline);

@@ -59,6 +59,8 @@ public sealed class PostgresObservationTests
             return Task.FromResult<List<LeaseSnapshot>>([read()]);
         }
 
+        public Task WakeAsync(List<string> channels, CancellationToken cancellationToken) => Task.CompletedTask;
+
         public async Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until)
         {
             _idle.Writer.TryWrite(true);

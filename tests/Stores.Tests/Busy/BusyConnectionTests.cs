@@ -1,4 +1,5 @@
 using AspireElection.FaultNodes;
+using AspireElection.Stores.Tests.Deployment;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Workers;
 using StackExchange.Redis;
@@ -25,6 +26,8 @@ public sealed class BusyConnectionTests
         using var certificate = TestCertificate.Create();
         var pemFile = Path.Combine(folder.Path, "redis.pem");
         await File.WriteAllTextAsync(pemFile, certificate.ExportPemWithKey());
+        // Root starts the server under another account.
+        await Command.SucceedAsync("chmod", ["a+rx", folder.Path]);
         var port = FreePorts.Next();
         await using var server = RedisServer.CreateWithTls(port, pemFile);
         await server.StartAsync();

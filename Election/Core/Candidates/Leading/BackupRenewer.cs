@@ -49,7 +49,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         lock (_gate)
         {
             _terms.Add(term);
-            _poolWatch ??= main.Threads.WatchPool(OnPoolBusy);
+            _poolWatch ??= main.Threads.WatchPool(OnPoolFull);
         }
 
         return new Undo(() => Remove(term));
@@ -88,7 +88,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
     }
 
     /// <summary>Called by the deadline thread, which must not wait for the store.</summary>
-    private void OnPoolBusy()
+    private void OnPoolFull()
     {
         if (Interlocked.Exchange(ref _isRenewing, 1) == 0)
             _ = main.Threads.StartRenewals(RenewLateTermsAsync);
@@ -98,8 +98,11 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
     {
         try
         {
-            var isAllowed = !hostStopping.IsCancellationRequested && Clock.GetTimestamp() >= _retryAt;
-            if (isAllowed && RenewBlocking is { } renew && SelectTerms() is { Count: > 0 } terms)
+            if (Clock.GetTimestamp() < _retryAt || RenewBlocking is not { } renew)
+                return;
+
+            var terms = SelectTerms();
+            if (terms.Count > 0)
                 await RenewAsync(renew, terms);
         }
         catch (Exception exception)
@@ -119,8 +122,16 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         lock (_gate)
             current = [.. _terms.Where(term => term.Leadership.IsTrusted)];
 
+        // A term in doubt is verified even if it is not protected, because another node may already lead.
+        var inDoubt = current.Where(term => term.HasUnresolvedDoubt && IsEnabled);
+        return [.. SelectProtected(current).Union(inDoubt)];
+    }
+
+    private List<LeaderLoop> SelectProtected(List<LeaderLoop> current)
+    {
         // Only current terms count, so work that has outlived its term protects nothing.
-        if (!current.Exists(term => main.Threads.IsExecuting(term.Leadership.PoolUsage)))
+        var isBusy = current.Exists(term => main.Threads.IsExecuting(term.Leadership.PoolUsage));
+        if (!isBusy || hostStopping.IsCancellationRequested)
             return [];
 
         var late = current.FindAll(term => !term.IsResigning && IsLate(term));
@@ -172,8 +183,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         ElectionLog.BusyWorkUnprotected(main.Logger, main.Election, main.Health.Describe(exception));
     }
 
-    private bool IsLate(LeaderLoop term) =>
-        term.HasUnresolvedDoubt || Clock.GetElapsedTime(term.ConfirmedAt) > LateAfter;
+    private bool IsLate(LeaderLoop term) => Clock.GetElapsedTime(term.ConfirmedAt) > LateAfter;
 
     private bool HasReachedLimit(LeaderLoop term) => Clock.GetElapsedTime(term.LastIterationAt) >= starvationLimit;
 

@@ -138,7 +138,9 @@ internal sealed class StoreHealth(ElectionContext context)
 
     public void RecordFailure(Exception exception)
     {
-        var isStarved = ReportStarvation();
+        // The pool can delay a request or break its connection, but it cannot make the server refuse it.
+        var isRefused = exception is StoreUnavailableException error && (error.IsDenied || error.IsUnsuitable);
+        var isStarved = !isRefused && ReportStarvation();
         lock (this)
         {
             var first = _error is null or StarvedPool;

@@ -11,17 +11,17 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
 {
     private readonly Queue<CancellationTokenSource> _cancelling = new();
     private readonly List<IDeadline> _deadlines = [];
-    private Action? _onPoolBusy;
+    private Action? _onPoolFull;
 
     /// <summary>Returns whether the node's work fills its thread pool.</summary>
     public Func<bool> IsPoolFull { get; set; } = static () => false;
 
     public override bool IsExecuting(PoolUsage work) => IsPoolFull();
 
-    public override IDisposable WatchPool(Action onBusy)
+    public override IDisposable WatchPool(Action onFull)
     {
-        _onPoolBusy += onBusy;
-        return new Undo(() => _onPoolBusy -= onBusy);
+        _onPoolFull += onFull;
+        return new Undo(() => _onPoolFull -= onFull);
     }
 
     /// <summary>
@@ -49,7 +49,7 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
             }
 
             if (IsPoolFull())
-                _onPoolBusy?.Invoke();
+                _onPoolFull?.Invoke();
             timer!.Change(left < checkInterval ? left.ForTimer() : checkInterval, Timeout.InfiniteTimeSpan);
         }
     }

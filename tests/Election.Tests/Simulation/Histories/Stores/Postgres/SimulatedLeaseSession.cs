@@ -27,6 +27,8 @@ internal sealed class SimulatedLeaseSession(
 
     public Task StartThreadAsync(TimeSpan renewPeriod) => Task.CompletedTask;
 
+    public void UnblockThread() => throw new NotSupportedException("A simulated session has no thread.");
+
     /// <summary>Marks the session as closed, because the server ended it or the client abandoned it.</summary>
     public void End()
     {
