@@ -24,6 +24,9 @@ internal sealed class Bench(Options options, CancellationToken stop)
         Console.WriteLine(RunReport.Page(findings));
         if (!options.Quick && options.Only.Count == 0)
             Console.WriteLine(FiguresTable.Of(findings).Text);
+        var busyJobs = new BusyJobsTable(findings);
+        if (busyJobs.HasFigures)
+            Console.WriteLine($"\n{busyJobs.Table}");
         if (new PartitionTables(findings).Tables is { Length: > 0 } partitions)
             Console.WriteLine($"\n{partitions}");
         var regressions = options.Quick && !stop.IsCancellationRequested ? await CompareAsync(findings, servers) : [];

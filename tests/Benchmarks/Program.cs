@@ -1,11 +1,13 @@
 using System.Runtime.InteropServices;
 using AspireElection.Benchmarks;
+using AspireElection.Benchmarks.Busy;
 using AspireElection.Benchmarks.Contenders;
 using AspireElection.Benchmarks.Partitions;
 using AspireElection.Benchmarks.Parts;
 using AspireElection.Benchmarks.Report;
 
-// The benchmark starts itself as a child process, as a contender, a node with partitions or an empty web application.
+// The benchmark starts itself as a child process, as a contender, a node with partitions or a busy job, or an empty web
+// application.
 switch (args)
 {
     case [ContenderCommand.CommandName, .. var rest]:
@@ -13,6 +15,9 @@ switch (args)
         return 0;
     case [NodeCommand.CommandName, .. var rest]:
         NodeCommand.Run(rest);
+        return 0;
+    case [BusyNodeCommand.CommandName, .. var rest]:
+        BusyNodeCommand.Run(rest);
         return 0;
     case [EmptyWebApplication.CommandName]:
         EmptyWebApplication.Run();

@@ -38,9 +38,5 @@ internal sealed class HangfireContender(string connection, TimeSpan leaseDuratio
     /// <summary>
     /// The job that represents the leadership. It is public because Hangfire invokes only public methods.
     /// </summary>
-    public static async Task LeadAsync(CancellationToken stopping)
-    {
-        ContenderEvents.ReportLeading();
-        await Task.Delay(Timeout.Infinite, stopping);
-    }
+    public static Task LeadAsync(CancellationToken stopping) => ContenderJob.Body(stopping);
 }

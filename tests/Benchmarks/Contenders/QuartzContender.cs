@@ -47,10 +47,7 @@ internal sealed class QuartzContender(string connection, TimeSpan leaseDuration)
 
     private sealed class LeaderJob : IJob
     {
-        public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken)
-        {
-            ContenderEvents.ReportLeading();
-            await Task.Delay(Timeout.Infinite, cancellationToken);
-        }
+        public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken) =>
+            await ContenderJob.Body(cancellationToken);
     }
 }

@@ -17,6 +17,7 @@ internal static class Catalog
         new KilledLeaders(),
         new KilledLeaderOfMany(),
         new JobFailovers(),
+        new BusyJobs(),
         new RecordStoreFailovers(),
         new SqlStatements(),
         new JobRunBytes(),

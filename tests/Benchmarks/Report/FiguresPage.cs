@@ -67,7 +67,7 @@ internal static class FiguresPage
 
             {string.Join('\n', table.Disadvantages.DefaultIfEmpty("No other library is better in any row."))}
 
-            {new PartitionTables(findings).Section}## Method
+            {new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}## Method
 
             - **Handover** is the time from a leader's resignation until the next leader starts. The other
               libraries poll, except with a PostgreSQL lock; an {Names.Own} follower is notified, except on
