@@ -17,6 +17,9 @@ internal abstract class ElectionThreads
     /// <inheritdoc cref="PoolMonitor.StarvedAt"/>
     public virtual long PoolStarvedAt => long.MinValue;
 
+    /// <inheritdoc cref="PoolMonitor.IsFull"/>
+    public virtual bool IsPoolFull => false;
+
     /// <inheritdoc cref="PoolUsage.IsExecuting"/>
     public virtual bool IsExecuting(PoolUsage work) => work.IsExecuting;
 
@@ -75,6 +78,8 @@ internal abstract class ElectionThreads
         private readonly DedicatedThreads _renewals = new("election renewals", int.MaxValue);
 
         public override long PoolStarvedAt => _deadlines.Pool.StarvedAt;
+
+        public override bool IsPoolFull => _deadlines.Pool.IsFull;
 
         public override IDisposable WatchPool(Action onFull)
         {

@@ -23,6 +23,7 @@ internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
     private static readonly TimeSpan MaxStep = StarvedAfter / 2;
 
     private volatile bool _isProbeQueued;
+    private volatile bool _isFull;
     private long _probeQueuedAt;
     private long _checkedAt;
     private TimeSpan _busyTime;
@@ -39,6 +40,9 @@ internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
 
     /// <summary>Whether work was waiting at the last check.</summary>
     public bool IsBusy { get; private set; }
+
+    /// <summary>Whether the last check found the pool full.</summary>
+    public bool IsFull => _isFull;
 
     /// <summary>The timestamp at which the pool was last seen to be starved, or <see cref="long.MinValue"/>.</summary>
     public long StarvedAt => Volatile.Read(ref _starvedAt);
@@ -58,6 +62,7 @@ internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
         if (!IsBusy)
         {
             _busyTime = TimeSpan.Zero;
+            _isFull = false;
             return;
         }
 
@@ -66,7 +71,8 @@ internal sealed class PoolMonitor(TimeProvider clock) : IThreadPoolWorkItem
             return;
 
         _busyTime += sinceLastCheck < MaxStep ? sinceLastCheck : MaxStep;
-        if (_probeLateAt < clock.After(-StarvedAfter))
+        _isFull = _probeLateAt >= clock.After(-StarvedAfter);
+        if (!_isFull)
             return;
 
         if (_busyTime >= StarvedAfter)

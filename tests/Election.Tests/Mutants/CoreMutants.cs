@@ -105,6 +105,8 @@ internal static class CoreMutants
                 BackupRenewer,
                 "failure = exception;",
                 "failure = exception; term.ApplyRenewal(sentAt, RenewAnswer.Renewed);")),
+        new("a doubt waits for the next check of the pool", "a busy leader whose session has ended steps down late",
+            new Edit(LeaderLoop, "_context.Backup?.OnDoubt();", string.Empty)),
 
         // The end of a term.
         new("the loss is not signaled", "the Lost token is never canceled, so work overlaps with the next leader's",

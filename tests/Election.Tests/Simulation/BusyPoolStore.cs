@@ -4,12 +4,14 @@ using AspireElection.Timing;
 namespace AspireElection.Tests.Simulation;
 
 /// <summary>
-/// Simulates what a full thread pool does to a store: an ordinary renewal is not sent before its timeout, while a
-/// blocking one still reaches the server.
+/// Simulates what a full thread pool does to a store: an ordinary renewal hangs until the pool has room and then
+/// fails, while a blocking one still reaches the server.
 /// </summary>
 internal sealed class BusyPoolStore(IElectionStore store, TimeProvider clock, Func<bool> isPoolFull)
     : DelegatingStore(store.Kind)
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
+
     /// <summary>Returns the error with which blocking renewals fail, or null.</summary>
     public Func<Exception?> Outage { get; init; } = static () => null;
 
@@ -21,9 +23,12 @@ internal sealed class BusyPoolStore(IElectionStore store, TimeProvider clock, Fu
     public override async ValueTask<RenewAnswer> RenewAsync(
         Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
     {
-        if (isPoolFull())
-            await Task.Delay(Timeout.InfiniteTimeSpan, clock, cancellationToken);
-        return await store.RenewAsync(term, leaseDuration, cancellationToken);
+        if (!isPoolFull())
+            return await store.RenewAsync(term, leaseDuration, cancellationToken);
+
+        while (isPoolFull())
+            await Task.Delay(PollInterval, clock, cancellationToken);
+        throw new TimeoutException();
     }
 
     public override ValueTask DisposeAsync() => store.DisposeAsync();

@@ -21,7 +21,8 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
     private readonly Lock _gate = new();
     private readonly HashSet<LeaderLoop> _terms = [];
     private IDisposable? _poolWatch;
-    private int _isRenewing;
+    private bool _isRenewing;
+    private bool _hasNewDoubt;
     private bool _hasWarned;
     private long _retryAt = long.MinValue;
     private long _renewedAt = long.MinValue;
@@ -49,10 +50,24 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         lock (_gate)
         {
             _terms.Add(term);
-            _poolWatch ??= main.Threads.WatchPool(OnPoolFull);
+            _poolWatch ??= main.Threads.WatchPool(StartRenewals);
         }
 
+        if (term.HasUnresolvedDoubt)
+            OnDoubt();
         return new Undo(() => Remove(term));
+    }
+
+    /// <summary>
+    /// Verifies a term in doubt immediately if the pool is full. Until then, another node may lead as well.
+    /// </summary>
+    public void OnDoubt()
+    {
+        if (!main.Threads.IsPoolFull)
+            return;
+
+        Volatile.Write(ref _hasNewDoubt, true);
+        StartRenewals();
     }
 
     /// <summary>Returns whether the starvation limit is why a term has expired, and then logs that.</summary>
@@ -87,10 +102,10 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         }
     }
 
-    /// <summary>Called by the deadline thread, which must not wait for the store.</summary>
-    private void OnPoolFull()
+    /// <summary>Does not block, because callers such as the deadline thread must not wait for the store.</summary>
+    private void StartRenewals()
     {
-        if (Interlocked.Exchange(ref _isRenewing, 1) == 0)
+        if (!Interlocked.Exchange(ref _isRenewing, true))
             _ = main.Threads.StartRenewals(RenewLateTermsAsync);
     }
 
@@ -98,7 +113,9 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
     {
         try
         {
-            if (Clock.GetTimestamp() < _retryAt || RenewBlocking is not { } renew)
+            var hasNewDoubt = Interlocked.Exchange(ref _hasNewDoubt, false);
+            var isBackingOff = !hasNewDoubt && Clock.GetTimestamp() < _retryAt;
+            if (isBackingOff || RenewBlocking is not { } renew)
                 return;
 
             var terms = SelectTerms();
@@ -111,7 +128,10 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         }
         finally
         {
-            Volatile.Write(ref _isRenewing, 0);
+            // OnDoubt sets its flag and then reads this one. With a barrier on both sides, no doubt is missed.
+            Interlocked.Exchange(ref _isRenewing, false);
+            if (Volatile.Read(ref _hasNewDoubt))
+                StartRenewals();
         }
     }
 

@@ -97,6 +97,7 @@ internal sealed class LeaderLoop : IClockJumpListener
         Volatile.Write(ref _doubtedAt, Clock.GetTimestamp());
         _isInDoubt = true;
         _wake.Set();
+        _context.Backup?.OnDoubt();
     }
 
     /// <summary>Requests a handover. Only the first reason is kept.</summary>

@@ -70,6 +70,14 @@ public sealed class HistoriesTests(ITestOutputHelper output)
         Assert.Null(new History(plan with { Faults = faults }).Run()?.Text());
     }
 
+    [Theory]
+    [InlineData(74, StoreKind.Lease)]
+    [InlineData(351, StoreKind.Session)]
+    [InlineData(433, StoreKind.Session)]
+    [InlineData(505, StoreKind.Session)]
+    public void A_history_with_a_busy_pool_that_once_failed_satisfies_every_invariant(int seed, object store) =>
+        Assert.Null(Exploration.Run((ulong)seed, (StoreKind)store)?.Text());
+
     [Fact]
     public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL() =>
         ExploreWithoutFailoverOnDisconnect(10);

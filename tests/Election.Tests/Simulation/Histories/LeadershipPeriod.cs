@@ -9,6 +9,9 @@ internal sealed class LeadershipPeriod(Node node, Leadership leadership, long st
 
     public Leadership Leadership => leadership;
 
+    /// <summary>The loop that runs the term. It knows of a resignation before the leadership does.</summary>
+    public LeaderLoop? Loop { get; } = node.Candidate!.Context.Node.LeaderLoop;
+
     public long Token => leadership.Token;
 
     public long StartedAt => startedAt;

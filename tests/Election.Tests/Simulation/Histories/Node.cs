@@ -230,8 +230,8 @@ internal sealed class Node
         if (!_plan.Faults.Any(fault => fault.Kind == FaultKind.BusyPool))
             return new Candidate(Election, store, options, null, runtime);
 
-        host.Threads.IsPoolFull = () => _history.ActiveFaults.Exists(f => f.Kind == FaultKind.BusyPool);
-        var busyStore = new BusyPoolStore(store, host.Clock, host.Threads.IsPoolFull);
+        host.Threads.IsBusy = () => _history.ActiveFaults.Exists(f => f.Kind == FaultKind.BusyPool);
+        var busyStore = new BusyPoolStore(store, host.Clock, host.Threads.IsBusy);
         var candidate = new Candidate(Election, busyStore, options, null, runtime);
         candidate.Context.Backup = new BackupRenewer(candidate.Context, options.StarvationLimit, hostStopping: default);
         return candidate;

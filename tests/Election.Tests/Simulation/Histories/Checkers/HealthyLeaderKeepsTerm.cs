@@ -13,9 +13,9 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
         if (period.Leadership.EndedBecause is not LossReason.Expired || period.Node.Host != period.Host ||
             period.Node.Connection is not { IsUp: true } connection)
             return;
-        // A full thread pool is no excuse, except during a drain, which has no backup renewals.
-        var wasDraining = period.Leadership.StopReason is not (null or LossReason.Expired);
-        if (wasDraining && WasPoolFullSince(Now - period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks)))
+        // A full thread pool is no excuse, except after a resignation, which ends the backup renewals.
+        var hasResigned = period.Loop is { IsResigning: true };
+        if (hasResigned && WasPoolFullSince(Now - period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks)))
             return;
         // Allow for one renewal that was sent before the last fault ended, plus a quarter of the renew period until the
         // retry.

@@ -14,9 +14,11 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
     private Action? _onPoolFull;
 
     /// <summary>Returns whether the node's work fills its thread pool.</summary>
-    public Func<bool> IsPoolFull { get; set; } = static () => false;
+    public Func<bool> IsBusy { get; set; } = static () => false;
 
-    public override bool IsExecuting(PoolUsage work) => IsPoolFull();
+    public override bool IsPoolFull => IsBusy();
+
+    public override bool IsExecuting(PoolUsage work) => IsBusy();
 
     public override IDisposable WatchPool(Action onFull)
     {
@@ -48,7 +50,7 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
                 return;
             }
 
-            if (IsPoolFull())
+            if (IsPoolFull)
                 _onPoolFull?.Invoke();
             timer!.Change(left < checkInterval ? left.ForTimer() : checkInterval, Timeout.InfiniteTimeSpan);
         }
