@@ -138,7 +138,7 @@ internal sealed class Migrator
     public Task<JobResult?> RunJobAsync(Leadership leadership, MigrationRecord record, bool repeatsAll)
     {
         _job.NextRun = (record, repeatsAll);
-        var term = new WorkTerm(Work, leadership);
+        var term = new TermContext(Work, leadership);
         var journal = new JobJournal(Slot.Definition, term, record.Job);
         return new ScheduledJob(Slot, term, journal, position: 0, existed: null).RunAsync(RunReason.Schedule);
     }

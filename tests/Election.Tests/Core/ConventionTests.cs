@@ -12,7 +12,8 @@ public sealed partial class ConventionTests
     public static TheoryData<string> Stores =>
     [
         .. Directory.GetDirectories(Path.Combine(Election, "Core", "Stores"))
-            .Select(d => $"Core/Stores/{Path.GetFileName(d)}"),
+            .Select(d => $"Core/Stores/{Path.GetFileName(d)}")
+            .Where(folder => folder != "Core/Stores/Shared"),
         "Redis",
         "Postgres",
         "Etcd",
@@ -72,7 +73,10 @@ public sealed partial class ConventionTests
     public void No_line_of_CSharp_exceeds_120_columns()
     {
         string[] folders =
-            ["Election", "AppHost", "ServiceDefaults", "Workers", "Dashboard", "DemoPlumbing", "samples", "tests"];
+        [
+            "Election", "AppHost", "ServiceDefaults", "Workers", "Dashboard", "DemoPlumbing", "samples", "tests",
+            "benchmarks",
+        ];
         var longLines = folders.SelectMany(folder => Sources(Path.Combine(SourceFolder.Root, folder)))
             .SelectMany(file => File.ReadLines(file).Index()
                 .Where(line => line.Item.Length > 120)

@@ -12,18 +12,18 @@ public sealed class LayerTests
     /// <summary>The folders of Core, from the bottom up.</summary>
     private static readonly string[] s_layers =
     [
-        "Timing", "Stores", "Candidates", "Work", "Running", "Migrations", "Partitions", "Workloads", "Hosting",
-        "Testing",
+        "Timing", "Stores", "Candidates", "JobModel", "Execution", "Migrations", "Partitions", "Coordination",
+        "Hosting", "Testing",
     ];
 
     private static readonly string[] s_exceptions =
     [
         // The facade offers the job and partition commands, and forwards them.
-        "Candidate.cs uses Partitions", "Candidate.cs uses Work", "Candidate.cs uses Workloads",
+        "Candidate.cs uses Partitions", "Candidate.cs uses JobModel", "Candidate.cs uses Coordination",
         // Its interface returns JobState and PartitionMap.
-        "ILeaderElection.cs uses Partitions", "ILeaderElection.cs uses Work",
+        "ILeaderElection.cs uses Partitions", "ILeaderElection.cs uses JobModel",
         // The public JobState.ReadAllAsync includes the migrations.
-        "JobState.cs uses Workloads",
+        "JobState.cs uses Coordination",
     ];
 
     private static readonly string s_core = Path.Combine(SourceFolder.Root, "Election", "Core");

@@ -24,7 +24,7 @@ public sealed class ServiceTokenTests : SimulatedHostTests
         using var service = Create(0);
         var instance = new ServiceInstance(
             new ServiceDefinition("consumer", JobRetry.Default, _ => (service, true)),
-            new WorkTerm(node.Work.CreateContext([], World.Clock), test.Leadership));
+            new TermContext(node.Work.CreateContext([], World.Clock), test.Leadership));
         _ = instance.RunAsync(report: _ => { });
         await instance.AdvanceAsync(ServicePhase.Started);
         await _journal.UntilAsync("executing");

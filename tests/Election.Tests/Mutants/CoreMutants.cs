@@ -11,8 +11,8 @@ internal static class CoreMutants
     private const string YieldPolicy = "Core/Candidates/Leading/YieldPolicy.cs";
     private const string Leadership = "Core/Candidates/Leadership.cs";
     private const string LeaseObserver = "Core/Candidates/Following/LeaseObserver.cs";
-    private const string JobRules = "Core/Running/Jobs/JobRules.cs";
-    private const string WorkJournal = "Core/Work/Records/WorkJournal.cs";
+    private const string JobRules = "Core/Execution/Jobs/JobRules.cs";
+    private const string WorkJournal = "Core/JobModel/Records/WorkJournal.cs";
 
     public static IReadOnlyList<Mutant> All { get; } =
     [

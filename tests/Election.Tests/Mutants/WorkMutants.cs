@@ -9,13 +9,13 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>Defects of jobs, services and commands, each with the test that must detect it.</summary>
 internal static class WorkMutants
 {
-    private const string Rules = "Core/Running/Jobs/JobRules.cs";
-    private const string Occurrences = "Core/Running/Jobs/JobRules.Occurrences.cs";
-    private const string Retry = "Core/Work/Schedules/RetryState.cs";
-    private const string Known = "Core/Work/Commands/KnownCommands.cs";
-    private const string Commands = "Core/Work/Commands/Commands.cs";
-    private const string Instance = "Core/Running/Services/ServiceInstance.cs";
-    private const string Runner = "Core/Running/WorkRunner.cs";
+    private const string Rules = "Core/Execution/Jobs/JobRules.cs";
+    private const string Occurrences = "Core/Execution/Jobs/JobRules.Occurrences.cs";
+    private const string Retry = "Core/JobModel/Schedules/RetryState.cs";
+    private const string Known = "Core/JobModel/Commands/KnownCommands.cs";
+    private const string Commands = "Core/JobModel/Commands/Commands.cs";
+    private const string Instance = "Core/Execution/Services/ServiceInstance.cs";
+    private const string Runner = "Core/Execution/WorkRunner.cs";
 
     public static IReadOnlyList<TestedMutant> All { get; } =
     [
@@ -64,7 +64,7 @@ internal static class WorkMutants
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
             new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
-            new Edit("Core/Workloads/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
+            new Edit("Core/Coordination/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
                 new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),
@@ -73,7 +73,7 @@ internal static class WorkMutants
         InHistories("a pause does not hold the schedule", "a paused job keeps running",
             new Edit(Rules, "if (plan.Control.IsSuspended ||", "if (plan.Control.IsDisabled ||")),
         InHistories("commands are read too seldom", "a pause takes longer than a retry period",
-            new Edit("Core/Work/Commands/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
+            new Edit("Core/JobModel/Commands/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
         InHistories("a lost lease cancels a service from the pool", "two instances work while the pool is blocked",
             new Edit(
                 Instance,
@@ -81,7 +81,7 @@ internal static class WorkMutants
                 "_ => term.Election.Threads.Start(CancelStartAsync)")),
         InHistories("writes of one term overtake each other", "a checkpoint moves backward",
             new Edit(
-                "Core/Work/PartitionContext.cs",
+                "Core/JobModel/PartitionContext.cs",
                 "await Ledger.WriteAsync(Term, CheckpointPrefix",
                 "if (value[^1] % 2 == 0) await Ledger.ReadAsync(Term.Election, name, cancellationToken); " +
                 "await Ledger.WriteAsync(Term, CheckpointPrefix")),
@@ -112,7 +112,7 @@ internal static class WorkMutants
             nameof(ServiceTokenTests.A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure)),
         new(
             new("a failed service is not reported", "the leader is healthy while the service runs nowhere",
-                new Edit("Core/Running/Services/SupervisedService.cs", "= (error, null);", "= (null, null);")),
+                new Edit("Core/Execution/Services/SupervisedService.cs", "= (error, null);", "= (null, null);")),
             typeof(ServiceRestartTests),
             nameof(ServiceRestartTests.The_leader_is_degraded_while_a_service_cannot_start)),
     ];

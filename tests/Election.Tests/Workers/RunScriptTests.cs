@@ -43,7 +43,7 @@ public sealed class RunScriptTests : IDisposable
         "run --store file --replicas 2 --open -- --AppHost:OtlpApiKey=x --store-of-theirs 1",
         "/AppHost -- --store=file --replicas=2 --open --AppHost:OtlpApiKey=x --store-of-theirs 1")]
     [InlineData("run demo fanout", "/Workers -- demo fanout")]
-    [InlineData("run bench --quick", "/tests/Benchmarks --configuration Release -- --quick")]
+    [InlineData("run bench --quick", "/benchmarks/Benchmarks --configuration Release -- --quick")]
     [InlineData("test --once", "dotnet test AspireElection.sln")]
     [InlineData("test --only Stores.Tests --filter Name=A", "dotnet test tests/Stores.Tests --filter Name=A")]
     [InlineData(

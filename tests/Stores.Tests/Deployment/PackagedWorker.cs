@@ -26,7 +26,8 @@ internal static class PackagedWorker
     {
         var program = directives + await ReadSourceAsync("PackagedWorker");
         var folder = await feed.CreateProjectAsync(name, "Microsoft.NET.Sdk.Worker", packages, program);
-        File.Copy(Path.Combine(SourceFolder.Root, "tests", "FaultNode", "BusyCommand.cs"), $"{folder}/BusyCommand.cs");
+        var busyCommand = Path.Combine(SourceFolder.Root, "tests", "Apps", "FaultNode", "BusyCommand.cs");
+        File.Copy(busyCommand, $"{folder}/BusyCommand.cs");
         return folder;
     }
 

@@ -10,7 +10,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Tests.EntityFrameworkCore;
 
-/// <summary>Processes of <c>tests/ShopApp</c>, and their database.</summary>
+/// <summary>Processes of <c>tests/Apps/ShopApp</c>, and their database.</summary>
 internal sealed class ShopReplicas(string provider) : IAsyncDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

@@ -28,7 +28,7 @@ internal static class EarlierRelease
     /// <summary>The commit of the latest release.</summary>
     public const string Latest = "7202d6c";
 
-    private const string NodeProject = "tests/UpgradeNode";
+    private const string NodeProject = "tests/Apps/UpgradeNode";
 
     /// <summary>Omits everything that does not affect how the application behaves.</summary>
     private static readonly string[] s_buildOptions =

@@ -38,7 +38,7 @@ internal sealed class PartitionLease
     private volatile Leadership? _admitted;
     private volatile Leadership? _unused;
     private volatile Exception? _error;
-    private volatile TermWork? _superseded;
+    private volatile ActiveWork? _superseded;
 
     public PartitionLease(PartitionService service, LocalPartitions local, string key)
     {
@@ -73,7 +73,7 @@ internal sealed class PartitionLease
     public WorkSlot Slot => Runner.Slots[0];
 
     /// <summary>The work of the last term, unless another node is known to have taken over since.</summary>
-    public TermWork? LatestWork => Slot.Current is var work && work != _superseded ? work : null;
+    public ActiveWork? LatestWork => Slot.Current is var work && work != _superseded ? work : null;
 
     public LeaseIntent Intent { get; private set; }
 

@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using AspireElection.Telemetry;
+
+namespace AspireElection.Jobs;
+
+/// <summary>One job or service during one term. It alone changes its state, which other threads read.</summary>
+internal abstract class ActiveWork(WorkSlot slot, TermContext term)
+{
+    private bool _isHeld;
+
+    public WorkSlot Slot => slot;
+
+    public string Name => slot.Definition.Name;
+
+    /// <summary>Whether a job has a run in progress, or a service has completed its start and has not ended.</summary>
+    public abstract bool IsRunning { get; }
+
+    /// <summary>Whether a job's plan is recorded, or a service has started, failed or is suspended.</summary>
+    public abstract bool HasBegun { get; }
+
+    /// <summary>Whether the work keeps failing. It stays true during the next attempt.</summary>
+    public abstract bool IsFailing { get; }
+
+    /// <summary>Whether the work may be what keeps crashing its nodes.</summary>
+    public bool IsSuspect { get; private set; }
+
+    /// <summary>Why the work is not running as it should, or null.</summary>
+    public string? Error { get; protected set; }
+
+    public TermContext Term => term;
+
+    protected string? Key => term.Partition?.Key;
+
+    /// <summary>Whether an operator has canceled the current run, which then has no other outcome.</summary>
+    protected virtual bool IsCanceled => false;
+
+    protected void ReportEnd(string outcome, JobResult result = default, long request = 0) =>
+        term.Context.OnRunEnded?.Invoke(new(Name, Key, outcome, result, request));
+
+    /// <summary>Reports the crashes that a plan has counted, and the wait that they cause.</summary>
+    protected void ReportCrashes(RetryState retry, DueTime? heldUntil, Moment now)
+    {
+        var (crashes, delay) = (retry.Crashes, heldUntil is { } due ? now.Until(due) : default);
+        if (delay > TimeSpan.Zero && !_isHeld)
+        {
+            Error = FormattableString.Invariant($"it waits, because {crashes} nodes in a row failed while running it");
+            JobLog.Held(term.Logger, term.Context.Main.Election, Name, crashes, delay.TotalSeconds);
+        }
+
+        (_isHeld, IsSuspect) = (delay > TimeSpan.Zero, retry.ExcessCrashes > 0);
+    }
+
+    /// <summary>Runs the application's code, and reports the result to the log and the telemetry.</summary>
+    /// <param name="span">The span of the run, or null.</param>
+    /// <param name="run">Returns the outcome, or null if the work was stopped.</param>
+    /// <param name="isRoutine">Whether the run is one of so many that only a failure is worth a log line.</param>
+    protected async Task<JobResult> ExecuteAsync(Activity? span, Func<Task<JobOutcome?>> run, bool isRoutine = true)
+    {
+        var (telemetry, (election, _, token)) = (term.Context.Main.Telemetry, term.Leadership.Term);
+        using var scope = term.Logger.BeginScope(new WorkLogScope(term.Context.Main.Election, Name, Key));
+        var startedAt = term.Clock.GetTimestamp();
+        telemetry.JobStarted(Name);
+        JobResult result;
+        try
+        {
+            result = await run() switch
+            {
+                null => new(RunOutcome.Stopped, default),
+                { SkippedBecause: { } reason } => new(RunOutcome.Skipped, default, reason),
+                _ => new(RunOutcome.Done, default),
+            };
+        }
+        catch (Exception error)
+        {
+            ElectionLog.JobFailed(term.Logger, Name, election, token, error);
+            ElectionTelemetry.Fail(span, error);
+            result = new(RunOutcome.Failed, default, ErrorText.Of(error)) { ErrorType = error.GetType().FullName };
+        }
+
+        result = IsCanceled ? new(RunOutcome.Canceled, default) : result;
+        var duration = term.Clock.GetElapsedTime(startedAt);
+        span?.SetTag("outcome", result.OutcomeName);
+        telemetry.JobEnded(Name, result.OutcomeName, duration);
+        if (isRoutine)
+            ElectionLog.JobEndedQuietly(term.Logger, Name, election, token, result.OutcomeName);
+        else
+            ElectionLog.JobEnded(term.Logger, Name, election, token, result.OutcomeName);
+        return result with { Duration = duration, TraceId = span is { Recorded: true } ? $"{span.TraceId}" : null };
+    }
+}

@@ -1,0 +1,123 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.Jobs;
+
+/// <summary>One call of the application's job: its scope, its token, and what a cancellation means.</summary>
+internal sealed class JobRun(JobDefinition job, TermContext term, Occurrence occurrence, Func<double, Task> report)
+{
+    /// <summary>The time that a run which finishes on a handover has to react to its token.</summary>
+    private static readonly TimeSpan MaxStopTime = TimeSpan.FromSeconds(1);
+
+    private static readonly AsyncLocal<JobRun> Current = new();
+
+    private readonly JobRetry _policy = job.Retry;
+    private readonly bool _runsOnce = job.Schedule.Version is not null;
+    private volatile bool _hasStoppedHost;
+    private volatile bool _hasTimedOutFirst;
+
+    /// <inheritdoc cref="PastRun.ReturnedAfterCancellation"/>
+    public bool ReturnedAfterCancellation { get; private set; }
+
+    /// <summary>Whether an operator has canceled the run before it finished.</summary>
+    public bool IsCanceled { get; private set; }
+
+    /// <summary>Whether an operator's command has used up the token, even if it came too late.</summary>
+    public bool WasSignaled { get; private set; }
+
+    /// <summary>Must be called in the execution context of the code that stops the host.</summary>
+    public static void OnHostStopping() => Current.Value?._hasStoppedHost = true;
+
+    /// <summary>Returns null if the run was interrupted, and throws if it failed.</summary>
+    /// <param name="shared">Ends with the term, and so also stops what an earlier run has left behind.</param>
+    public async Task<JobOutcome?> InvokeAsync(CancellationTokenSource shared)
+    {
+        var limit = _policy.TimeLimit ?? Timeout.InfiniteTimeSpan;
+        using var timeout = new CancellationTokenSource(limit.ForTimer(), term.Clock);
+        using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
+        using var whenDraining =
+            _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => drain.CancelAfter(DrainTime), null) : default;
+        using var linked = _policy is { FinishOnHandover: false, TimeLimit: null } ? null
+            : CancellationTokenSource.CreateLinkedTokenSource(
+                _policy.FinishOnHandover ? term.Leadership.Lost : term.Stopping, drain.Token, timeout.Token);
+        var token = (linked ?? shared).Token;
+        // The callback that is registered last runs first, so the timeout has not yet canceled the run's token.
+        using var whenTimedOut = timeout.Token.Register(() => _hasTimedOutFirst = !token.IsCancellationRequested);
+        try
+        {
+            JobOutcome? outcome = null;
+            var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
+            IsCanceled = WasSignaled = await WaitForCancelAsync(call);
+            if (WasSignaled)
+                term.Election.Threads.Cancel(linked ?? shared);
+            await call;
+            IsCanceled &= outcome is null || ReturnedAfterCancellation;
+            return ReturnedAfterCancellation && !IsCanceled ? Doubt(outcome) : outcome;
+        }
+        catch (Exception error) when ((IsCanceled || (term.IsEnding && !_hasTimedOutFirst)) && IsCancellation(error))
+        {
+            return null;
+        }
+        catch (OperationCanceledException canceled) when (timeout.IsCancellationRequested)
+        {
+            throw new TimeoutException(
+                FormattableString.Invariant($"The run exceeded its time limit of {limit.TotalSeconds:0.###} s."),
+                canceled);
+        }
+    }
+
+    private TimeSpan DrainTime => term.Election.Times.DrainLimit is var limit && limit / 4 < MaxStopTime
+        ? limit * 0.75
+        : limit - MaxStopTime;
+
+    /// <summary>Many clients wrap a cancellation in their own exception.</summary>
+    private static bool IsCancellation(Exception? exception) =>
+        exception is OperationCanceledException || (exception is not null && IsCancellation(exception.InnerException));
+
+    /// <summary>Returns false if the call ends first.</summary>
+    private async Task<bool> WaitForCancelAsync(Task call)
+    {
+        while (!call.IsCompleted)
+        {
+            var changed = term.Context.Commands.Changed;
+            if (term.Context.Commands.For(job).Cancel?.Covers(occurrence) == true)
+                return true;
+            await call.CompletesWithinAsync(Timeout.InfiniteTimeSpan, term.Election.Clock, changed);
+        }
+
+        return false;
+    }
+
+    private async Task<JobOutcome?> CallAsync(CancellationToken token)
+    {
+        // Recording the start and creating the thread may have taken a long time.
+        if (_policy.FinishOnHandover ? !term.Leadership.IsTrusted : term.IsEnding)
+            return null;
+        Current.Value = this;
+        term.Leadership.PoolUsage.Track();
+        await using var scope = job.Scopes?.CreateAsyncScope();
+        PartitionScope.Enter(scope?.ServiceProvider, term.Partition);
+        var context = new JobContext(term.Leadership, term.Context.Ledger, report)
+        {
+            Services = scope?.ServiceProvider,
+            Partition = term.Partition,
+            Name = job.Name,
+            ScheduledTime = TimeZoneInfo.ConvertTime(occurrence.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc),
+            Attempt = occurrence.Attempts,
+        };
+        var outcome = await job.Job.RunAsync(context, token) ??
+            throw new InvalidOperationException($"The job returned null instead of a {nameof(JobOutcome)}.");
+        ReturnedAfterCancellation = token.IsCancellationRequested;
+        return outcome;
+    }
+
+    /// <summary>Only a run-once job is repeated, because no later run would finish its work.</summary>
+    private JobOutcome? Doubt(JobOutcome? outcome)
+    {
+        var repeats = _runsOnce && _policy.Allows(retries: 1) && !_hasTimedOutFirst && !_hasStoppedHost;
+        JobLog.ReturnedAfterCancellation(
+            term.Logger, term.Context.Main.Election, job.Name, repeats ? "is repeated" : "keeps its result");
+        return repeats ? null : outcome;
+    }
+}

@@ -1,0 +1,80 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Runs jobs one at a time during one term, when <see cref="JobRules"/> says that they are due.</summary>
+/// <param name="term">The current term.</param>
+/// <param name="jobs">One recurring job, or the run-once jobs in their order.</param>
+internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob> jobs)
+{
+    /// <summary>The wall clock may be adjusted during a wait, so it is read at least this often.</summary>
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromMinutes(1);
+
+    private readonly WakeSignal _wake = new(term.Clock, term.Election.Times.RetryPeriod);
+    private IDisposable? _turn;
+
+    /// <summary>Called whenever no job is due, with the jobs that were admitted at that decision.</summary>
+    public Action<Func<string, bool>>? OnIdle { get; init; }
+
+    /// <summary>The jobs of another scheduler that must succeed first.</summary>
+    public IReadOnlyList<ScheduledJob> Predecessors { get; init; } = [];
+
+    /// <summary>Returns normally when the term's work must stop, because throwing would delay every handover.</summary>
+    public async Task RunAsync()
+    {
+        using var whenStopped = _wake.SetOn(term.Stopping);
+        using var lastTurn = new Undo(EndTurn);
+        while (!term.IsEnding)
+        {
+            var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission.Current);
+            foreach (var job in jobs)
+                await job.UpdateAsync();
+            var now = Moment.Of(term.Clock);
+            var decisions = Decide(isAdmitted, now).ToList();
+            if (decisions.Find(entry => entry.Decision.Run is not null) is ({ } next, { Run: { } reason }))
+            {
+                // A wait for a run of an earlier term or for a turn may be long, so the decision is then made again.
+                if (next.Slot.IsBusy)
+                    await next.Slot.WhenIdleAsync(term);
+                else if (next.RunLimit is { } limit && _turn is null)
+                    _turn = await limit.TryEnterAsync(term.Stopping);
+                else
+                    await RunAsync(next, reason);
+                continue;
+            }
+
+            EndTurn();
+            OnIdle?.Invoke(isAdmitted);
+            var dueAt = decisions.Select(entry => now.ToTimestamp(entry.Decision.WaitUntil, term.Clock))
+                .Append(long.MaxValue)
+                .Min();
+            await Task.WhenAll(jobs.Select(job => job.SaveAsync(dueAt)));
+            var wakeAt = dueAt == long.MaxValue ? dueAt : Math.Min(dueAt, term.Clock.After(MaxSleep));
+            using (_wake.SetOn(changed))
+                await _wake.WaitUntilAsync(jobs.Select(job => job.PollAt).Append(wakeAt).Min());
+        }
+    }
+
+    public void Wake() => _wake.Set();
+
+    private async Task RunAsync(ScheduledJob job, RunReason reason)
+    {
+        await job.RunAsync(reason);
+        EndTurn();
+    }
+
+    private void EndTurn() => Interlocked.Exchange(ref _turn, null)?.Dispose();
+
+    /// <summary>A job waits for those before it to succeed, unless its run was requested.</summary>
+    private IEnumerable<(ScheduledJob Job, JobDecision Decision)> Decide(Func<string, bool> isAdmitted, Moment now)
+    {
+        var isBlocked = Predecessors.Any(job => job.BlocksLaterJobs);
+        foreach (var job in jobs)
+        {
+            var decision = JobRules.Decide(job.Plan, now);
+            if ((!isBlocked || decision.Run == RunReason.Request) && isAdmitted(job.Name) && !job.Slot.IsYielding)
+                yield return (job, decision);
+            isBlocked |= job.BlocksLaterJobs;
+        }
+    }
+}

@@ -1,0 +1,221 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
+using AspireElection.Telemetry;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AspireElection.Jobs;
+
+internal enum ServicePhase
+{
+    Create,
+    Starting,
+    Start,
+    Started,
+    Stopping,
+    Stop,
+    Stopped,
+    Dispose,
+}
+
+/// <summary>
+/// One instance of a hosted service, with the lifecycle calls of the generic host. Each phase waits until the
+/// supervisor allows it.
+/// </summary>
+/// <remarks>
+/// The token of the start phases means "stop now", and <see cref="BackgroundService"/> links its stopping token to it.
+/// It is canceled if the start is aborted, the lease is lost or the drain limit passes. The token of the stop phases
+/// means "stop waiting for cleanup", and is canceled only at the drain limit.
+/// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and other threads cancel it.")]
+internal sealed class ServiceInstance(ServiceDefinition definition, TermContext term)
+{
+    private readonly TaskCompletionSource[] _allowed = PerPhase(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource[] _completed = PerPhase(TaskCreationOptions.None);
+    private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource _start = new();
+    private readonly List<Exception> _errors = [];
+    private IHostedService? _service;
+    private bool _isShared;
+    private bool _needsStop;
+    private volatile bool _isEndedByStopAsync;
+
+    /// <summary>Whether the start may last for the whole term, or waits for the instance of an earlier term.</summary>
+    public bool MayStall { get; init; }
+
+    /// <summary>Whether a start phase of the application's service was called.</summary>
+    public bool WasCalled { get; private set; }
+
+    private bool IsStopping => _stopRequested.Task.IsCompleted || term.IsEnding;
+
+    private IHostedLifecycleService? Lifecycle => _service as IHostedLifecycleService;
+
+    private Task? ExecuteTask => _needsStop ? (_service as BackgroundService)?.ExecuteTask : null;
+
+    /// <summary>Allows a phase and all earlier ones. Completes when that phase has ended or was skipped.</summary>
+    public Task AdvanceAsync(ServicePhase phase)
+    {
+        if (phase >= ServicePhase.Stopping)
+            RequestStop();
+        SetThrough(_allowed, phase);
+        return _completed[(int)phase].Task;
+    }
+
+    public void CompleteAllPhases() => SetThrough(_completed, ServicePhase.Dispose);
+
+    /// <summary>Runs the whole lifecycle. Returns null if the service was stopped, and throws if it failed.</summary>
+    /// <param name="report">Receives null when the service has started, and the reason as soon as it is down.</param>
+    public async Task<JobOutcome?> RunAsync(Action<string?> report)
+    {
+        // Another node may already lead, so this cannot wait for StopAsync, which needs the thread pool. Each service
+        // is canceled separately, because its callbacks may block.
+        using var whenLost = term.Leadership.Lost.UnsafeRegister(_ => term.Election.Threads.Cancel(_start), null);
+        using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
+        await using var scope = definition.Scopes?.CreateAsyncScope();
+        await CollectAsync(() => StartAsync(scope?.ServiceProvider));
+        SetThrough(_completed, ServicePhase.Started);
+        if (_errors.Count == 0)
+        {
+            report(null);
+            await WaitForEndAsync();
+        }
+
+        var wasStopped = IsStopping;
+        if (!wasStopped)
+            report((_errors.FirstOrDefault() ?? ExecuteTask?.Exception?.InnerException)?.Message ?? "it has ended");
+        // A service that has failed stops alone, and one that has not started is only disposed.
+        if (!wasStopped || !_needsStop)
+            SetThrough(_allowed, ServicePhase.Dispose);
+        await StopAsync();
+        var isCancellationExpected = wasStopped || _errors.Count > 0;
+        if (ExecuteTask is { } work && !(work.IsCanceled && isCancellationExpected))
+            await CollectAsync(() => work);
+        var errors = _errors.Where(error => !wasStopped || error is not OperationCanceledException).Distinct().ToList();
+        if (errors.Count > 0)
+            ExceptionDispatchInfo.Throw(errors is [var only] ? only : new AggregateException(errors));
+        if (wasStopped || term.IsEnding)
+            return null;
+        JobLog.ServiceReturned(term.Logger, definition.Name, term.Leadership.Term.Election);
+        return JobOutcome.Done;
+    }
+
+    private static TaskCompletionSource[] PerPhase(TaskCreationOptions options) =>
+        [.. Enum.GetValues<ServicePhase>().Select(_ => new TaskCompletionSource(options))];
+
+    private static void SetThrough(TaskCompletionSource[] phases, ServicePhase last)
+    {
+        foreach (var phase in phases.AsSpan(..((int)last + 1)))
+            phase.TrySetResult();
+    }
+
+    private void RequestStop()
+    {
+        if (_stopRequested.TrySetResult() && !_isEndedByStopAsync)
+            term.Election.Threads.Cancel(_start);
+    }
+
+    private async Task StartAsync(IServiceProvider? scope)
+    {
+        using var timeout = new CancellationTokenSource(definition.Host.StartupTimeout, term.Election.Clock);
+        await using var whenTimedOut = timeout.Token.Register(_start.Cancel);
+        var token = _start.Token;
+        await CallAsync(ServicePhase.Create, () =>
+        {
+            PartitionScope.Enter(scope, term.Partition);
+            (_service, _isShared) = definition.Create(
+                new(term.Leadership, term.Context.Ledger) { Services = scope, Partition = term.Partition });
+            return Task.CompletedTask;
+        });
+        await CallAsync(ServicePhase.Starting, Lifecycle is null ? null : () => Lifecycle.StartingAsync(token));
+        await CallAsync(ServicePhase.Start, async () =>
+        {
+            await _service!.StartAsync(token);
+            _needsStop = true;
+        });
+        await CallAsync(ServicePhase.Started, Lifecycle is null ? null : () => Lifecycle.StartedAsync(token));
+        // As in the host, StopAsync ends a service that has started. One from AddLeaderService may instead run its
+        // loop on the token of StartAsync.
+        _isEndedByStopAsync = !definition.RestartsAfterReturn || _service is BackgroundService;
+
+        // The calls get a dedicated thread, because they may block and lease renewals need the thread pool.
+        async Task CallAsync(ServicePhase phase, Func<Task>? call)
+        {
+            await _allowed[(int)phase].Task;
+            await (call is null ? Task.CompletedTask : term.Election.Threads.StartLongRunning(async () =>
+            {
+                if (IsStopping || token.IsCancellationRequested)
+                    throw new OperationCanceledException(token);
+                WasCalled |= phase != ServicePhase.Create;
+                term.Leadership.PoolUsage.Track();
+                await call();
+            }));
+            if (phase != ServicePhase.Started)
+                _completed[(int)phase].TrySetResult();
+        }
+    }
+
+    /// <summary>Waits until the service is to stop, or needs a restart.</summary>
+    private async Task WaitForEndAsync()
+    {
+        if (ExecuteTask is not { } work ||
+            (await Task.WhenAny(work, _stopRequested.Task) == work && work.IsCompletedSuccessfully &&
+                !definition.RestartsAfterReturn))
+            await _stopRequested.Task;
+    }
+
+    /// <summary>Stops and disposes the service. As in the host, a call that throws does not prevent the next.</summary>
+    private async Task StopAsync()
+    {
+        var drainLimit = term.Election.Times.DrainLimit;
+        // The cleanup gets this time after a lost lease too, because many services stop nothing with a canceled token.
+        using var limit = new CancellationTokenSource(drainLimit, term.Election.Clock);
+        // Another node may lead after the drain limit, even if an overridden StopAsync never calls the base class.
+        await using var whenLimitReached = limit.Token.Register(_start.Cancel);
+        if (_needsStop)
+        {
+            await CallAsync(ServicePhase.Stopping, () => Lifecycle?.StoppingAsync(limit.Token) ?? Task.CompletedTask);
+            await CallAsync(ServicePhase.Stop, () => _service!.StopAsync(limit.Token));
+            await CallAsync(ServicePhase.Stopped, () => Lifecycle?.StoppedAsync(limit.Token) ?? Task.CompletedTask);
+        }
+
+        // A StartAsync that threw may have begun its work. An ExecuteAsync that ignores its token is still awaited, so
+        // that the service never runs twice in this process.
+        if (!_isEndedByStopAsync || ExecuteTask is { IsCompleted: false })
+            await CollectAsync(CancelStartAsync);
+        await Task.WhenAny(ExecuteTask ?? Task.CompletedTask);
+        await CallAsync(ServicePhase.Dispose, () => new Disposal(_isShared ? null : _service).DisposeAsync().AsTask());
+        // In the generic host, the process exit ends a loop that runs on the token of StartAsync.
+        if (term.Leadership.StopReason != LossReason.Stopped)
+            await CollectAsync(CancelStartAsync);
+
+        async Task CallAsync(ServicePhase phase, Func<Task> call)
+        {
+            await _allowed[(int)phase].Task;
+            await CollectAsync(call, error => error is not OperationCanceledException || !limit.IsCancellationRequested
+                ? error
+                : new TimeoutException(
+                    FormattableString.Invariant(
+                        $"The service did not stop within the drain limit of {drainLimit.TotalSeconds} s."),
+                    error));
+            SetThrough(_completed, phase);
+        }
+    }
+
+    private Task CancelStartAsync()
+    {
+        _start.Cancel();
+        return Task.CompletedTask;
+    }
+
+    private async Task CollectAsync(Func<Task> call, Func<Exception, Exception>? translate = null)
+    {
+        try
+        {
+            await call();
+        }
+        catch (Exception error)
+        {
+            _errors.Add(translate?.Invoke(error) ?? error);
+        }
+    }
+}

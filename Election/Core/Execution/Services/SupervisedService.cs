@@ -1,0 +1,151 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// One hosted service during one term: passes its events to its <see cref="ServicePlan"/>, and reports its state. Only
+/// the supervisor's loop calls it.
+/// </summary>
+internal sealed class SupervisedService : ActiveWork
+{
+    private readonly ServiceJournal _journal;
+    private readonly Action? _onChanged;
+    private ServicePlan _plan;
+    private volatile bool _hasStarted;
+    private volatile bool _wasUpdated;
+    private volatile FailureStreak _streak = FailureStreak.None;
+    private long _startedAt;
+    private Task<JobResult?>? _run;
+    private Task _saving = Task.CompletedTask;
+
+    /// <param name="slot">The slot of a <see cref="ServiceDefinition"/>.</param>
+    /// <param name="term">The current term.</param>
+    /// <param name="journal">The service's record.</param>
+    /// <param name="position">See <see cref="RetryState.HoldAfterCrash"/>.</param>
+    /// <param name="onChanged">Called when an instance has started or ended.</param>
+    public SupervisedService(WorkSlot slot, TermContext term, ServiceJournal journal, int position, Action? onChanged)
+        : base(slot, term)
+    {
+        (_journal, _onChanged) = (journal, onChanged);
+        var commands = term.ExchangeCommands(Definition, journal.History.Plan.Control);
+        _plan = ServicePlan.Restore(journal.History, commands, Definition.Retry, position, Moment.Of(term.Clock));
+    }
+
+    public ServiceDefinition Definition => (ServiceDefinition)Slot.Definition;
+
+    public override bool IsRunning => _hasStarted;
+
+    public override bool HasBegun => _wasUpdated && StartingSince is null;
+
+    public override bool IsFailing =>
+        _streak.IsFailing(Slot.IsBusy ? Term.Clock.GetElapsedTime(Volatile.Read(ref _startedAt)) : default);
+
+    /// <summary>The error of the last instance, also while the next one runs.</summary>
+    public string? LastError { get; private set; }
+
+    /// <summary>Since when an instance whose start is expected to complete has been starting, or null.</summary>
+    public long? StartingSince { get; private set; }
+
+    public ServiceInstance? Instance { get; private set; }
+
+    /// <inheritdoc cref="ServicePlan.ChangesAt"/>
+    public DueTime? ChangesAt => _plan.ChangesAt;
+
+    /// <summary>Applies what has happened since the last call. Returns a new instance if one is to start.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="isAdmitted">Whether the service may start.</param>
+    /// <param name="wake">Set when the new instance has ended.</param>
+    public ServiceInstance? Update(Moment now, bool isAdmitted, WakeSignal wake)
+    {
+        if (_run is { IsCompleted: true })
+            OnEnded(_run.GetAwaiter().GetResult(), now);
+        _plan = _plan.OnCommands(Term.ExchangeCommands(Definition, _plan.Control), now).OnTime(now);
+        if (Slot.TakeRunRequest())
+            _plan = _plan.WithoutBackoff();
+        ReportCrashes(_plan.Retry, _plan.HeldUntil, now);
+        if (_plan.Control.IsSuspended)
+        {
+            (Error, _streak) = (null, FailureStreak.None);
+            _ = Instance?.AdvanceAsync(ServicePhase.Dispose);
+        }
+
+        if (Instance is not null || !_plan.MayStart || !isAdmitted)
+        {
+            Save(now);
+            _wasUpdated = true;
+            return null;
+        }
+
+        _plan = _plan.OnStarted(Definition.Retry, now);
+        _journal.Update(_plan.Save());
+        Instance = new(Definition, Term) { MayStall = Definition.RestartsAfterReturn || Slot.IsBusy };
+        StartingSince = Definition.RestartsAfterReturn ? null : Term.Election.Clock.GetTimestamp();
+        Volatile.Write(ref _startedAt, Term.Clock.GetTimestamp());
+        _wasUpdated = true;
+        _run = RunAsync(Instance);
+        _run.GetAwaiter().OnCompleted(wake.Set);
+        return Instance;
+    }
+
+    /// <summary>Waits until the current instance has ended and its result is recorded.</summary>
+    public async Task FinishAsync()
+    {
+        if (_run is not null)
+            OnEnded(await _run, Moment.Of(Term.Clock));
+        await _saving;
+    }
+
+    private async Task<JobResult?> RunAsync(ServiceInstance instance)
+    {
+        using var phases = new Undo(instance.CompleteAllPhases);
+        using var turn = await Slot.EnterAsync(Term);
+        if (turn is null)
+            return null;
+        await _journal.RecordStartAsync(Term.Clock.GetUtcNow());
+        // A service gets no span, because all of its work would end up in one trace that lasts for days.
+        var result = await ExecuteAsync(null, () => instance.RunAsync(error => Report(error is null, error)));
+        Report(false, result.Outcome == RunOutcome.Stopped ? null : result.Text ?? Error);
+        if (instance.WasCalled)
+            Definition.OnSpent?.Invoke();
+        return result;
+    }
+
+    private void Report(bool hasStarted, string? error)
+    {
+        // Stopping an instance at the end of its term must neither clear a failure nor count as one.
+        if (!Term.IsEnding)
+            (Error, StartingSince) = (error, null);
+        _hasStarted = hasStarted;
+        _onChanged?.Invoke();
+    }
+
+    private void OnEnded(JobResult? result, Moment now)
+    {
+        (Instance, _run) = (null, null);
+        if (result is not { } end)
+            return;
+        _plan = _plan.OnEnded(end, Definition.Retry, now);
+        (LastError, _streak) = (end.Text, _streak.After(end));
+        _journal.RecordEnd(end);
+        ReportEnd(end.OutcomeName, end);
+        if (_plan.IsExhausted)
+            JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, _plan.Retry.Level);
+        Save(now);
+        _saving = NotifyAsync(_saving, Slot.StartedRuns);
+
+        async Task NotifyAsync(Task saving, int number)
+        {
+            await saving;
+            Slot.NotifyRunRecorded(number, _journal);
+        }
+    }
+
+    /// <summary>Writes in the background, so that a slow store delays no other service.</summary>
+    private void Save(Moment now)
+    {
+        _journal.Update(_plan.Save());
+        if (_journal.SaveAsync(now.ToTimestamp(_plan.RestartAt, Term.Clock)) is { IsCompleted: false } saving)
+            _saving = _saving.IsCompleted ? saving : Task.WhenAll(_saving, saving);
+    }
+}

@@ -1,0 +1,167 @@
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Runs jobs and services in each term of one lease, which is the election's or a partition's. The run-once jobs come
+/// first, in order. Each other job then gets a <see cref="JobScheduler"/>, and the services share a
+/// <see cref="ServiceSupervisor"/>.
+/// </summary>
+internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition> work)
+{
+    private volatile TermContext? _planned;
+
+    /// <summary>Called when a term has read its records, and its work can start. Must not block.</summary>
+    public Action<Leadership>? OnPlanned { get; init; }
+
+    /// <summary>Called when a service has started or ended. Must not block.</summary>
+    public Action? OnServiceChanged { get; init; }
+
+    /// <summary>The jobs and services, in the order in which they were added.</summary>
+    public IReadOnlyList<WorkSlot> Slots { get; } = [.. work.Select(definition => new WorkSlot(definition))];
+
+    /// <summary>Whether a term is current and has planned its runs.</summary>
+    public bool IsPlanned => _planned is { IsEnding: false };
+
+    /// <summary>The run-once job whose run is in progress. Work that has not begun waits for it.</summary>
+    public WorkSlot? RunningFirst =>
+        Slots.FirstOrDefault(slot => slot is { IsBusy: true, Current: ScheduledJob { RunsFirst: true } });
+
+    public IEnumerable<(string Name, bool IsPaused)> Pauses =>
+        Slots.Select(slot => (slot.Definition.Name, context.Commands.For(slot.Definition).IsPaused));
+
+    public WorkSlot? Find(string name) => Slots.FirstOrDefault(slot => slot.Definition.Name == name);
+
+    /// <summary>Whether the work may run on request. A paused job may, but a paused service may not.</summary>
+    public bool AcceptsRequests(WorkSlot slot) => context.Commands.For(slot.Definition) is { IsDisabled: false } known
+        && !(known.IsPaused && slot.Definition is ServiceDefinition);
+
+    /// <inheritdoc cref="Candidate.TryRunJob"/>
+    public bool TryRun(string name)
+    {
+        if (!IsPlanned || Find(name) is not { } slot || !AcceptsRequests(slot))
+            return false;
+        slot.RequestRun();
+        context.Commands.NotifyChanged();
+        return true;
+    }
+
+    public Task RunAsync(Leadership leadership) => RunAsync(new TermContext(context, leadership));
+
+    public Task RunAsync(PartitionContext partition) =>
+        RunAsync(new TermContext(context, partition.Leadership, partition));
+
+    private async Task RunAsync(TermContext term)
+    {
+        var entries = await (term.Partition is null ? PrepareLeaderAsync(term) : PreparePartitionAsync(term));
+        var all = Slots.Select((slot, i) => Restore(slot, term, entries, term.Partition?.Index ?? i)).ToList();
+        all.ForEach(each => each.Slot.BeginTerm(each));
+        var (jobs, services) = (all.OfType<ScheduledJob>().ToList(), all.OfType<SupervisedService>().ToList());
+        _planned = term;
+        OnPlanned?.Invoke(term.Leadership);
+        var others = jobs.FindAll(job => !job.RunsFirst);
+        var schedulers = others.ToDictionary(job => job.Name, job => new JobScheduler(term, [job])
+        {
+            Predecessors = job.Plan.Schedule.Version is null ? [] : [.. jobs.TakeWhile(other => other != job)],
+        });
+        var waiting = schedulers.Select(s => (Names: new[] { s.Key }, Run: (Func<Task>)s.Value.RunAsync)).ToList();
+        if (services.Count > 0)
+            waiting.Add(([.. services.Select(s => s.Name)], new ServiceSupervisor(term, services).RunAsync));
+        List<Task> running = [];
+        await new JobScheduler(term, jobs.FindAll(job => job.RunsFirst)) { OnIdle = StartOthers }.RunAsync();
+        await Task.WhenAll(running);
+
+        void StartOthers(Func<string, bool> isAdmitted)
+        {
+            var admitted = waiting.FindAll(loop => loop.Names.Any(isAdmitted));
+            waiting.RemoveAll(admitted.Contains);
+            running.AddRange(admitted.Select(loop => RunLoggedAsync(loop.Run)));
+            foreach (var background in schedulers.Values.Where(scheduler => scheduler.Predecessors.Count > 0))
+                background.Wake();
+        }
+
+        // Only the application's logger or a listener can make a loop throw. The other loops keep running.
+        async Task RunLoggedAsync(Func<Task> loop)
+        {
+            try
+            {
+                await loop();
+            }
+            catch (Exception exception)
+            {
+                ElectionLog.WorkFailed(term.Logger, term.Leadership.Term.Election, term.Leadership.Token, exception);
+            }
+        }
+    }
+
+    private ActiveWork Restore(WorkSlot slot, TermContext term, IReadOnlyDictionary<string, string>? entries, int position)
+    {
+        if (slot.Definition.IsService)
+            return new SupervisedService(slot, term, new(slot.Definition, term, entries), position, OnServiceChanged);
+        var record = RecordReader.Read(entries!, slot.Definition.Name);
+        return new ScheduledJob(
+            slot, term, new(slot.Definition, term, record, entries), position, existed: record.State is not null);
+    }
+
+    private async Task<IReadOnlyDictionary<string, string>?> PrepareLeaderAsync(TermContext term)
+    {
+        // The commands are read concurrently with the records, so that they do not delay a failover.
+        var firstRead = context.Commands.TryReadAsync(term.Stopping);
+        var entries = await ReadRecordsAsync(term);
+        foreach (var job in Slots.Select(slot => slot.Definition).OfType<JobDefinition>())
+            await job.PollAsync();
+        // The records have just been read, so a second failure is specific to the commands, such as a permission that
+        // does not cover their election. The work then runs by the commands that the last leader recorded.
+        await ReadAgainIfFailedAsync().CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
+        // A run that finishes during a handover can still be canceled. The handover does not wait for a poll.
+        _ = context.Commands.PollAsync(term.Leadership.Lost);
+        return entries;
+
+        async Task<bool> ReadAgainIfFailedAsync() =>
+            await firstRead || await context.Commands.TryReadAsync(term.Stopping);
+    }
+
+    /// <summary>Returns null if the records are not needed. The node already polls the commands.</summary>
+    private async Task<IReadOnlyDictionary<string, string>?> PreparePartitionAsync(TermContext term)
+    {
+        var definition = Slots[0].Definition;
+        // A service needs its record only to count crashes, and a handover rules one out.
+        if (definition is ServiceDefinition)
+            return term.Leadership.Succession.WasHandedOver ? null : await ReadRecordsAsync(term);
+        var entries = await ReadRecordsAsync(term);
+        // Since the last poll, a run may have been canceled, or the store may have lost that a request was served.
+        var commands = context.Commands.For(definition, term.Partition!.Key);
+        var record = RecordReader.Read(entries, definition.Name);
+        if ((commands.RequestApplies && commands.Request > record.Control.RunRequest) ||
+            commands.KeyRequest?.Id > record.KeyRequest || record.State?.Plan?.Unfinished is not null)
+            await context.Commands.RefreshAsync()
+                .CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
+        return entries;
+    }
+
+    /// <summary>Retries for as long as the term lasts. Without the records, a run-once job would be repeated.</summary>
+    private async Task<IReadOnlyDictionary<string, string>> ReadRecordsAsync(TermContext term)
+    {
+        var (election, hasWarned) = (term.Leadership.Term.Election, false);
+        while (true)
+        {
+            try
+            {
+                return await context.Ledger.ReadAsync(election, JobState.KeyPrefix, term.Stopping);
+            }
+            catch (Exception exception) when (!term.Stopping.IsCancellationRequested)
+            {
+                // The candidate logs a store outage, and the term ends if the outage persists. A damaged ledger is no
+                // outage, so nothing else explains why the work does not run.
+                if (!hasWarned && exception is StoreUnavailableException { IsUnsuitable: true })
+                {
+                    hasWarned = true;
+                    ElectionLog.LedgerUnreadable(term.Logger, election, exception.Message);
+                }
+
+                await Task.Delay(term.Election.Times.RetryPeriod, term.Election.Clock, term.Stopping);
+            }
+        }
+    }
+}

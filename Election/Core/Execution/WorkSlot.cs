@@ -1,0 +1,95 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// One job or service under one lease on this node, across terms. Work that ignores its cancellation token may outlive
+/// its term, and must not run twice in this process.
+/// </summary>
+internal sealed class WorkSlot(WorkDefinition definition)
+{
+    private TaskCompletionSource? _run;
+    private int _isRequested;
+    private int _isYielding;
+    private long _timeLimitAt = long.MaxValue;
+    private long _firstTerm = -1;
+    private int _hasLostRecord;
+
+    /// <summary>Raised with the number of a run and the resulting state, after that state is written.</summary>
+    public event Action<int, JobState>? RunRecorded;
+
+    public WorkDefinition Definition => definition;
+
+    /// <summary>Whether the application's code is running, possibly past the end of its term.</summary>
+    public bool IsBusy => Volatile.Read(ref _run) is not null;
+
+    /// <summary>The number of runs that have started.</summary>
+    public int StartedRuns { get; private set; }
+
+    /// <summary>The number of runs whose result has been written.</summary>
+    public int RecordedRuns { get; private set; }
+
+    /// <summary>The work of the latest term, or null before the first.</summary>
+    public ActiveWork? Current { get; private set; }
+
+    /// <summary>Whether the lease is to be handed over, so that no further run of a job may start.</summary>
+    public bool IsYielding => Volatile.Read(ref _isYielding) == 1;
+
+    /// <summary>Returns whether the value has changed. The full fence orders it with the start of a run.</summary>
+    public bool SetYielding(bool value) => Interlocked.Exchange(ref _isYielding, value ? 1 : 0) != (value ? 1 : 0);
+
+    public void BeginTerm(ActiveWork work) => (_isRequested, Current) = (0, work);
+
+    /// <summary>Requests a run from within this process.</summary>
+    public void RequestRun() => Volatile.Write(ref _isRequested, 1);
+
+    public bool TakeRunRequest() => Interlocked.Exchange(ref _isRequested, 0) == 1;
+
+    public void NotifyRunRecorded(int number, WorkJournal journal)
+    {
+        RecordedRuns++;
+        RunRecorded?.Invoke(number, journal.State);
+    }
+
+    /// <summary>Whether a run is still active although its time limit had passed at the timestamp.</summary>
+    public bool HasOverrun(long timestamp) => Volatile.Read(ref _timeLimitAt) < timestamp;
+
+    /// <summary>Notes the <see cref="SavedPlan.FirstTerm"/> of the stored record. A later one shows a loss.</summary>
+    public void ObserveRecord(long firstTerm)
+    {
+        var known = Volatile.Read(ref _firstTerm);
+        if (firstTerm > known && Interlocked.CompareExchange(ref _firstTerm, firstTerm, known) == known && known >= 0)
+            Volatile.Write(ref _hasLostRecord, 1);
+    }
+
+    public bool TakeRecordLoss() => Interlocked.Exchange(ref _hasLostRecord, 0) == 1;
+
+    /// <summary>Completes when no run is active, or when the term's work must stop.</summary>
+    public Task WhenIdleAsync(TermContext term) => (Volatile.Read(ref _run)?.Task ?? Task.CompletedTask)
+        .CompletesWithinAsync(Timeout.InfiniteTimeSpan, term.Election.Clock, term.Stopping);
+
+    /// <summary>Blocks other runs until the result is disposed. Returns null if the term ends first.</summary>
+    public async Task<IDisposable?> EnterAsync(TermContext term, TimeSpan? timeLimit = null)
+    {
+        var run = new TaskCompletionSource();
+        while (!term.Stopping.IsCancellationRequested)
+        {
+            if (Interlocked.CompareExchange(ref _run, run, null) is null)
+            {
+                StartedRuns++;
+                Volatile.Write(ref _timeLimitAt, timeLimit is { } limit ? term.Clock.After(limit) : long.MaxValue);
+                return new Undo(Exit);
+            }
+
+            await WhenIdleAsync(term);
+        }
+
+        return null;
+    }
+
+    private void Exit()
+    {
+        Volatile.Write(ref _timeLimitAt, long.MaxValue);
+        Interlocked.Exchange(ref _run, null)!.SetResult();
+    }
+}

@@ -1,0 +1,107 @@
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Writes the ledger entries of one job that have changed, during one term.</summary>
+/// <param name="job">The job's name.</param>
+/// <param name="term">The current term.</param>
+/// <param name="stored">The entries that the term found, or null.</param>
+/// <param name="gate">The lock under which the entries change.</param>
+/// <param name="getEntries">Returns the current entries, by the suffix of their key.</param>
+internal sealed class RecordWriter(
+    string job,
+    TermContext term,
+    IReadOnlyDictionary<string, string>? stored,
+    Lock gate,
+    Func<IEnumerable<RecordEntry>> getEntries)
+{
+    /// <summary>By this many failed writes in a row, the candidate has noticed an outage of the whole store.</summary>
+    private const int FailuresBeforeWarning = 4;
+
+    // The value is null after a write whose outcome is unknown.
+    private readonly Dictionary<string, string?> _sent = [];
+    private int _failures;
+
+    private Leadership Leadership => term.Leadership;
+
+    public async Task TryWriteAsync()
+    {
+        if (await WriteChangesAsync() is { } error)
+            LogFailure(error, isFirst: true);
+    }
+
+    /// <summary>Writes what has changed, and retries for as long as the term lasts.</summary>
+    /// <param name="nextRunAt">The timestamp of the next run, which ends the retries because it writes again.</param>
+    public async Task WriteAsync(long nextRunAt)
+    {
+        for (var isFirst = true; await WriteChangesAsync() is { } error; isFirst = false)
+        {
+            LogFailure(error, isFirst);
+            var runsAgain = nextRunAt != long.MaxValue && !term.Stopping.IsCancellationRequested;
+            var remaining = runsAgain ? term.Clock.Until(nextRunAt) : TimeSpan.MaxValue;
+            if (error is StaleTermException or ArgumentException || !Leadership.IsTrusted || remaining == TimeSpan.Zero)
+                return;
+            var period = term.Election.Times.RetryPeriod / 2;
+            await term.Election.Clock.PauseAsync((remaining < period ? remaining : period).ForTimer(), Leadership.Lost);
+        }
+    }
+
+    /// <summary>Returns an exception, or null if all writes succeeded.</summary>
+    private async Task<Exception?> WriteChangesAsync()
+    {
+        List<Task<Exception?>> writes = [];
+        // The writes start under the lock, so that they apply in the order of the changes. Some stores batch them.
+        lock (gate)
+        {
+            foreach (var (suffix, value, isFrequent) in getEntries())
+            {
+                var key = JobState.KeyPrefix + job + suffix;
+                if (value == _sent.GetValueOrDefault(key, stored?.GetValueOrDefault(key)))
+                    continue;
+                _sent[key] = value;
+                writes.Add(WriteEntryAsync(key, value, isFrequent));
+            }
+        }
+
+        var error = (await Task.WhenAll(writes)).OfType<Exception>().FirstOrDefault();
+        _failures = error is null ? 0 : _failures + 1;
+        return error;
+    }
+
+    private async Task<Exception?> WriteEntryAsync(string key, string value, bool isFrequent)
+    {
+        try
+        {
+            var ledger = term.Context.Ledger;
+            var write = (isFrequent ? StoreCapabilities.Of(ledger).WriteSeparatelyAsync : null) ?? ledger.WriteAsync;
+            await write(Leadership.Term, key, value, Leadership.Lost);
+            return null;
+        }
+        catch (Exception exception)
+        {
+            lock (gate)
+                _sent[key] = null;
+            if (exception is StaleTermException)
+                ElectionTelemetry.StaleWriteRefused(Leadership.Term, "ledger");
+            return exception;
+        }
+    }
+
+    /// <summary>The candidate reports an outage and the end of a term once, instead of each job.</summary>
+    private void LogFailure(Exception error, bool isFirst)
+    {
+        var isSpecific = error is StoreUnavailableException
+            ? _failures == FailuresBeforeWarning && term.Context.Main.Health.Error is null
+            : isFirst;
+        if (isSpecific && Leadership.IsTrusted)
+            ElectionLog.JobStateNotWritten(term.Logger, job, Leadership.Term.Election, error);
+    }
+}
+
+/// <summary>One ledger entry of a job.</summary>
+/// <param name="Suffix">What follows the job's name in the key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="IsFrequent">See <see cref="StoreCapabilities.WriteSeparatelyAsync"/>.</param>
+internal readonly record struct RecordEntry(string Suffix, string Value, bool IsFrequent = false);

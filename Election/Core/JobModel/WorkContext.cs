@@ -1,0 +1,17 @@
+namespace AspireElection.Jobs;
+
+/// <summary>What all jobs and services under one lease need.</summary>
+/// <param name="Election">The context of the election or partition that holds the lease.</param>
+/// <param name="Main">The context of the main election, whose telemetry all partitions share.</param>
+/// <param name="Clock">The clock by which work is due. A test may control it, unlike the election's clock.</param>
+/// <param name="Commands">The node's commands.</param>
+internal sealed record WorkContext(
+    ElectionContext Election, ElectionContext Main, TimeProvider Clock, CommandFeed Commands)
+{
+    public ILedger Ledger { get; init; } = Election.Store;
+
+    public JobAdmission Admission { get; init; } = new(Commands);
+
+    /// <summary>Called from any thread. Must not block.</summary>
+    public Action<EndedRun>? OnRunEnded { get; init; }
+}
