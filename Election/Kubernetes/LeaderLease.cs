@@ -19,29 +19,29 @@ internal sealed class LeaderLease(
     public ILeaseWatch Watch(ObservedLease observed) => new KubernetesLeaseWatch(cache, api.Clock, observed);
 
     public async ValueTask<RenewAnswer> RenewAsync(
-        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken) =>
-        await UpdateTermAsync(
-            term,
-            RequestTimeout.ForLease(leaseDuration),
-            r => ValueTask.FromResult(r with { Milliseconds = leaseDuration.TotalMilliseconds }),
-            cancellationToken)
-            ? RenewAnswer.Renewed
-            : RenewAnswer.Lost;
+        Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    {
+        var isHeld = await UpdateTermAsync(term, RequestTimeout.ForLease(leaseDuration), Renew, cancellationToken);
+        return isHeld ? RenewAnswer.Renewed : RenewAnswer.Lost;
+
+        ValueTask<TermRecord> Renew(TermRecord record) =>
+            new(record with { Milliseconds = leaseDuration.TotalMilliseconds });
+    }
 
     /// <summary>
     /// Hands over leadership: marks the Lease as released and reserves it for the best waiting candidate.
     /// </summary>
-    public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken) => await UpdateTermAsync(
-        term,
-        RequestTimeout.Max,
-        async r =>
-            r with
-            {
-                Released = true,
-                Successor =
-                    await queue.NextAsync(term.Candidate, RequestTimeout.ForLease(r.LeaseDuration), cancellationToken),
-            },
-        cancellationToken);
+    public async ValueTask ReleaseAsync(Term term, CancellationToken cancellationToken)
+    {
+        await UpdateTermAsync(term, RequestTimeout.Max, ReleaseToNextAsync, cancellationToken);
+
+        async ValueTask<TermRecord> ReleaseToNextAsync(TermRecord record)
+        {
+            var timeout = RequestTimeout.ForLease(record.LeaseDuration);
+            var successor = await queue.NextAsync(term.Candidate, timeout, cancellationToken);
+            return record with { Released = true, Successor = successor };
+        }
+    }
 
     /// <summary>
     /// Passes a lease reserved for a departing candidate to the next candidate, which would otherwise wait for the
@@ -51,13 +51,14 @@ internal sealed class LeaderLease(
     {
         try
         {
-            if (cache.Latest is { IsReleased: true, OwnRecord: { } record } view &&
-                record.Successor == MembersLease.KeyOf(leaving))
-                await cache.WriteAsync(
-                    view,
-                    record with { Successor = await queue.NextAsync(leaving, timeout, CancellationToken.None) },
-                    timeout,
-                    CancellationToken.None);
+            if (cache.Latest is not { IsReleased: true, OwnRecord: { } record } view)
+                return;
+
+            if (record.Successor != MembersLease.KeyOf(leaving))
+                return;
+
+            var successor = await queue.NextAsync(leaving, timeout, CancellationToken.None);
+            await cache.WriteAsync(view, record with { Successor = successor }, timeout, CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {
@@ -72,14 +73,12 @@ internal sealed class LeaderLease(
     public async ValueTask<Grant?> TryAcquireAsync(
         LeaseView view, Candidacy candidacy, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (anchor, now) = (api.Clock.GetTimestamp(), api.Time.Now);
+        var anchor = api.Clock.GetTimestamp();
+        var now = api.Time.Now;
         var token = FencingToken.Next(view.Token, candidacy.HighestToken, api.Time.Microseconds);
-        var record = TermRecord.Create(
-            candidacy,
-            token,
-            view.FirstToken == 0 ? token : view.FirstToken,
-            now,
-            view.Lease is null ? 0 : view.Transitions + 1);
+        var firstToken = view.FirstToken == 0 ? token : view.FirstToken;
+        var transitions = view.Lease is null ? 0 : view.Transitions + 1;
+        var record = TermRecord.Create(candidacy, token, firstToken, now, transitions);
         var term = new Term(election, candidacy.Id, token);
         var write = cache.WriteAsync(view, record, timeout, CancellationToken.None).AsTask();
         try
@@ -96,12 +95,8 @@ internal sealed class LeaderLease(
             throw;
         }
 
-        return new Grant(term, anchor)
-        {
-            PreviousTermReleased = view.Lease is null || view.Leader?.Incarnation == candidacy.Id.Incarnation
-                ? null
-                : view.IsReleased,
-        };
+        var hasPredecessor = view.Lease is not null && view.Leader?.Incarnation != candidacy.Id.Incarnation;
+        return new Grant(term, anchor) { PreviousTermReleased = hasPredecessor ? view.IsReleased : null };
     }
 
     /// <summary>

@@ -53,7 +53,8 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         var isMuted = purpose != CandidatePurpose.Application;
         var telemetry = new ElectionTelemetry(this, store.Kind, options.ElectionAttributes, isMuted);
         var node = new LocalNode(id, options, purpose);
-        Context = new(election, store, times, runtime, NonThrowingLogger.Wrap(logger), telemetry, node);
+        var safeLogger = NonThrowingLogger.Wrap(logger);
+        Context = new ElectionContext(election, store, times, runtime, safeLogger, telemetry, node);
 
         _events = new ElectionEventPublisher(Context, options.Announcements);
         Loop = new CandidateLoop(Context, _events, mode);
@@ -243,13 +244,15 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     private static void ThrowIfInvalid(string election, ElectionOptions options)
     {
-        if (ElectionOptionsValidator.Problems(election, options) is { Count: > 0 } problems)
+        var problems = ElectionOptionsValidator.Problems(election, options);
+        if (problems.Count > 0)
         {
-            throw new ArgumentException(
-                string.Join("; ", problems.Select(p => $"{p.Setting} is {p.Value}; allowed: {p.Allowed}")));
+            var messages = problems.Select(p => $"{p.Setting} is {p.Value}; allowed: {p.Allowed}");
+            throw new ArgumentException(string.Join("; ", messages));
         }
 
-        if (options.Announcements is { } announcements && announcements.Election != election)
+        var announcements = options.Announcements;
+        if (announcements is not null && announcements.Election != election)
         {
             throw new ArgumentException(
                 $"Announcements belongs to election '{announcements.Election}'; allowed: one for '{election}'");

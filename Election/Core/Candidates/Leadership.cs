@@ -18,8 +18,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private LazyCompletion _endNotified;
     private PoolUsage? _poolUsage;
     private int _holders;
-    private int _stopReason = -1;
-    private int _lossReason = -1;
+    private LossReasonLatch _stopReason;
+    private LossReasonLatch _lossReason;
     private long _endedAt;
 
     internal Leadership(
@@ -64,8 +64,14 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// Gets how long this node remains the leader if no further renewal is confirmed, or zero if the leadership has
     /// ended.
     /// </summary>
-    public TimeSpan TrustLeft =>
-        _window.Until is var until && until == long.MinValue ? TimeSpan.Zero : _clock.Until(until);
+    public TimeSpan TrustLeft
+    {
+        get
+        {
+            var until = _window.Until;
+            return until == long.MinValue ? TimeSpan.Zero : _clock.Until(until);
+        }
+    }
 
     /// <summary>
     /// Gets a token that is canceled when the leader's work should stop. On a resignation, it is canceled while the
@@ -84,12 +90,17 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// processed. If the process was paused, this is the actual end rather than the later time at which it was
     /// detected. For display only.
     /// </summary>
-    public DateTimeOffset? EndedAt =>
-        Volatile.Read(ref _endedAt) is > 0 and var ticks ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
+    public DateTimeOffset? EndedAt
+    {
+        get
+        {
+            var ticks = Volatile.Read(ref _endedAt);
+            return ticks > 0 ? new DateTimeOffset(ticks, TimeSpan.Zero) : null;
+        }
+    }
 
     /// <summary>Gets the reason why the leadership ended, or null if it has not ended.</summary>
-    public LossReason? EndedBecause =>
-        Volatile.Read(ref _lossReason) is >= 0 and var reason ? (LossReason)reason : null;
+    public LossReason? EndedBecause => _lossReason.Value;
 
     /// <summary>
     /// Resigns: cancels <see cref="Resigning"/>, waits up to <see cref="ElectionOptions.DrainLimit"/> for the work to
@@ -101,6 +112,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         // A caller that did not get this leadership from CampaignAsync was never counted as a holder.
         if (Interlocked.Decrement(ref _holders) < 0)
             Interlocked.Increment(ref _holders);
+
         return new ValueTask(_owner.ResignAsync(this));
     }
 
@@ -151,12 +163,11 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// Why the leader work was signaled to stop, or null if it was not. The leadership may still end for a different
     /// reason.
     /// </summary>
-    internal LossReason? StopReason =>
-        Volatile.Read(ref _stopReason) is >= 0 and var reason ? (LossReason)reason : null;
+    internal LossReason? StopReason => _stopReason.Value;
 
     internal void SignalStop(LossReason reason)
     {
-        if (Interlocked.CompareExchange(ref _stopReason, (int)reason, -1) == -1)
+        if (_stopReason.TrySet(reason))
             _resigning.Cancel(_threads);
     }
 
@@ -165,10 +176,11 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     {
         // Set the loss reason first, because the deadline thread would record the leadership as expired if it found the
         // trust window closed without a reason.
-        var first = Interlocked.CompareExchange(ref _lossReason, (int)reason, -1) == -1;
+        var isFirst = _lossReason.TrySet(reason);
         _window.Close();
-        if (!first)
+        if (!isFirst)
             return false;
+
         var ended = _clock.GetUtcNow() - _clock.GetElapsedTime(_window.EndedAt!.Value);
         Volatile.Write(ref _endedAt, ended.UtcTicks);
         try

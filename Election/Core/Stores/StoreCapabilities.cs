@@ -100,6 +100,10 @@ internal sealed record StoreCapabilities
     /// <param name="option">
     /// The application's <c>FailoverOnDisconnect</c> setting, or null for the store's default.
     /// </param>
-    public bool FailsOverOnDisconnect(bool? option) => DisconnectFailover != DisconnectFailover.Unsupported &&
-        (option ?? DisconnectFailover == DisconnectFailover.OptOut);
+    public bool FailsOverOnDisconnect(bool? option) => DisconnectFailover switch
+    {
+        DisconnectFailover.OptIn => option ?? false,
+        DisconnectFailover.OptOut => option ?? true,
+        _ => false,
+    };
 }

@@ -13,8 +13,13 @@ internal static class Handover
     public static async ValueTask<bool> ReleaseAsync(
         this EtcdClient client, string election, TermRecord record, Txn? handover, CancellationToken cancellationToken)
     {
-        if (handover is not null && (await client.ExecuteAsync(handover, cancellationToken)).Content.Succeeded)
-            return true;
+        if (handover is not null)
+        {
+            var response = await client.ExecuteAsync(handover, cancellationToken);
+            if (response.Content.Succeeded)
+                return true;
+        }
+
         await client.ExecuteAsync(record.CreateRelease(election), cancellationToken);
         return false;
     }

@@ -44,31 +44,41 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     public async ValueTask<AcquireWindow> GetAcquireWindowAsync(CancellationToken cancellationToken)
     {
         if (_snapshot is null)
-            return await EvaluateAsync(await JoinAsync(cancellationToken), cancellationToken);
+        {
+            var joined = await JoinAsync(cancellationToken);
+            return await EvaluateAsync(joined, cancellationToken);
+        }
+
         if (clock.GetTimestamp() >= RenewAt)
-            _renewedAt =
-                await client.KeepAliveAsync(_leaseId, _timeout, cancellationToken) ?? throw CreateLeaseLostError();
+        {
+            var keptAliveAt = await client.KeepAliveAsync(_leaseId, _timeout, cancellationToken);
+            _renewedAt = keptAliveAt ?? throw CreateLeaseLostError();
+        }
+
         if (_predecessor is { } predecessor)
         {
             if (!predecessor.IsGone && predecessor.IsWatched)
                 return AcquireWindow.NotYet(RenewAt);
+
             predecessor.Dispose();
             _predecessor = null;
             if (!predecessor.IsGone)
                 return WaitUntil(clock.After(candidacy.RetryPeriod));
         }
 
-        return _blockedUntil is { } until && clock.GetTimestamp() < until
-            ? WaitUntil(until)
-            : await EvaluateAsync(await ReadAsync(cancellationToken), cancellationToken);
+        if (clock.GetTimestamp() < _blockedUntil)
+            return WaitUntil(_blockedUntil.Value);
+
+        var snapshot = await ReadAsync(cancellationToken);
+        return await EvaluateAsync(snapshot, cancellationToken);
     }
 
     public async ValueTask<Grant?> TryAcquireAsync(CancellationToken cancellationToken)
     {
+        var snapshot = _snapshot!;
         Held = _isDesignated
-            ? new HeldLease(
-                client, clock, candidacy, _snapshot!.Term!, _renewedAt, _snapshot, previousTermReleased: true)
-            : await WriteTermAsync(_snapshot!, cancellationToken);
+            ? new HeldLease(client, clock, candidacy, snapshot.Term!, _renewedAt, snapshot, previousTermReleased: true)
+            : await WriteTermAsync(snapshot, cancellationToken);
         return Held?.Grant;
     }
 
@@ -82,18 +92,20 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
         _predecessor?.Dispose();
         if (outcome == WaitOutcome.Granted || _leaseId == 0)
             return;
+
         try
         {
             // The candidate may have just been designated as successor, or have acquired a term whose response was
             // lost.
-            var snapshot = LeaseSnapshot.Of(
-                await client.ExecuteAsync(
-                    Txn.Of(LeaseSnapshot.Operations(candidacy.Election, limit: 1)),
-                    CancellationToken.None,
-                    RequestTimeout.Cleanup));
+            var read = Txn.Of(LeaseSnapshot.Operations(candidacy.Election, limit: 1));
+            var response = await client.ExecuteAsync(read, CancellationToken.None, RequestTimeout.Cleanup);
+            var snapshot = LeaseSnapshot.Of(response);
             if (OwnsTerm(snapshot))
-                await client.ExecuteAsync(
-                    snapshot.Term!.CreateRelease(candidacy.Election), CancellationToken.None, RequestTimeout.Cleanup);
+            {
+                var release = snapshot.Term!.CreateRelease(candidacy.Election);
+                await client.ExecuteAsync(release, CancellationToken.None, RequestTimeout.Cleanup);
+            }
+
             await client.RevokeAsync(_leaseId);
         }
         catch (StoreUnavailableException)
@@ -104,9 +116,11 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
 
     private async ValueTask<AcquireWindow> EvaluateAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
     {
-        (_snapshot, _isDesignated) = (snapshot, IsDesignated(snapshot));
+        _snapshot = snapshot;
+        _isDesignated = IsDesignated(snapshot);
         if (_isDesignated)
             return AcquireWindow.Now;
+
         if (snapshot.Queue.LastOrDefault(p => p.Created < _created) is { } predecessor)
         {
             _predecessor = new Predecessor(client, cache, predecessor, snapshot.Revision, Wake);
@@ -114,7 +128,11 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
         }
 
         if (_head.ShouldYield(snapshot))
-            return await EvaluateAsync(await RequeueAsync(snapshot, cancellationToken), cancellationToken);
+        {
+            var requeued = await RequeueAsync(snapshot, cancellationToken);
+            return await EvaluateAsync(requeued, cancellationToken);
+        }
+
         _blockedUntil = await _head.BlockedUntilAsync(snapshot, _timeout, cancellationToken);
         return _blockedUntil is { } until ? WaitUntil(until) : AcquireWindow.Now;
     }
@@ -132,11 +150,13 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
                 .. LeaseSnapshot.Operations(candidacy.Election),
             ])
             .Else([Txn.Get(_key), .. LeaseSnapshot.Operations(candidacy.Election)]);
-        var snapshot = Observe(LeaseSnapshot.Of(await client.ExecuteAsync(join, cancellationToken, _timeout), 1));
+        var response = await client.ExecuteAsync(join, cancellationToken, _timeout);
+        var snapshot = Observe(LeaseSnapshot.Of(response, 1));
         // Other queue keys of this incarnation are left over from acquire attempts that it has abandoned.
         var orphans = snapshot.Queue.Where(p => p.Candidate == candidacy.Id && p.Key != _key).ToList();
         if (orphans.Count == 0)
             return snapshot;
+
         await client.ExecuteAsync(Txn.Of(orphans.Select(o => Txn.Delete(o.Key))), cancellationToken, _timeout);
         return await ReadAsync(cancellationToken);
     }
@@ -170,13 +190,24 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
     /// seen, or a term that the server lost may still be in its trust window. The candidate then acquires a new term,
     /// as if it had not been designated.
     /// </returns>
-    private bool IsDesignated(LeaseSnapshot snapshot) =>
-        OwnsTerm(snapshot) && snapshot.First?.Key == _key && snapshot.Term!.Token > candidacy.HighestTokenOfOthers &&
-        _head.LostUntil(snapshot.Term) is null;
+    private bool IsDesignated(LeaseSnapshot snapshot)
+    {
+        if (!OwnsTerm(snapshot) || snapshot.First?.Key != _key)
+            return false;
 
-    private bool OwnsTerm(LeaseSnapshot snapshot) =>
-        snapshot.Term is { Released: false } term && term.Key == _key && term.Created == _created &&
-        term.Holder == candidacy.Id;
+        var term = snapshot.Term!;
+        return term.Token > candidacy.HighestTokenOfOthers && _head.LostUntil(term) is null;
+    }
+
+    private bool OwnsTerm(LeaseSnapshot snapshot)
+    {
+        var term = snapshot.Term;
+        if (term is null || term.Released)
+            return false;
+
+        var isOfThisEntry = term.Key == _key && term.Created == _created;
+        return isOfThisEntry && term.Holder == candidacy.Id;
+    }
 
     private async ValueTask<LeaseSnapshot> RequeueAsync(LeaseSnapshot snapshot, CancellationToken cancellationToken)
     {
@@ -207,18 +238,16 @@ internal sealed class EtcdQueueEntry(EtcdClient client, TimeProvider clock, Leas
                 Txn.Put(EtcdKeys.Fence(candidacy.Election), new Fence(token, candidacy.Id).ToString()))
             .Else(Txn.Get(termKey), Txn.Get(_key));
         var response = await client.ExecuteAsync(acquire, cancellationToken, _timeout);
-        // An earlier request, whose response was lost, may already have written the term.
-        return response.Content.Succeeded ||
-            (response.KeyOf(0).Value == term.ToString() && response.KeyOf(1).Created == _created)
-            ? new HeldLease(
-                client,
-                clock,
-                candidacy,
-                term,
-                _renewedAt,
-                snapshot,
-                previousTermReleased: snapshot.Term is { Released: true } ? true : null)
-            : null;
+        if (!response.Content.Succeeded)
+        {
+            // An earlier request, whose response was lost, may already have written the term.
+            var wasWritten = response.KeyOf(0).Value == term.ToString() && response.KeyOf(1).Created == _created;
+            if (!wasWritten)
+                return null;
+        }
+
+        bool? previousTermReleased = snapshot.Term is { Released: true } ? true : null;
+        return new HeldLease(client, clock, candidacy, term, _renewedAt, snapshot, previousTermReleased);
     }
 
     private StoreUnavailableException CreateLeaseLostError() =>

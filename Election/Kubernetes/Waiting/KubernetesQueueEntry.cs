@@ -34,6 +34,7 @@ internal sealed class KubernetesQueueEntry(
         _seen = cache.GetCurrent(Wake);
         if (_seen is null)
             return new(AcquireWindow.NotYet(long.MaxValue));
+
         if (_seen.Leader is { } leader)
         {
             candidacy.Saw(_seen.ToSighting(clock));
@@ -43,6 +44,7 @@ internal sealed class KubernetesQueueEntry(
         var window = GetAcquireWindow(_seen);
         if (window.DueAt(clock) > clock.GetTimestamp())
             _enqueued ??= queue.EnterAsync(_self, _timeout);
+
         return new(window);
     }
 
@@ -53,14 +55,14 @@ internal sealed class KubernetesQueueEntry(
     {
         try
         {
-            var leaving = _enqueued is null
-                ? null
-                : queue.LeaveAsync(
-                    candidacy.Id,
-                    missedSuccessor: outcome == WaitOutcome.Granted ? _seen!.OwnRecord?.Successor : null,
-                    _timeout);
-            if (leaving is null || outcome != WaitOutcome.Canceled)
+            if (_enqueued is null)
                 return;
+
+            var missedSuccessor = outcome == WaitOutcome.Granted ? _seen!.OwnRecord?.Successor : null;
+            var leaving = queue.LeaveAsync(candidacy.Id, missedSuccessor, _timeout);
+            if (outcome != WaitOutcome.Canceled)
+                return;
+
             await leaving;
             await lease.PassReservationAsync(candidacy.Id, _timeout);
         }
@@ -79,16 +81,19 @@ internal sealed class KubernetesQueueEntry(
             .Max(k => (long?)k.EndsAt)
             ?? long.MinValue;
         var successor = seen.IsReleased ? seen.OwnRecord?.Successor : null;
+        var isSuccessor = successor is not null && successor == MembersLease.KeyOf(candidacy.Id);
         // If this candidate already holds the lease, the response to its write was lost.
-        if (seen.Lease is null || seen.IsHeldBy(candidacy.Id) ||
-            (successor is not null && successor == MembersLease.KeyOf(candidacy.Id)))
+        var hasPrecedence = isSuccessor || seen.IsHeldBy(candidacy.Id);
+        if (seen.Lease is null || hasPrecedence)
             return new AcquireWindow(long.MinValue, lostUntil);
+
         var reservation = AcquireWindow.GetReservation(seen.Duration);
         // The previous holder sees its own release first, and the newest candidates may not be in the queue yet, so it
         // waits as if the lease were reserved.
-        var reserved = successor is not null || seen.OwnRecord?.Holder == candidacy.Id ? reservation : TimeSpan.Zero;
+        var isReserved = successor is not null || seen.OwnRecord?.Holder == candidacy.Id;
+        var reserved = isReserved ? reservation : TimeSpan.Zero;
         var freeAt = seen.IsReleased ? seen.SeenAt + reserved.ToTicksOf(clock) : seen.ExpiresAt(clock);
-        return new AcquireWindow(
-            freeAt, lostUntil, Math.Min(queue.CountAhead(_self, successor), MaxRank), reservation / 5);
+        var rank = Math.Min(queue.CountAhead(_self, successor), MaxRank);
+        return new AcquireWindow(freeAt, lostUntil, rank, reservation / 5);
     }
 }

@@ -59,7 +59,8 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
             leases.Column(s => s.Term.Election),
             leases.Column(s => s.Term.Token),
             leases.Column(s => s.IsReleasedByLeader));
-        await (_prepared ??= _batch.PrepareAsync(cancellationToken));
+        _prepared ??= _batch.PrepareAsync(cancellationToken);
+        await _prepared;
         try
         {
             await _batch.RunAsync(cancellationToken);
@@ -70,10 +71,21 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
                 [Sql.Command(Unlock, leaseKeys, legacyKeys, holder, isLast, backend)], cancellationToken);
         }
 
-        // A lease without a term was never visible to other nodes, so it needs no notification. No session waits
-        // for the holder of a partition.
-        if (leases[0].Term.Token > 0 && (!isLast || leases.Any(s => PartitionElections.IsPartitioned(s.Term.Election))))
+        if (NeedsNotification(leases, isLast))
+        {
+            var elections = leases.Select(s => s.Term.Election);
             await ListeningSession.NotifyAsync(
-                connection, ListeningSession.NotifyReleased, leases.Select(s => s.Term.Election), cancellationToken);
+                connection, ListeningSession.NotifyReleased, elections, cancellationToken);
+        }
+    }
+
+    private static bool NeedsNotification(IReadOnlyList<HeldLease> leases, bool isLast)
+    {
+        // A lease without a term was never visible to other nodes.
+        if (leases[0].Term.Token <= 0)
+            return false;
+
+        // The last release wakes the sessions that wait for the holder, but none waits for the holder of a partition.
+        return !isLast || leases.Any(s => PartitionElections.IsPartitioned(s.Term.Election));
     }
 }

@@ -56,30 +56,29 @@ internal sealed class WaitStatement(
             new(_mayUsePlpgsql ? QuietLock : $"SELECT {Lock}::text"),
             new(End),
         ];
-        wait[0].AppendErrorBarrier = wait[1].AppendErrorBarrier = false;
-        // With a lease duration under 10 s, the wait statements are too far apart to carry the member's heartbeats.
-        var self = !_piggybackFailed && waiting is [var candidacy] && candidacy.LeaseDuration >= MaxDuration
-            ? piggybacked.GetPending(candidacy)
-            : null;
+        wait[0].AppendErrorBarrier = false;
+        wait[1].AppendErrorBarrier = false;
+        var self = GetPendingHeartbeat(waiting);
         _piggybackFailed = false;
+        var commands = self is null
+            ? wait
+            : [.. PostgresMembership.CreateCommandsBeforeWait(self), LeaseQuery.Create([self.Election]), .. wait];
         // The wait has its own transaction, so that no row stays locked during it.
-        await using var batch = connection.Batch(
-            self is null
-                ? wait
-                : [.. PostgresMembership.CreateCommandsBeforeWait(self), LeaseQuery.Create([self.Election]), .. wait],
-            separateTransactions: true);
+        await using var batch = connection.Batch(commands, separateTransactions: true);
         batch.Timeout = Sql.Seconds(limit + MaxDuration / 2);
         try
         {
             await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
             if (self is null)
                 return !await HasExpiredAsync(reader, cancellationToken);
-            var all = await reader.ReadRowsAsync(PostgresMembership.Read, cancellationToken);
+
+            var members = await reader.ReadRowsAsync(PostgresMembership.Read, cancellationToken);
             if (batch.BatchCommands[0].RecordsAffected > 0)
-                piggybacked.RecordResponse(self, all.Ranked());
+                piggybacked.RecordResponse(self, members.Ranked());
+
             await reader.NextResultAsync(cancellationToken);
-            (await reader.ReadRowsAsync(row => LeaseQuery.Read(row, clock), cancellationToken))
-                .ForEach(observation.Report);
+            var leases = await reader.ReadRowsAsync(row => LeaseQuery.Read(row, clock), cancellationToken);
+            leases.ForEach(observation.Report);
             return !await HasExpiredAsync(reader, cancellationToken);
         }
         catch (PostgresException exception)
@@ -87,8 +86,7 @@ internal sealed class WaitStatement(
         {
             return false;
         }
-        catch (PostgresException exception) when (_mayUsePlpgsql && exception.BatchCommand == wait[1] &&
-            exception.SqlState is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.UndefinedObject)
+        catch (PostgresException exception) when (_mayUsePlpgsql && IsPlpgsqlUnavailable(exception, wait[1]))
         {
             _mayUsePlpgsql = false;
             return true;
@@ -97,9 +95,27 @@ internal sealed class WaitStatement(
         {
             // The heartbeat or lease query that was sent with the wait failed, and the holder's session may still have
             // ended. Returning true makes the caller check the lease, and the next wait statement is sent alone.
-            return _piggybackFailed = true;
+            _piggybackFailed = true;
+            return true;
         }
     }
+
+    /// <summary>Returns the member whose heartbeat is to be sent with the wait, or null.</summary>
+    private Member? GetPendingHeartbeat(IReadOnlyList<Candidacy> waiting)
+    {
+        if (_piggybackFailed || waiting.Count != 1)
+            return null;
+
+        // With a lease duration under 10 s, the wait statements are too far apart to carry the member's heartbeats.
+        if (waiting[0].LeaseDuration < MaxDuration)
+            return null;
+
+        return piggybacked.GetPending(waiting[0]);
+    }
+
+    private static bool IsPlpgsqlUnavailable(PostgresException exception, NpgsqlBatchCommand block) =>
+        exception.BatchCommand == block &&
+        exception.SqlState is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.UndefinedObject;
 
     /// <summary>Skips to the last result, which is that of <see cref="End"/>.</summary>
     private static async Task<bool> HasExpiredAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)

@@ -35,6 +35,7 @@ internal sealed class RedisQueueEntry(
     {
         if (candidacy.FailoverOnDisconnect)
             _leaderWatch = new LeaderWatch(calls, candidacy, () => _schedule.State);
+
         _leaderWatch?.Start();
         // Subscribe before joining the queue, because a waiter without a subscription is considered dead.
         await calls.SubscribeAsync(StateChannel, OnStateMessage, _timeout, cancellationToken);
@@ -47,23 +48,28 @@ internal sealed class RedisQueueEntry(
     {
         if (_reconnected)
             await ResubscribeAsync(cancellationToken);
+
         var replicationId = confirmation is null
             ? null
             : await confirmation.GetReplicationIdAsync(_timeout, cancellationToken);
         var (known, orphan) = _schedule.StartAttempt();
         var sentAt = clock.GetTimestamp();
+        var deadline = _wasLate ? 0 : calls.ServerClock.At(sentAt, _timeout);
         RedisValue[] values =
         [
             candidacy.Priority,
             LeaseState.ToMilliseconds(candidacy.LeaseDuration),
             candidacy.HighestToken,
             string.Join(',', known),
-            orphan, candidacy.Address ?? string.Empty, _wasLate ? 0 : calls.ServerClock.At(sentAt, _timeout),
+            orphan,
+            candidacy.Address ?? string.Empty,
+            deadline,
             calls.Garnet.Verified,
         ];
-        var response = (string[])(await calls.RunLeaseScriptAsync(
+        var result = await calls.RunLeaseScriptAsync(
             RedisScript.Acquire, candidacy.Election, _candidateId, values, _timeout, cancellationToken,
-            ReleaseLateGrant))!;
+            ReleaseLateGrant);
+        var response = (string[])result!;
         _wasLate = response is ["late"];
         if (_wasLate)
         {
@@ -88,6 +94,7 @@ internal sealed class RedisQueueEntry(
         {
             if (replicationId is not null)
                 await ConfirmAsync(term, replicationId, cancellationToken);
+
             return new Grant(term, sentAt) { PreviousTermReleased = response[2] == "released" ? true : null };
         }
 
@@ -101,6 +108,7 @@ internal sealed class RedisQueueEntry(
         _leaderWatch?.Stop();
         if (outcome == WaitOutcome.Canceled)
             await RunCleanupScriptAsync(RedisScript.Withdraw, []);
+
         _ = UnsubscribeAsync(outcome);
     }
 
@@ -143,6 +151,7 @@ internal sealed class RedisQueueEntry(
     {
         if (end == WaitOutcome.Granted)
             await Task.Yield();
+
         calls.Unsubscribe(StateChannel, OnStateMessage);
         calls.Unsubscribe(ReservationChannel, OnReservationMessage);
     }
@@ -174,7 +183,10 @@ internal sealed class RedisQueueEntry(
 
     private void OnStateMessage(RedisChannel channel, RedisValue message)
     {
-        if (LeaseState.FromMessage(message, _schedule.State) is { } state && _schedule.OnMessage(state))
+        if (LeaseState.FromMessage(message, _schedule.State) is not { } state)
+            return;
+
+        if (_schedule.OnMessage(state))
             Wake.Set();
     }
 
@@ -193,15 +205,11 @@ internal sealed class RedisQueueEntry(
 
     private async Task RunCleanupScriptAsync(RedisScript script, RedisValue[] values)
     {
+        var timeout = _timeout < RequestTimeout.Cleanup ? _timeout : RequestTimeout.Cleanup;
         try
         {
             await calls.RunLeaseScriptAsync(
-                script,
-                candidacy.Election,
-                _candidateId,
-                values,
-                _timeout < RequestTimeout.Cleanup ? _timeout : RequestTimeout.Cleanup,
-                CancellationToken.None);
+                script, candidacy.Election, _candidateId, values, timeout, CancellationToken.None);
         }
         catch (StoreUnavailableException)
         {

@@ -5,6 +5,7 @@ internal static class CoreMutants
 {
     private const string CandidateLoop = "Core/Candidates/Leading/CandidateLoop.cs";
     private const string LeaderLoop = "Core/Candidates/Leading/LeaderLoop.cs";
+    private const string LeaseRenewer = "Core/Candidates/Leading/LeaseRenewer.cs";
     private const string BackupRenewer = "Core/Candidates/Leading/BackupRenewer.cs";
     private const string Campaign = "Core/Candidates/Leading/Campaign.cs";
     private const string TrustWindow = "Core/Candidates/Leading/TrustWindow.cs";
@@ -23,7 +24,7 @@ internal static class CoreMutants
         new(
             "trust window anchored at the renewal response",
             "a slow renewal extends the window too far; Consul's client and many Redis clients count from the response",
-            new Edit(LeaderLoop, "Leadership.Extend(sentAt +", "Leadership.Extend(Clock.GetTimestamp() +")),
+            new Edit(LeaseRenewer, "leadership.Extend(sentAt +", "leadership.Extend(Clock.GetTimestamp() +")),
         new(
             "first trust window anchored at the grant's arrival",
             "the store counts from the request, so a slow grant extends the window beyond the lease",
@@ -32,7 +33,7 @@ internal static class CoreMutants
                 "new TrustWindow(Clock, grant.AnchoredAt +",
                 "new TrustWindow(Clock, Clock.GetTimestamp() +")),
         new("a late grant starts a term", "work and callbacks run for a term whose trust window has already ended",
-            new Edit(CandidateLoop, "Node.IsStandby || !leadership.IsTrusted)", "Node.IsStandby)"),
+            new Edit(CandidateLoop, "!Node.IsStandby && leadership.IsTrusted;", "!Node.IsStandby;"),
             new Edit(LeaderLoop, "if (whileLeading.Count > 0 && Leadership.IsTrusted)", "if (whileLeading.Count > 0)")),
         new(
             "observing another leader triggers no renewal",
@@ -42,9 +43,9 @@ internal static class CoreMutants
             "a renewal with an unknown outcome counts as a success",
             "OrionBeacon: two leaders for 36 s of a 40 s partition",
             new Edit(
-                LeaderLoop,
-                "_renewAt = Clock.After(Times.RenewPeriod / 4);",
-                "Leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock)); _renewAt = " +
+                LeaseRenewer,
+                "DueAt = Clock.After(Times.RenewPeriod / 4);",
+                "leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock)); DueAt = " +
                 "Clock.After(Times.RenewPeriod / 4);")),
         new(
             "a late renewal reopens the trust window",
@@ -79,21 +80,21 @@ internal static class CoreMutants
         new(
             "a renewal with an unknown outcome ends the term",
             "a briefly slow store causes a failover, although the leader may retry until its trust window ends",
-            new Edit(LeaderLoop, "_renewAt = Clock.After(Times.RenewPeriod / 4);", "Leadership.End(LossReason.Lost);")),
+            new Edit(LeaseRenewer, "DueAt = Clock.After(Times.RenewPeriod / 4);", "leadership.End(LossReason.Lost);")),
         new("renewals have no timeout", "one lost response ends the term, because the renewal is never retried",
             new Edit(
-                LeaderLoop,
+                LeaseRenewer,
                 "Times.LeaseDuration, limit.Token).WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);",
                 "Times.LeaseDuration, CancellationToken.None);")),
         new(
             "renewals continue after the step-down",
             "a lease without a leader blocks all candidates for another lease duration",
             new Edit(
-                LeaderLoop,
-                "(!isDue && !_isInDoubt && Clock.GetTimestamp() < _renewAt) || !Leadership.IsTrusted)",
-                "!_isInDoubt && Clock.GetTimestamp() < _renewAt)")),
+                LeaseRenewer,
+                "if (!isNeeded || !leadership.IsTrusted)",
+                "if (!_isInDoubt && Clock.GetTimestamp() < DueAt)")),
         new("a lost term continues", "the leader does not step down when the store reports that the lease is lost",
-            new Edit(LeaderLoop, "if (result == RenewAnswer.Lost)", "if (result == RenewAnswer.Lost && _isInDoubt)")),
+            new Edit(LeaseRenewer, "if (result == RenewAnswer.Lost)", "if (result == RenewAnswer.Lost && _isInDoubt)")),
 
         // Backup renewals.
         new("no backup renewals", "a leader whose work fills the thread pool loses its lease, and the work starts over",
@@ -104,7 +105,7 @@ internal static class CoreMutants
             new Edit(
                 BackupRenewer,
                 "failure = exception;",
-                "failure = exception; term.ApplyRenewal(sentAt, RenewAnswer.Renewed);")),
+                "failure = exception; term.Renewer.ApplyRenewal(sentAt, RenewAnswer.Renewed);")),
         new("a doubt waits for the next check of the pool", "a busy leader whose session has ended steps down late",
             new Edit(LeaderLoop, "_context.Backup?.OnDoubt();", string.Empty)),
 
@@ -131,23 +132,17 @@ internal static class CoreMutants
                 "using (ElectionTelemetry.StartStep(\"drain\"))",
                 "await ReleaseAsync(); using (ElectionTelemetry.StartStep(\"drain\"))")),
         new("lease released before the step-down", "there are two leaders until the release returns",
-            new Edit(
-                LeaderLoop,
-                "if (Leadership.End(reason) && reason != LossReason.Expired)",
-                "if (reason != LossReason.Expired)"),
+            new Edit(LeaderLoop, "hasSteppedDown = Leadership.End(reason);", "hasSteppedDown = true;"),
             new Edit(LeaderLoop, "await ReleaseAsync(); }", "await ReleaseAsync(); } Leadership.End(reason);")),
         new("no renewals while draining", "the lease expires during a drain that is longer than the lease duration",
             new Edit(
                 LeaderLoop,
-                "WaitUntilAsync(Math.Min(_renewAt, limit)); await RenewIfDueAsync();",
+                "WaitUntilAsync(Math.Min(Renewer.DueAt, limit)); await IterateAsync(isRenewalDue: false);",
                 "WaitUntilAsync(limit);")),
         new(
             "no release on shutdown",
             "a canceled token also cancels the release, so the successor must wait for the expiry",
-            new Edit(
-                LeaderLoop,
-                "&& reason != LossReason.Expired)",
-                "&& reason is not (LossReason.Expired or LossReason.Stopped))")),
+            new Edit(LeaderLoop, "&& _isReleasing)", "&& _isReleasing && reason != LossReason.Stopped)")),
 
         // Campaigns.
         new("the first error ends the campaign", "the node silently stops campaigning",
@@ -164,11 +159,7 @@ internal static class CoreMutants
                 Campaign,
                 "candidacy.Saw(_context.StoreTime.ToStore(held));",
                 "candidacy.SawToken(held.Leader!.Term);"),
-            new Edit(
-                Campaign,
-                "candidacy.Remember([.. _observer.KnownTerms.Select(_context.StoreTime.ToStore), " +
-                ".. before?.KnownTerms ?? []]);",
-                string.Empty)),
+            new Edit(Campaign, "candidacy.Remember([.. observedTerms, .. earlierTerms]);", string.Empty)),
         new("backoff without a maximum delay", "after a long outage, no node reconnects for minutes",
             new Edit("Core/Candidates/Leading/Backoff.cs", "if (delay > max)", "if (delay > max * 1000)")),
         new("equal priority preempts", "two candidates with the same priority keep preempting each other",

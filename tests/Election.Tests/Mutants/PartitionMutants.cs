@@ -53,7 +53,7 @@ internal static class PartitionMutants
             nameof(ReportedFailureTests.While_scaling_the_old_owner_drains_before_the_new_one_starts),
             Checkers.WorkEndsBeforeHandover,
             new("a handover does not wait for the service", "the new owner starts while the old one drains",
-                new Edit("Core/Candidates/Leading/LeaderLoop.cs", "IsDrained => _work.IsCompleted &&", "IsDrained =>"),
+                new Edit("Core/Candidates/Leading/LeaderTasks.cs", "IsDrained => IsCompleted &&", "IsDrained =>"),
                 // Otherwise the simulated service would stop as soon as its term ends.
                 new Edit("Core/Candidates/Leadership.cs", "Lost => _lost.Token;", "Lost => CancellationToken.None;"))),
         InReportedFailureTests(

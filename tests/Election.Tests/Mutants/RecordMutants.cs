@@ -227,7 +227,7 @@ internal static class RecordMutants
             new(
                 "a release names no successor",
                 "a newcomer overtakes the next candidate",
-                new Edit(Content, "Queue is [var next, ..] ? next : null", "null")),
+                new Edit(Content, "Successor = successor }", "Successor = null }")),
             typeof(RecordQueueTests),
             nameof(RecordQueueTests.A_released_lease_is_reserved_for_a_successor_that_polls_late)),
         new(

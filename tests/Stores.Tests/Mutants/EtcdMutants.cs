@@ -132,13 +132,13 @@ internal static class EtcdMutants
             new(
                 "a successor accepts any token from its predecessor",
                 "the successor may have seen a higher token",
-                new Edit(QueueEntry, "snapshot.Term!.Token > candidacy.HighestTokenOfOthers &&", "")),
+                new Edit(QueueEntry, "term.Token > candidacy.HighestTokenOfOthers &&", "")),
             HandoverTest("A_successor_that_has_seen_a_higher_fencing_token_acquires_a_term_with_a_token_above_it")),
         new(
             new(
                 "a designated successor does not wait for a lost term",
                 "only the successor may know of a term from before a data loss",
-                new Edit(QueueEntry, "&& _head.LostUntil(snapshot.Term) is null", "")),
+                new Edit(QueueEntry, "&& _head.LostUntil(term) is null", "")),
             HandoverTest("A_successor_still_waits_out_the_trust_window_of_a_term_that_the_server_lost")),
         new(
             new(

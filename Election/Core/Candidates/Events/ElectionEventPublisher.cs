@@ -26,17 +26,13 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
         {
             if (Volatile.Read(ref _announcements) is { } existing)
                 return existing;
-            var created = new Announcements(context.Election);
-            if (Interlocked.CompareExchange(ref _announcements, created, null) is { } winner)
-                return winner;
-            // A term that started before the announcement channel existed has not been announced yet.
-            if (Node.Leadership is { } held)
-            {
-                created.PublishLeader(Node.AsLeader(held));
-                if (!held.IsTrusted)
-                    created.EndTerm(held.Token);
-            }
 
+            var created = new Announcements(context.Election);
+            var winner = Interlocked.CompareExchange(ref _announcements, created, null);
+            if (winner is not null)
+                return winner;
+
+            AnnounceCurrentTerm(created);
             return created;
         }
     }
@@ -51,6 +47,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
         {
             if (Volatile.Read(ref _changes) is { } existing)
                 return existing;
+
             var created = new FanOut<ElectionChange>(ChangesKept, context.Telemetry.ChangeDropped);
             return Interlocked.CompareExchange(ref _changes, created, null) ?? created;
         }
@@ -73,8 +70,13 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     }
 
     /// <summary>Acknowledges the heartbeats of a leader in this process, if the announcements are shared.</summary>
-    public Task MonitorLocalLeaderAsync(CancellationToken stopping) =>
-        _localLeader is { } monitor ? context.Threads.Start(() => monitor.RunAsync(stopping)) : Task.CompletedTask;
+    public Task MonitorLocalLeaderAsync(CancellationToken stopping)
+    {
+        if (_localLeader is null)
+            return Task.CompletedTask;
+
+        return context.Threads.Start(() => _localLeader.RunAsync(stopping));
+    }
 
     /// <summary>Whether the leader runs in this process and has stopped announcing heartbeats.</summary>
     public bool MissesHeartbeatsOf(Leader leader) => _localLeader?.IsUnresponsive(leader) == true;
@@ -130,6 +132,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
             // RecordTermStart logs this node's own terms.
             if (leader.Incarnation != Node.Id.Incarnation)
                 ElectionLog.NewLeader(context.Logger, Labels.Of(leader), context.Election, leader.Term);
+
             Publish(new ElectionChange.NewLeader(now, leader));
         }
     }
@@ -139,6 +142,18 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     {
         Changes.Complete();
         return _callbacks?.StopAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>Announces a term that started before the announcement channel existed.</summary>
+    private void AnnounceCurrentTerm(Announcements announcements)
+    {
+        var leadership = Node.Leadership;
+        if (leadership is null)
+            return;
+
+        announcements.PublishLeader(Node.AsLeader(leadership));
+        if (!leadership.IsTrusted)
+            announcements.EndTerm(leadership.Token);
     }
 
     private void Publish(ElectionChange change) => Volatile.Read(ref _changes)?.Publish(change);

@@ -41,9 +41,12 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     {
         if (!mode.OnProcessExit || leader.Incarnation == context.Node.Id.Incarnation)
             return;
+
         var channelName = LivenessSocket.NameIn(leader.Incarnation);
-        if (Interlocked.Exchange(ref _watchedProcess, channelName) is { } previous && previous != channelName)
+        var previous = Interlocked.Exchange(ref _watchedProcess, channelName);
+        if (previous is not null && previous != channelName)
             ProcessExitWatch.Unsubscribe(previous, this);
+
         if (channelName is not null)
             ProcessExitWatch.Subscribe(channelName, this);
     }
@@ -57,9 +60,13 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     /// <summary>Called when the process that owns this liveness channel has exited.</summary>
     public void OnProcessExited(string channelName)
     {
-        if (_isDisabled || observer.Last?.Leader is not { } leader ||
-            LivenessSocket.NameIn(leader.Incarnation) != channelName)
+        if (_isDisabled)
             return;
+
+        var leader = observer.Last?.Leader;
+        if (leader is null || LivenessSocket.NameIn(leader.Incarnation) != channelName)
+            return;
+
         // The leader's exit is recorded even if another follower releases the lease, because this node may be the
         // successor.
         observer.RecordFailure(leader.Term, "died");
@@ -75,15 +82,12 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     public Succession SuccessionAt(Grant grant)
     {
         var seen = observer.GetSuccession(grant);
-        var hasExited = mode.OnProcessExit &&
-            seen is { EndReason: null, Previous: { } previous } &&
-            LivenessSocket.NameIn(previous.Incarnation) is { } channelName &&
-            ProcessExitWatch.HasExited(channelName);
+        var hasDied = seen.EndReason is null && HasExited(seen.Previous);
+        var wasAbandoned = seen.Previous?.Term == Interlocked.Read(ref _abandonedTerm);
         return seen with
         {
-            EndReason = hasExited ? "died" : seen.EndReason,
-            WasHandedOver = grant.PreviousTermReleased == true &&
-                seen.Previous?.Term != Interlocked.Read(ref _abandonedTerm),
+            EndReason = hasDied ? "died" : seen.EndReason,
+            WasHandedOver = grant.PreviousTermReleased == true && !wasAbandoned,
         };
     }
 
@@ -91,8 +95,13 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
 
     public void Disconnected(Term term)
     {
+        var leadership = context.Node.LeaderLoop?.Leadership;
+        if (leadership is null || leadership.Term != term)
+            return;
+
         // A successor is about to lead, so step down on this thread. The leader loop may be waiting for a response.
-        if (context.Node.LeaderLoop?.Leadership is { } held && held.Term == term && held.End(LossReason.Lost))
+        var hasSteppedDown = leadership.End(LossReason.Lost);
+        if (hasSteppedDown)
             ElectionLog.Disconnected(context.Logger, context.Store.Kind, context.Election, term.Token);
     }
 
@@ -100,6 +109,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     {
         if (_isDisabled || !TryStartFailover())
             return false;
+
         observer.RecordFailure(leader.Term, "disconnected");
         ElectionLog.FailoverOnDisconnect(context.Logger, context.Labels.Of(leader), context.Election, leader.Term);
         return true;
@@ -111,9 +121,22 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     /// <summary>Logs once, and not for side elections, which share the store of the main one.</summary>
     public void ReportLimitation(string limitation)
     {
-        if (context.Node.Purpose == CandidatePurpose.Application &&
-            !Interlocked.Exchange(ref _hasReportedLimitation, true))
+        if (context.Node.Purpose != CandidatePurpose.Application)
+            return;
+
+        var wasReported = Interlocked.Exchange(ref _hasReportedLimitation, true);
+        if (!wasReported)
             ElectionLog.GuaranteeWeakened(context.Logger, context.Election, context.Store.Kind, limitation);
+    }
+
+    /// <summary>Whether this node watches leaders' processes, and knows that this leader's has exited.</summary>
+    private bool HasExited(Leader? leader)
+    {
+        if (!mode.OnProcessExit || leader is null)
+            return false;
+
+        var channelName = LivenessSocket.NameIn(leader.Incarnation);
+        return channelName is not null && ProcessExitWatch.HasExited(channelName);
     }
 
     /// <summary>
@@ -133,11 +156,14 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         {
             var term = new Term(context.Election, new CandidateId(exited.NodeId, exited.Incarnation), exited.Term);
             // A leader may hand over and exit between two polls. That is no crash, so it must not delay the next one.
-            if (StoreCapabilities.Of(context.Store).IsHeldAsync is { } isHeldAsync && !await isHeldAsync(term))
+            var isHeldAsync = StoreCapabilities.Of(context.Store).IsHeldAsync;
+            if (isHeldAsync is not null && !await isHeldAsync(term))
                 return;
+
             Interlocked.Exchange(ref _abandonedTerm, exited.Term);
             if (!TryStartFailover())
                 return;
+
             using var timeout = new CancellationTokenSource(context.Times.LeaseDuration, context.Clock);
             await context.Store.ReleaseAsync(term, timeout.Token);
             ElectionLog.FailoverOnProcessExit(context.Logger, context.Labels.Of(exited), context.Election, exited.Term);

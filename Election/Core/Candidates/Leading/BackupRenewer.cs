@@ -53,7 +53,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
             _poolWatch ??= main.Threads.WatchPool(StartRenewals);
         }
 
-        if (term.HasUnresolvedDoubt)
+        if (term.Renewer.HasUnresolvedDoubt)
             OnDoubt();
         return new Undo(() => Remove(term));
     }
@@ -143,7 +143,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
             current = [.. _terms.Where(term => term.Leadership.IsTrusted)];
 
         // A term in doubt is verified even if it is not protected, because another node may already lead.
-        var inDoubt = current.Where(term => term.HasUnresolvedDoubt && IsEnabled);
+        var inDoubt = current.Where(term => term.Renewer.HasUnresolvedDoubt && IsEnabled);
         return [.. SelectProtected(current).Union(inDoubt)];
     }
 
@@ -171,7 +171,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
             try
             {
                 var answer = await renewal;
-                term.ApplyRenewal(sentAt, answer);
+                term.Renewer.ApplyRenewal(sentAt, answer);
                 OnConfirmed();
             }
             catch (Exception exception)
@@ -203,7 +203,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         ElectionLog.BusyWorkUnprotected(main.Logger, main.Election, main.Health.Describe(exception));
     }
 
-    private bool IsLate(LeaderLoop term) => Clock.GetElapsedTime(term.ConfirmedAt) > LateAfter;
+    private bool IsLate(LeaderLoop term) => Clock.GetElapsedTime(term.Renewer.ConfirmedAt) > LateAfter;
 
     private bool HasReachedLimit(LeaderLoop term) => Clock.GetElapsedTime(term.LastIterationAt) >= starvationLimit;
 

@@ -27,6 +27,14 @@ internal sealed class Campaign
         _pause = new RetryDelay(context);
     }
 
+    /// <summary>When the current attempt started, or <see cref="long.MaxValue"/> while it backs off.</summary>
+    public long StartedAt => Volatile.Read(ref _startedAt);
+
+    /// <summary>Whether the node refrains from acquiring the lease.</summary>
+    public bool IsSuspended => Volatile.Read(ref _suspensions) > 0 || _context.Node.IsStandby;
+
+    public bool IsStopped => _pause.IsStopped;
+
     /// <summary>
     /// Waits until the store grants the lease. Returns null if the attempt was canceled, or after the backoff if it
     /// failed.
@@ -46,22 +54,21 @@ internal sealed class Campaign
             // missed.
             if (IsStopped)
                 return null;
+
             using var accepted = _context.Health.IsUnsuitable ? AcceptUnlessRefused() : null;
             if (IsSuspended)
                 await Task.Delay(Timeout.InfiniteTimeSpan, _context.Clock, attempt.Token);
+
             // The priority is read after the cancellation source is published, so a concurrent priority change is
             // either seen here or restarts the attempt.
             var candidacy = CreateCandidacy();
             var requested = _context.StoreTime.Now;
-            var grant =
-                _context.StoreTime.FromStore(await _context.Store.AcquireAsync(candidacy, attempt.Token), requested);
+            var granted = await _context.Store.AcquireAsync(candidacy, attempt.Token);
+            var grant = _context.StoreTime.FromStore(granted, requested);
             if (UsesAnotherClock(grant, requested.Caller))
                 await RefuseAsync(grant);
-            _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), null);
-            _context.OnCampaignEnded?.Invoke(null);
-            _pause.Reset();
-            _context.Health.IsUnsuitable = false;
-            _context.Health.RecordSuccess();
+
+            RecordSuccess(startedAt);
             candidacy.SawToken(grant.Term.Token);
             return grant;
         }
@@ -71,11 +78,7 @@ internal sealed class Campaign
         }
         catch (Exception exception)
         {
-            _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), exception);
-            _context.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
-            _context.Health.RecordFailure(exception);
-            Volatile.Write(ref _startedAt, long.MaxValue);
-            _context.OnCampaignEnded?.Invoke(exception);
+            RecordFailure(startedAt, exception);
             await _pause.NextAsync();
             return null;
         }
@@ -95,12 +98,6 @@ internal sealed class Campaign
             _context.Threads.Cancel(attempt);
     }
 
-    /// <summary>When the current attempt started, or <see cref="long.MaxValue"/> while it backs off.</summary>
-    public long StartedAt => Volatile.Read(ref _startedAt);
-
-    /// <summary>Whether the node refrains from acquiring the lease.</summary>
-    public bool IsSuspended => Volatile.Read(ref _suspensions) > 0 || _context.Node.IsStandby;
-
     /// <summary>Adds or removes a reason not to campaign.</summary>
     public void ChangeSuspensions(int change)
     {
@@ -114,8 +111,6 @@ internal sealed class Campaign
     /// <summary>Waits until the time has passed or the campaign is stopped.</summary>
     public async Task PauseAsync(TimeSpan time) => await _pause.DelayAsync(time);
 
-    public bool IsStopped => _pause.IsStopped;
-
     /// <summary>
     /// Cancels the current attempt to acquire the lease or the retry delay, and prevents further ones.
     /// </summary>
@@ -123,6 +118,24 @@ internal sealed class Campaign
     {
         _pause.Stop();
         Volatile.Read(ref _attempt)?.Cancel();
+    }
+
+    private void RecordSuccess(long startedAt)
+    {
+        _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), null);
+        _context.OnCampaignEnded?.Invoke(null);
+        _pause.Reset();
+        _context.Health.IsUnsuitable = false;
+        _context.Health.RecordSuccess();
+    }
+
+    private void RecordFailure(long startedAt, Exception exception)
+    {
+        _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), exception);
+        _context.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
+        _context.Health.RecordFailure(exception);
+        Volatile.Write(ref _startedAt, long.MaxValue);
+        _context.OnCampaignEnded?.Invoke(exception);
     }
 
     /// <summary>
@@ -139,10 +152,15 @@ internal sealed class Campaign
     /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that
     /// starts in the future or long before the campaign shows that the store's clock differs from the candidate's.
     /// </summary>
-    private bool UsesAnotherClock(Grant grant, long requestedAt) =>
-        StoreCapabilities.Of(_context.Store).Clock is null &&
-        (grant.AnchoredAt > _context.Clock.GetTimestamp() ||
-            _context.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _context.Times.LeaseDuration);
+    private bool UsesAnotherClock(Grant grant, long requestedAt)
+    {
+        if (StoreCapabilities.Of(_context.Store).Clock is not null)
+            return false;
+
+        var isInFuture = grant.AnchoredAt > _context.Clock.GetTimestamp();
+        var isTooEarly = _context.Clock.GetElapsedTime(grant.AnchoredAt, requestedAt) > _context.Times.LeaseDuration;
+        return isInFuture || isTooEarly;
+    }
 
     /// <summary>
     /// Releases a lease that the store dated with a different clock, so that other nodes do not wait for it, and
@@ -150,7 +168,8 @@ internal sealed class Campaign
     /// </summary>
     private async Task RefuseAsync(Grant grant)
     {
-        var (clock, leaseDuration) = (_context.Clock, _context.Times.LeaseDuration);
+        var clock = _context.Clock;
+        var leaseDuration = _context.Times.LeaseDuration;
         var offset = clock.GetElapsedTime(clock.GetTimestamp(), grant.AnchoredAt);
         using var timeout = new CancellationTokenSource(leaseDuration, clock);
         await _context.Store.ReleaseAsync(grant.Term, timeout.Token).WithTimeout(leaseDuration, clock);
@@ -169,7 +188,8 @@ internal sealed class Campaign
     /// </summary>
     private Candidacy CreateCandidacy()
     {
-        var (node, times) = (_context.Node, _context.Times);
+        var node = _context.Node;
+        var times = _context.Times;
         node.IsTermInDoubt = false;
         var candidacy = new Candidacy(
             _context.Election, node.Id, times.LeaseDuration, node.AdvertisedPriority, node.Address, _failover)
@@ -187,8 +207,11 @@ internal sealed class Campaign
         candidacy.SawToken(_observer.HighestTerm);
         if (_observer.LastHeld is { } held)
             candidacy.Saw(_context.StoreTime.ToStore(held));
+
         // The previous acquire attempt may have learned of renewals while the lease observer was disconnected.
-        candidacy.Remember([.. _observer.KnownTerms.Select(_context.StoreTime.ToStore), .. before?.KnownTerms ?? []]);
+        var observedTerms = _observer.KnownTerms.Select(_context.StoreTime.ToStore);
+        var earlierTerms = before?.KnownTerms ?? [];
+        candidacy.Remember([.. observedTerms, .. earlierTerms]);
         return candidacy;
     }
 }

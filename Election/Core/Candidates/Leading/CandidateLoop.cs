@@ -55,15 +55,29 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
     private YieldPolicy Yielding => new(Node.Id, Heartbeat, Observer, Times, Clock);
 
-    public Role RoleOf(bool leads, Leader? otherLeader) =>
-        leads ? Role.Leader
-        : !IsRunning ? Role.Stopped
-        : Node.IsObserver || _campaign.IsSuspended ? Role.Observer
-        : otherLeader is null || _events.MissesHeartbeatsOf(otherLeader) ? Role.Candidate
-        : Role.Follower;
+    public Role RoleOf(bool leads, Leader? otherLeader)
+    {
+        if (leads)
+            return Role.Leader;
+
+        if (!IsRunning)
+            return Role.Stopped;
+
+        if (Node.IsObserver || _campaign.IsSuspended)
+            return Role.Observer;
+
+        if (otherLeader is null || _events.MissesHeartbeatsOf(otherLeader))
+            return Role.Candidate;
+
+        return Role.Follower;
+    }
 
     /// <summary>Adds work that runs in each term. Must be called before the candidate starts.</summary>
-    public void AddWork(Func<Leadership, Task> work) => (_addedWork ??= []).Add(work);
+    public void AddWork(Func<Leadership, Task> work)
+    {
+        _addedWork ??= [];
+        _addedWork.Add(work);
+    }
 
     /// <summary>Campaigns and leads until <see cref="StopAsync"/> is called.</summary>
     /// <param name="applicationWork">The application's <see cref="ElectionOptions.WhileLeading"/> functions.</param>
@@ -75,6 +89,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         var hasLoggedStart = false;
         if (Node.IsStandby)
             ControlLog.EnteredStandby(_context.Logger, _context.Election);
+
         while (!_isStopping && !_campaign.IsStopped)
         {
             try
@@ -85,12 +100,16 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
                     _events.CampaignStarted(Failover.Guarantee);
                 }
 
-                if (await _campaign.TryAcquireAsync() is { } grant &&
-                    await StartTermAsync(grant, work.Count > 0, workload) is { } term)
-                {
-                    await term.RunAsync(work);
-                    await FinishTermAsync(term.Leadership);
-                }
+                var grant = await _campaign.TryAcquireAsync();
+                if (grant is null)
+                    continue;
+
+                var term = await StartTermAsync(grant, hasWork: work.Count > 0, workload);
+                if (term is null)
+                    continue;
+
+                await term.RunAsync(work);
+                await FinishTermAsync(term.Leadership);
             }
             catch (Exception exception)
             {
@@ -128,10 +147,10 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     {
         if (!Node.TrySetStandby(isStandby))
             return;
-        if (IsRunning && isStandby)
-            ControlLog.EnteredStandby(_context.Logger, _context.Election);
-        else if (IsRunning)
-            ControlLog.LeftStandby(_context.Logger, _context.Election);
+
+        if (IsRunning)
+            LogStandby(isStandby);
+
         AdvertisePriority();
         if (isStandby)
             Node.LeaderLoop?.Resign(LossReason.Resigned);
@@ -157,15 +176,19 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     void ILeadershipOwner.OnEnded(Leadership leadership, LossReason reason, DateTimeOffset at)
     {
         // If the lease was granted too late, the leadership was never published, so neither is its end.
-        if (LoopOf(leadership) is not { } term)
+        var term = LoopOf(leadership);
+        if (term is null)
             return;
+
         Observer.OnOwnTermEnded(leadership.Token, leadership.EndedAtTimestamp);
         _events.WithdrawAnnouncement(leadership);
         if (!term.IsReleasing)
             Heartbeat.Refresh();
+
         _events.LostLeadership(leadership, reason, at);
-        if (reason == LossReason.Expired && _context.Backup?.ReportLimit(term) != true)
-            _context.Health.ReportStarvedTerm();
+        if (reason == LossReason.Expired)
+            ReportStarvation(term);
+
         term.OnEnded();
     }
 
@@ -174,8 +197,10 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         _campaign.Observe(sighting);
         if (change == LeaseChange.Same)
             return;
+
         if (sighting.Leader is { } leader)
             Failover.WatchProcessOf(leader);
+
         _events.LeaderChanged(sighting.Leader, isSameTerm: change == LeaseChange.LeaderAgain);
         Heartbeat.RefreshSoon();
         _context.OnLeaseChanged?.Invoke();
@@ -186,11 +211,14 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
     void IHeartbeatSource.OnMembersUpdated()
     {
-        if (Node.LeaderLoop is { } term && Yielding.HasPreferredCandidate(term, Node.AdvertisedPriority))
+        var term = Node.LeaderLoop;
+        if (term is not null && Yielding.HasPreferredCandidate(term, Node.AdvertisedPriority))
             term.Resign(LossReason.Preempted);
+
         var allOnStandby = Node.IsStandby && Heartbeat.Recent.All(member => member.Role == Role.Observer);
         if (allOnStandby && !_allWereOnStandby)
             ControlLog.AllOnStandby(_context.Logger, _context.Election);
+
         _allWereOnStandby = allOnStandby;
     }
 
@@ -208,7 +236,8 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             Succession = hasWork ? succession : Succession.None,
         };
         var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat, workload);
-        if (_campaign.IsStopped || Node.IsStandby || !leadership.IsTrusted)
+        var mayLead = !_campaign.IsStopped && !Node.IsStandby && leadership.IsTrusted;
+        if (!mayLead)
         {
             // Release the lease without running callbacks or work.
             await term.ReleaseUnusedAsync();
@@ -222,10 +251,12 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             term.Resign(LossReason.Stopped);
         else if (Node.IsStandby)
             term.Resign(LossReason.Resigned);
+
         // The store connection may have closed while the lease grant was in flight, when there was no term to notify
         // yet.
         if (Node.IsTermInDoubt)
             term.Doubt();
+
         _events.BecameLeader(leadership);
         // From here on, the observer ignores a late notification that the lease was free before the grant.
         Observer.OnAcquired(Node.AsLeader(leadership));
@@ -235,6 +266,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         await Task.Yield();
         if (leadership.EndedBecause is null)
             _events.RecordTermStart(leadership, succession);
+
         Heartbeat.Refresh();
         return term;
     }
@@ -253,6 +285,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         {
             if (Node.LeaderLoop is { } term)
                 await term.AbandonAsync();
+
             ElectionLog.CampaignFailed(_context.Logger, _context.Election, exception);
         }
         catch (Exception)
@@ -269,12 +302,34 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         using var detached = CallerContext.Leave();
         if (term is null)
             return false;
+
         term.Resign(reason);
         await term.Completion;
         return term.Leadership.EndedBecause == reason;
     }
 
-    private LeaderLoop? LoopOf(Leadership held) => Node.LeaderLoop is { } term && term.Leadership == held ? term : null;
+    /// <summary>Returns the loop that runs a leadership, or null if that is not the current one.</summary>
+    private LeaderLoop? LoopOf(Leadership leadership)
+    {
+        var current = Node.LeaderLoop;
+        return current?.Leadership == leadership ? current : null;
+    }
+
+    /// <summary>Logs if the thread pool is why a term has expired.</summary>
+    private void ReportStarvation(LeaderLoop expired)
+    {
+        var hasReachedLimit = _context.Backup?.ReportLimit(expired) == true;
+        if (!hasReachedLimit)
+            _context.Health.ReportStarvedTerm();
+    }
+
+    private void LogStandby(bool isStandby)
+    {
+        if (isStandby)
+            ControlLog.EnteredStandby(_context.Logger, _context.Election);
+        else
+            ControlLog.LeftStandby(_context.Logger, _context.Election);
+    }
 
     private void AdvertisePriority()
     {
@@ -282,6 +337,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         Heartbeat.Refresh();
     }
 
+    /// <summary>Counts up now, and down when the result is disposed.</summary>
     private static Undo Counted(Action<int> count)
     {
         count(1);

@@ -10,8 +10,11 @@ internal sealed class FileLease(ILeaseFolder folder, TimeProvider clock)
         LeaseWaiter.AcquireAsync(
             new FileQueueEntry(folder, _terms, _queue, clock, candidacy), clock, cancellationToken);
 
-    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration) =>
-        await _terms.RewriteAsync(term, r => r with { Lease = leaseDuration }) ? RenewAnswer.Renewed : RenewAnswer.Lost;
+    public async ValueTask<RenewAnswer> RenewAsync(Term term, TimeSpan leaseDuration)
+    {
+        var isHeld = await _terms.RewriteAsync(term, r => r with { Lease = leaseDuration });
+        return isHeld ? RenewAnswer.Renewed : RenewAnswer.Lost;
+    }
 
     /// <summary>Marks the term's file as released and names the highest-ranked waiter as the successor.</summary>
     public async ValueTask ReleaseAsync(Term term)

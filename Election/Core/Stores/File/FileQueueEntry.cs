@@ -33,7 +33,9 @@ internal sealed class FileQueueEntry(
         // The candidate that won the race for the lease needs a moment to write its term file.
         if (Interlocked.Exchange(ref _wasRefused, false))
             return AcquireWindow.NotYet(clock.After(AcquireWindow.GetReservation(candidacy.LeaseDuration) / 10));
-        var isPoll = !Interlocked.Exchange(ref _wasNotified, false) && clock.GetTimestamp() >= _pollAt;
+
+        var wasNotified = Interlocked.Exchange(ref _wasNotified, false);
+        var isPoll = !wasNotified && clock.GetTimestamp() >= _pollAt;
         if (!await folder.ExistsAsync(_waiterFile!.Name))
         {
             // The waiter file is gone because the store was wiped, so join the queue again.
@@ -44,9 +46,12 @@ internal sealed class FileQueueEntry(
         var last = await terms.ReadLatestAsync();
         if (isPoll && !last.IsSameAs(_last))
             folder.RestartListening();
-        (_last, _pollAt) = (last, clock.After(candidacy.RetryPeriod));
+
+        _last = last;
+        _pollAt = clock.After(candidacy.RetryPeriod);
         if (last.Record is { Released: false })
             candidacy.Saw(last.ToSighting(clock));
+
         return await CreateWindowAsync(last, _waiterFile.Name);
     }
 
@@ -68,8 +73,13 @@ internal sealed class FileQueueEntry(
     {
         var lostUntil = candidacy.LostUntil(clock, token => last.Record?.Token == token);
         if (lostUntil > long.MinValue)
-            lostUntil = candidacy.LostUntil(clock, (await terms.TokensAsync()).Contains);
-        var successor = last.Record is { Released: true } ? last.Record.Successor : null;
+        {
+            var storedTokens = await terms.TokensAsync();
+            lostUntil = candidacy.LostUntil(clock, storedTokens.Contains);
+        }
+
+        var isReleased = last.Record is { Released: true };
+        var successor = isReleased ? last.Record!.Successor : null;
         if (last.Number == 0 || successor == waiterName)
             return new AcquireWindow(long.MinValue, lostUntil, RecheckAt: _pollAt);
 
@@ -78,12 +88,15 @@ internal sealed class FileQueueEntry(
         // holder of the previous term may have just renewed.
         var leaseDuration = last.Record?.Lease ?? candidacy.LeaseDuration;
         var reservation = AcquireWindow.GetReservation(leaseDuration);
-        var reserved = successor is not null && await queue.IsAliveAsync(successor) ? reservation : TimeSpan.Zero;
-        var freeAt = last.SeenAt + (last.Record is { Released: true } ? reserved : leaseDuration).ToTicksOf(clock);
+        var isReserved = successor is not null && await queue.IsAliveAsync(successor);
+        var reserved = isReserved ? reservation : TimeSpan.Zero;
+        var delay = isReleased ? reserved : leaseDuration;
+        var freeAt = last.SeenAt + delay.ToTicksOf(clock);
         // The queue does not need to be ranked until the lease is free.
-        return clock.GetTimestamp() < freeAt
-            ? AcquireWindow.NotYet(Math.Min(freeAt, _pollAt))
-            : new AcquireWindow(
-                freeAt, lostUntil, await queue.CountAheadAsync(waiterName, successor), reservation / 5, _pollAt);
+        if (clock.GetTimestamp() < freeAt)
+            return AcquireWindow.NotYet(Math.Min(freeAt, _pollAt));
+
+        var ahead = await queue.CountAheadAsync(waiterName, successor);
+        return new AcquireWindow(freeAt, lostUntil, ahead, reservation / 5, _pollAt);
     }
 }

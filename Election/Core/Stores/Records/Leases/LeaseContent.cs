@@ -61,10 +61,17 @@ internal sealed record LeaseContent(StoredTerm? Term, IReadOnlyList<QueuedCandid
         "a running leader may repair it with its next renewal, so delete it only if it is still damaged after one " +
         "lease duration";
 
-    public bool IsValid() =>
-        Term is null or { Token: > 0 and < FencingToken.Max, LeaseMilliseconds: > 0 and <= uint.MaxValue } &&
-        (Term is null || Remembers(Term.Token)) &&
-        Queue.All(waiter => waiter is not null);
+    public bool IsValid()
+    {
+        if (Term is not null)
+        {
+            var isInRange = Term is { Token: > 0 and < FencingToken.Max, LeaseMilliseconds: > 0 and <= uint.MaxValue };
+            if (!isInRange || !Remembers(Term.Token))
+                return false;
+        }
+
+        return Queue.All(waiter => waiter is not null);
+    }
 
     public bool IsHeldUnder(Term term) => Term?.Token == term.Token && Term.IsHeldBy(term.Candidate);
 
@@ -75,9 +82,13 @@ internal sealed record LeaseContent(StoredTerm? Term, IReadOnlyList<QueuedCandid
     public bool Admits(QueuedCandidate waiter) => Queue.Count < RecordMembers.MaxEntries && !Queue.Contains(waiter);
 
     /// <summary>Lists the waiters that precede a candidate, other than one for which the lease is reserved.</summary>
-    public IEnumerable<QueuedCandidate> AheadOf(QueuedCandidate waiter) =>
-        (Queue.Contains(waiter) ? Queue.TakeWhile(other => other != waiter) : Queue.Where(o => Outranks(o, waiter)))
-        .Where(other => other.Id != waiter.Id && other.Id != Term?.Successor?.Id);
+    public IEnumerable<QueuedCandidate> AheadOf(QueuedCandidate waiter)
+    {
+        var ahead = Queue.Contains(waiter)
+            ? Queue.TakeWhile(other => other != waiter)
+            : Queue.Where(other => Outranks(other, waiter));
+        return ahead.Where(other => other.Id != waiter.Id && other.Id != Term?.Successor?.Id);
+    }
 
     /// <summary>
     /// Adds a waiter by rank. It precedes other incarnations of its node, which have most likely crashed.
@@ -93,14 +104,16 @@ internal sealed record LeaseContent(StoredTerm? Term, IReadOnlyList<QueuedCandid
     public LeaseContent Dequeue(IReadOnlyCollection<CandidateId> ids, string stamp)
     {
         var rest = this with { Queue = [.. Queue.Where(waiter => !ids.Contains(waiter.Id))] };
-        return Term?.Successor is { } successor && ids.Contains(successor.Id) ? rest.Release(stamp) : rest;
+        var removesSuccessor = Term?.Successor is { } successor && ids.Contains(successor.Id);
+        return removesSuccessor ? rest.Release(stamp) : rest;
     }
 
     /// <summary>Ends the term, and reserves the lease for the next candidate.</summary>
-    public LeaseContent Release(string stamp) => this with
+    public LeaseContent Release(string stamp)
     {
-        Term = Term! with { Stamp = stamp, Released = true, Successor = Queue is [var next, ..] ? next : null },
-    };
+        var successor = Queue.Count > 0 ? Queue[0] : null;
+        return this with { Term = Term! with { Stamp = stamp, Released = true, Successor = successor } };
+    }
 
     private static bool Outranks(QueuedCandidate one, QueuedCandidate other) =>
         Rank.Compare(one.Priority, one.NodeId, other.Priority, other.NodeId) < 0;

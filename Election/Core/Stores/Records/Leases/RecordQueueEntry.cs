@@ -49,6 +49,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         var window = Evaluate();
         if (window.DueAt(Clock) <= Clock.GetTimestamp() || !_seen!.Lease.Admits(_self))
             return window;
+
         await WriteAsync(lease.AddWaiterAsync(_self, cancellationToken), cancellationToken);
         return Evaluate();
     }
@@ -58,7 +59,8 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         // The trust window starts after the wait for a turn.
         using var turn = await lease.EnterWriteQueueAsync(_seen!, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
-        var (seen, anchor) = (_seen!, Clock.GetTimestamp());
+        var seen = _seen!;
+        var anchor = Clock.GetTimestamp();
         var previous = seen.Lease.Term;
         var token = FencingToken.Next(seen.HighestToken, candidacy.HighestToken, client.Time.Microseconds);
         var term = new StoredTerm(
@@ -83,6 +85,7 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         // A server that keeps reporting conflicts for an unchanged record must not be called in a tight loop.
         if (lease.Latest.View.Version == seen.View.Version)
             _retryAt = Clock.After(_schedule.PeriodAt(0));
+
         return null;
     }
 
@@ -91,18 +94,24 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         lease.RemoveListener(Wake);
         client.AddWaitingPartitions(lease.IsPartition ? -1 : 0);
         // After a failure the store is probably unavailable, and the candidate usually campaigns again.
-        if (outcome == WaitOutcome.Canceled && (_lastWrite is not null || _seen?.Lease.Queue.Contains(_self) == true))
+        if (outcome != WaitOutcome.Canceled)
+            return;
+
+        var mayBeRecorded = _lastWrite is not null || _seen?.Lease.Queue.Contains(_self) == true;
+        if (mayBeRecorded)
             await WithdrawAsync().CompletesWithinAsync(RequestTimeout.Cleanup, Clock);
     }
 
     private AcquireWindow Evaluate()
     {
-        var state = _seen = lease.Latest;
+        var state = lease.Latest;
+        _seen = state;
         candidacy.Saw(state.ToSighting(Clock));
         var lostUntil = Math.Max(candidacy.LostUntil(Clock, state.Lease.Remembers), state.LostUntil(candidacy.Id));
         var window = new AcquireWindow(_retryAt, lostUntil, RecheckAt: lease.NextPollAt(PollPeriod));
         if (HasPrecedence(state.Lease))
             return window;
+
         var reservation = state.Lease.Term?.Successor is null ? TimeSpan.Zero : _schedule.Reservation;
         return window with
         {
@@ -115,8 +124,14 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
     /// <summary>
     /// Whether the lease is reserved for this candidate, or is already held by it because a response was lost.
     /// </summary>
-    private bool HasPrecedence(LeaseContent content) =>
-        content.Term is { } term && (term.IsHeldBy(candidacy.Id) || term.Successor?.Id == candidacy.Id);
+    private bool HasPrecedence(LeaseContent content)
+    {
+        var term = content.Term;
+        if (term is null)
+            return false;
+
+        return term.IsHeldBy(candidacy.Id) || term.Successor?.Id == candidacy.Id;
+    }
 
     /// <summary>
     /// Removes this candidate from the queue, along with those that let their turn pass and have probably crashed.

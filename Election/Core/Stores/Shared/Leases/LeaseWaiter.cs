@@ -32,9 +32,15 @@ internal static class LeaseWaiter
         }
         finally
         {
-            await entry.LeaveAsync(
-                grant is not null ? WaitOutcome.Granted
-                : cancellationToken.IsCancellationRequested ? WaitOutcome.Canceled : WaitOutcome.Failed);
+            await entry.LeaveAsync(GetOutcome(grant, cancellationToken));
         }
+    }
+
+    private static WaitOutcome GetOutcome(Grant? grant, CancellationToken cancellationToken)
+    {
+        if (grant is not null)
+            return WaitOutcome.Granted;
+
+        return cancellationToken.IsCancellationRequested ? WaitOutcome.Canceled : WaitOutcome.Failed;
     }
 }

@@ -1,0 +1,140 @@
+using System.Diagnostics;
+using AspireElection.Stores;
+using AspireElection.Telemetry;
+using AspireElection.Timing;
+
+namespace AspireElection;
+
+/// <summary>Renews the lease of one term, and extends its trust window or steps down as the store responds.</summary>
+/// <param name="context">The candidate's context.</param>
+/// <param name="leadership">The term.</param>
+/// <param name="events">Publishes each renewal.</param>
+/// <param name="anchoredAt">The timestamp from which the grant's lease counts.</param>
+internal sealed class LeaseRenewer(
+    ElectionContext context, Leadership leadership, ElectionEventPublisher events, long anchoredAt)
+{
+    /// <summary>A renewal that takes this share of the lease duration is traced.</summary>
+    private const double SlowRenewalShare = 0.05;
+
+    private volatile bool _isInDoubt;
+    private long _doubtedAt = long.MinValue;
+
+    /// <summary>The timestamp at which the next renewal is due.</summary>
+    public long DueAt { get; private set; } = anchoredAt + context.Times.RenewPeriod.ToTicksOf(context.Clock);
+
+    /// <summary>The timestamp at which the last confirmed request was sent. Valid while the term is trusted.</summary>
+    public long ConfirmedAt => Math.Max(leadership.EndDueAt, 0) - Times.TrustDuration.ToTicksOf(Clock);
+
+    /// <summary>Whether no renewal that was sent after the last <see cref="Doubt"/> has been confirmed.</summary>
+    public bool HasUnresolvedDoubt => Volatile.Read(ref _doubtedAt) > ConfirmedAt;
+
+    private ElectionDurations Times => context.Times;
+
+    private TimeProvider Clock => context.Clock;
+
+    /// <summary>Makes the next renewal due immediately.</summary>
+    public void Doubt()
+    {
+        Volatile.Write(ref _doubtedAt, Clock.GetTimestamp());
+        _isInDoubt = true;
+    }
+
+    /// <summary>Renews the lease if that is due or the term is in doubt, and schedules the next renewal.</summary>
+    /// <param name="isDue">Whether a wait for <see cref="DueAt"/> has ended, which it may do slightly early.</param>
+    public async Task RenewIfDueAsync(bool isDue)
+    {
+        var isNeeded = isDue || _isInDoubt || Clock.GetTimestamp() >= DueAt;
+        if (!isNeeded || !leadership.IsTrusted)
+            return;
+
+        _isInDoubt = false;
+        var sentAt = Clock.GetTimestamp();
+        DueAt = sentAt + Times.RenewPeriod.ToTicksOf(Clock);
+        using var span = context.Telemetry.StartRenewal(leadership.Token);
+        try
+        {
+            using var limit = new CancellationTokenSource(Times.RenewPeriod, Clock);
+            // The timeout applies even if the store ignores its cancellation token, so that the renewal can be retried.
+            var result = await context.Store.RenewAsync(leadership.Term, Times.LeaseDuration, limit.Token)
+                .WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
+            ReportRenewal(span, sentAt, error: null, isLost: result == RenewAnswer.Lost);
+            ApplyRenewal(sentAt, result);
+        }
+        catch (Exception thrown)
+        {
+            // Only the timeout cancels a renewal.
+            var exception = thrown is OperationCanceledException ? new TimeoutException() : thrown;
+            // The renewal may or may not have been applied, so the trust window is neither extended nor closed.
+            ReportRenewal(span, sentAt, exception, isLost: false);
+            ReportUnknownOutcome(exception);
+            DueAt = Clock.After(Times.RenewPeriod / 4);
+        }
+    }
+
+    /// <summary>Extends the trust window or steps down, as the store has responded to a renewal.</summary>
+    /// <param name="sentAt">A timestamp from before the renewal was sent.</param>
+    /// <param name="result">The store's response.</param>
+    public void ApplyRenewal(long sentAt, RenewAnswer result)
+    {
+        context.Health.RecordSuccess();
+        if (result == RenewAnswer.Lost)
+            StepDownAsLost();
+        else if (leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock)))
+            events.Renewed(leadership);
+    }
+
+    private void StepDownAsLost()
+    {
+        var trustLeft = leadership.TrustLeft;
+        var hasSteppedDown = leadership.End(LossReason.Lost);
+        if (hasSteppedDown && trustLeft > TimeSpan.Zero)
+            _ = ReportLostLeaseAsync(trustLeft);
+    }
+
+    private void ReportRenewal(Activity? span, long sentAt, Exception? error, bool isLost)
+    {
+        var duration = Clock.GetElapsedTime(sentAt);
+        context.Telemetry.RenewalEnded(duration, error);
+        var isSlow = duration >= Times.LeaseDuration * SlowRenewalShare;
+        var isRoutine = error is null && !isLost && !isSlow;
+        if (!isRoutine)
+            context.Telemetry.TraceRenewal(span, leadership.Token, Clock.GetUtcNow() - duration, error, isLost);
+
+        // Listeners are notified next, and their spans must not be suppressed with those of the request.
+        Activity.Current = null;
+    }
+
+    private void ReportUnknownOutcome(Exception exception)
+    {
+        context.Health.RecordFailure(exception);
+        ElectionLog.RenewalUnknown(
+            context.Logger,
+            leadership.Term.Election,
+            leadership.Token,
+            leadership.TrustLeft.TotalMilliseconds,
+            context.Health.Error);
+    }
+
+    /// <summary>A session's lease is also lost when the server stops, which is reported as an outage.</summary>
+    private async Task ReportLostLeaseAsync(TimeSpan trustLeft)
+    {
+        var election = leadership.Term.Election;
+        try
+        {
+            var usesSessions = StoreCapabilities.Of(context.Store).DisconnectFailover == DisconnectFailover.OptOut;
+            if (usesSessions && context.Node.Purpose != CandidatePurpose.Partition)
+            {
+                await context.Store.ListAsync(election, CancellationToken.None)
+                    .WithTimeout(Times.MembershipTimeout, Clock);
+            }
+        }
+        catch (Exception exception)
+        {
+            context.Health.RecordFailure(exception);
+            return;
+        }
+
+        ElectionLog.StoreLostLease(
+            context.Logger, context.Store.Kind, election, leadership.Token, trustLeft.TotalMilliseconds);
+    }
+}
