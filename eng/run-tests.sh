@@ -117,13 +117,14 @@ fetch_tools() {
     [ -z "$tools" ] || "$root/eng/servers.sh" $tools || warn 'The tests that need a missing tool will fail.'
 }
 
+# build_solution [DOTNET_BUILD_ARGUMENTS...]
 build_solution() {
     local began=$SECONDS
     step 'dotnet build'
-    # The build's time is the compiler's, and most of that its analyzers'. On two cores it saves a third if it does not
-    # profile itself, and collects rarely and on one thread (the size is 256 MB, in hexadecimal).
+    # On two cores, the compiler saves a third of its time if it does not profile itself, and collects rarely and on one
+    # thread (the size is 256 MB, in hexadecimal).
     DOTNET_TieredPGO=0 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=10000000 \
-        dotnet build "$root/AspireElection.sln" --verbosity quiet < /dev/null || return
+        dotnet build "$root/AspireElection.sln" --verbosity quiet "$@" < /dev/null || return
     step "dotnet build: $((SECONDS - began)) s"
 }
 

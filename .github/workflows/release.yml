@@ -23,7 +23,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet pack AspireElection.sln --configuration Release --output packages -p:ContinuousIntegrationBuild=true
+      - run: >
+          dotnet pack AspireElection.sln --configuration Release --output packages
+          -p:ContinuousIntegrationBuild=true -p:RunAnalyzers=true
       # MinVer ignores a tag that is not a valid version, and takes the highest if a commit has several.
       - name: Check that every package has the version of the tag
         run: |

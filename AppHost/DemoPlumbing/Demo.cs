@@ -69,6 +69,7 @@ internal sealed class Demo(TopologyOptions options)
         builder.PrintAddresses(admin, options.Open);
         builder.ReportUnhealthyServers(store);
         builder.RestartOnExit(worker);
+        builder.DisableHttpsCertificates();
 
         await using var app = builder.Build();
         await app.RunAsync();

@@ -37,8 +37,12 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
     /// Sets the function that creates the workload when it is first needed. It cannot be created with the candidate,
     /// because the application's jobs may depend on the candidate.
     /// </summary>
-    public void Attach(Func<Workload> create, HostStartup? startup = null) =>
-        (_workload, Startup) = (new(create), startup);
+    public void Attach(Func<Workload> create, HostStartup? startup = null)
+    {
+        _workload = new(create);
+        Startup = startup;
+        JobGauges.Register(candidate.Telemetry, this);
+    }
 
     /// <summary>Creates the context of the main election's work.</summary>
     public WorkContext CreateContext(IEnumerable<WorkDefinition> work, TimeProvider clock) =>
@@ -110,7 +114,7 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
     {
         Migrator?.Prepare();
         if (Workload.Monitor is { } monitor)
-            _ = DetachedTask.Start(new WorkWatcher(candidate, monitor).RunAsync);
+            _ = DetachedTask.Start(new WorkWatcher(candidate, this, monitor).RunAsync);
     }
 
     Task ICandidateWorkload.StopAsync() =>

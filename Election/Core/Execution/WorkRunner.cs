@@ -95,7 +95,8 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         }
     }
 
-    private ActiveWork Restore(WorkSlot slot, TermContext term, IReadOnlyDictionary<string, string>? entries, int position)
+    private ActiveWork Restore(
+        WorkSlot slot, TermContext term, IReadOnlyDictionary<string, string>? entries, int position)
     {
         if (slot.Definition.IsService)
             return new SupervisedService(slot, term, new(slot.Definition, term, entries), position, OnServiceChanged);

@@ -19,6 +19,10 @@ internal static class CandidateFactory
     public static ElectionOptions GetOptions(IServiceProvider services, string election) =>
         services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);
 
+    /// <summary>Returns the controller that an election's candidate has created, to register it as a service.</summary>
+    public static WorkloadController GetController(IServiceProvider services, string election) =>
+        services.GetRequiredKeyedService<Candidate>(election).Work;
+
     public static Candidate Create(IServiceProvider services, string election)
     {
         var (options, logger) = (GetOptions(services, election), CreateLogger(services));
@@ -33,8 +37,9 @@ internal static class CandidateFactory
             election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger, runtime);
         var lifetime = services.GetService<IHostApplicationLifetime>();
         lifetime?.ApplicationStopping.UnsafeRegister(static _ => JobRun.OnHostStopping(), null);
-        candidate.Work.Attach(
-            () => WorkloadFactory.Create(services, candidate, store, options),
+        var controller = candidate.Work;
+        controller.Attach(
+            () => WorkloadFactory.Create(services, candidate, controller, store, options),
             new HostStartup(lifetime, StoreCapabilities.Of(store).NeedsListener, runtime.Clock)
             {
                 OnEarlyWork = () =>
@@ -44,7 +49,7 @@ internal static class CandidateFactory
                 },
             });
         services.GetRequiredService<WarmUp>().Register(options);
-        services.GetRequiredService<ConfigurationWatcher>().Watch(candidate);
+        services.GetRequiredService<ConfigurationWatcher>().Watch(candidate, controller);
         return candidate;
     }
 }

@@ -1,4 +1,5 @@
 using AspireElection.History;
+using AspireElection.Jobs;
 using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -74,6 +75,9 @@ public static class ElectionHostExtensions
         services.AddKeyedSingleton(election, (provider, _) => CandidateFactory.Create(provider, election));
         services.AddKeyedSingleton<ILeaderElection>(
             election, static (provider, key) => provider.GetRequiredKeyedService<Candidate>(key));
+        // The controller is resolved by the election's name, and with those of all other elections.
+        services.AddKeyedSingleton(election, (provider, _) => CandidateFactory.GetController(provider, election));
+        services.AddSingleton(provider => CandidateFactory.GetController(provider, election));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IHostedService, ElectionService>());
         HostIntegrations.Add(services, election);
         return new ElectionBuilder(election, services);

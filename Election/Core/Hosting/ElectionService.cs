@@ -8,15 +8,16 @@ namespace AspireElection.Hosting;
 /// Starts the elections after all other services, because the node's address is not known earlier. Resigns before other
 /// services stop, so that the successor takes over while this node still serves requests.
 /// </summary>
-internal sealed class ElectionService(Elections elections, WarmUp warmUp, ConfigurationWatcher configuration)
+internal sealed class ElectionService(
+    Elections elections, IEnumerable<WorkloadController> workloads, WarmUp warmUp, ConfigurationWatcher configuration)
     : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        foreach (var candidate in elections.Candidates)
+        foreach (var workload in workloads)
         {
-            candidate.Work.Prepare();
-            candidate.Work.Startup?.OnStarting();
+            workload.Prepare();
+            workload.Startup?.OnStarting();
         }
 
         configuration.OnHostStarting();
@@ -29,11 +30,11 @@ internal sealed class ElectionService(Elections elections, WarmUp warmUp, Config
     {
         if (BuildTool.IsRunning)
             return Task.CompletedTask;
+
+        foreach (var workload in workloads)
+            workload.Startup?.OnStarted();
         foreach (var candidate in elections.Candidates)
-        {
-            candidate.Work.Startup?.OnStarted();
             candidate.Lifetime.TryStart();
-        }
 
         warmUp.Start();
         return Task.CompletedTask;

@@ -15,7 +15,11 @@ internal static class WorkloadFactory
 {
     /// <exception cref="InvalidOperationException">A job, a service or a partition option is invalid.</exception>
     public static Workload Create(
-        IServiceProvider services, Candidate candidate, IElectionStore store, ElectionOptions options)
+        IServiceProvider services,
+        Candidate candidate,
+        WorkloadController controller,
+        IElectionStore store,
+        ElectionOptions options)
     {
         var (election, logger) = (candidate.Election, candidate.Context.Logger);
         var jobs = services.GetKeyedServices<ILeaderJob>(election).ToList();
@@ -48,7 +52,7 @@ internal static class WorkloadFactory
         }
 
         var runs = services.GetKeyedService<RunQueue>(election);
-        var context = candidate.Work.CreateContext(all, clock) with { OnRunEnded = runs is null ? null : runs.Add };
+        var context = controller.CreateContext(all, clock) with { OnRunEnded = runs is null ? null : runs.Add };
         Migrator? migrator = null;
         // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
         if (leaderWork.Find(work => work is JobDefinition { Job: MigrationJob { SkipReason: null } }) is { } migrations)
@@ -66,7 +70,9 @@ internal static class WorkloadFactory
             AddLeaderWork(candidate, context, leaderWork, migrator, options, throttle),
             partitions.Count == 0 ? null : new PartitionClient(candidate, context, partitions))
         {
-            Monitor = all.Count == 0 ? null : new JobMonitor(candidate, context, new(candidate, clock)),
+            Monitor = all.Count == 0
+                ? null
+                : new JobMonitor(candidate, controller, context, new MissingWork(candidate, controller, clock)),
         };
     }
 

@@ -58,8 +58,8 @@ internal static class FiguresPage
             # Benchmarks
 
             This page compares failover times and steady-state costs with other libraries on the same servers.
-            Figures are medians unless stated otherwise; `benchmarks/Benchmarks/committed.json` has the number of rounds and
-            the spread.
+            Figures are medians unless stated otherwise; `benchmarks/Benchmarks/committed.json` has the number of
+            rounds and the spread.
 
             {table.Text}
             {string.Concat(gaps)}

@@ -64,7 +64,8 @@ internal static class WorkMutants
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
             new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
-            new Edit("Core/Coordination/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
+            new Edit(
+                "Core/Coordination/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
                 new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),

@@ -146,6 +146,12 @@ public sealed class LatestReleaseOnPostgres() : PartitionedUpdateTests(EarlierRe
 
 public sealed class LatestReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Latest, "mariadb");
 
+public sealed class JobPlansReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.JobPlans, "redis");
+
+public sealed class JobPlansReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.JobPlans, "postgres");
+
+public sealed class JobPlansReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.JobPlans, "mariadb");
+
 public sealed class PartitionsReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Partitions, "redis");
 
 public sealed class PartitionsReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Partitions, "postgres");

@@ -38,6 +38,10 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
         UpdateAsync(EarlierRelease.Latest, store);
 
     [Theory, MemberData(nameof(AllStores))]
+    public Task A_rolling_update_with_the_job_plans_release_never_has_two_leaders(string store) =>
+        UpdateAsync(EarlierRelease.JobPlans, store);
+
+    [Theory, MemberData(nameof(AllStores))]
     public Task A_rolling_update_with_the_first_Kubernetes_release_never_has_two_leaders(string store) =>
         UpdateAsync(EarlierRelease.Kubernetes, store);
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using AspireElection.Jobs;
 
 namespace AspireElection.Telemetry;
@@ -6,6 +7,12 @@ namespace AspireElection.Telemetry;
 /// <summary>Defines the instruments that report, on every node, whether jobs succeed when they should.</summary>
 internal static class JobGauges
 {
+    private static readonly ConditionalWeakTable<ElectionTelemetry, WorkloadController> s_controllers = [];
+
+    /// <summary>Makes the instruments report a candidate's work while the candidate is running.</summary>
+    public static void Register(ElectionTelemetry node, WorkloadController controller) =>
+        s_controllers.AddOrUpdate(node, controller);
+
     public static void Create(Meter meter)
     {
         meter.CreateResettingGauge(
@@ -13,7 +20,7 @@ internal static class JobGauges
             () => Aggregate(
                 from node in ElectionGauges.GetRunning()
                 where node.Candidate.IsLeader
-                from job in node.Candidate.Work.Workload.Leader?.Pauses ?? []
+                from job in WorkloadOf(node).Leader?.Pauses ?? []
                 select (node, job.Name, job.IsPaused ? 1L : 0L),
                 paused => paused.Sum()),
             null,
@@ -38,6 +45,9 @@ internal static class JobGauges
             "Number of this node's partitions whose job is overdue");
     }
 
+    private static Workload WorkloadOf(ElectionTelemetry node) =>
+        s_controllers.TryGetValue(node, out var controller) ? controller.Workload : Workload.None;
+
     private static IEnumerable<Measurement<T>> Observe<T>(
         Func<JobStanding, T?> getValue, Func<IEnumerable<T>, T> aggregate)
         where T : struct => Aggregate(
@@ -58,9 +68,9 @@ internal static class JobGauges
     {
         var nodes = ElectionGauges.GetRunning();
         // A callback cannot be asynchronous, and states from the previous collection would be a minute old.
-        Task.WhenAll(nodes.Select(node => node.Candidate.Work.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask))
+        Task.WhenAll(nodes.Select(node => WorkloadOf(node).Monitor?.RefreshAsync() ?? Task.CompletedTask))
             .Wait(JobMonitor.MaxWait);
-        return nodes.SelectMany(node => node.Candidate.Work.Workload.Monitor?.GetStandings() ?? [], ValueTuple.Create);
+        return nodes.SelectMany(node => WorkloadOf(node).Monitor?.GetStandings() ?? [], ValueTuple.Create);
     }
 
     /// <summary>Jobs of the same name in elections that are not tagged with their name are aggregated.</summary>

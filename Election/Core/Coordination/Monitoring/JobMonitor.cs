@@ -24,12 +24,13 @@ internal sealed record WorkReading(StoredWork Stored, long? Term, DateTimeOffset
 /// Keeps the stored job states for <see cref="WorkHealth"/>, on every node. It reads the store only on demand, and
 /// keeps the last states while the store is unavailable.
 /// </summary>
-internal sealed class JobMonitor(Candidate candidate, WorkContext context, MissingWork missing)
+internal sealed class JobMonitor(
+    Candidate candidate, WorkloadController controller, WorkContext context, MissingWork missing)
 {
     /// <summary>How long after the start of a read its callers may still wait for it.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
-    private readonly WorkHealth _health = new(candidate, context, missing);
+    private readonly WorkHealth _health = new(candidate, controller, context, missing);
     private readonly Lock _gate = new();
     private Task _reading = Task.CompletedTask;
     private (long Timestamp, DateTimeOffset Time, Inputs Inputs)? _attempt;
@@ -39,11 +40,11 @@ internal sealed class JobMonitor(Candidate candidate, WorkContext context, Missi
 
     public MissingWork Missing => missing;
 
-    private Workload Workload => candidate.Work.Workload;
+    private Workload Workload => controller.Workload;
 
     private IReadOnlyList<WorkSlot> Slots => Workload.Leader?.Slots ?? [];
 
-    private long? CurrentTerm => candidate.Work.LeaderTerm;
+    private long? CurrentTerm => controller.LeaderTerm;
 
     /// <summary>
     /// Reads the states unless they are younger than half a lease duration, and this node has seen no change since. It

@@ -6,7 +6,7 @@ namespace AspireElection.Jobs;
 /// Logs the jobs whose records were re-created. If another node has done that, it does not know of a run that this node
 /// had to interrupt, so this node requests one.
 /// </summary>
-internal sealed class LostStates(Candidate node)
+internal sealed class LostStates(ElectionContext context, WorkloadController controller)
 {
     /// <summary>The last term of each job here that a later leader is known to have continued.</summary>
     private readonly Dictionary<string, ScheduledJob> _continued = [];
@@ -14,14 +14,14 @@ internal sealed class LostStates(Candidate node)
     public async Task CheckAsync(WorkReading? reading, CancellationToken stopping)
     {
         var recorded = (
-            from slot in node.Work.Workload.Leader?.Slots ?? []
+            from slot in controller.Workload.Leader?.Slots ?? []
             let state = reading?.Find(slot.Definition.Name)
             where state is { FirstTerm: not null }
             select (Slot: slot, State: state)).ToList();
         recorded.ForEach(job => job.Slot.ObserveRecord(job.State.FirstTerm!.Value));
         var lost = string.Join(", ", recorded.Where(job => job.Slot.TakeRecordLoss()).Select(j => $"'{j.State.Job}'"));
         if (lost.Length > 0)
-            JobLog.StatesLost(node.Context.Logger, node.Election, lost);
+            JobLog.StatesLost(context.Logger, context.Election, lost);
 
         foreach (var (slot, state) in recorded)
         {
@@ -31,7 +31,7 @@ internal sealed class LostStates(Candidate node)
             // A run-once job without a record is due anyway.
             if (state.FirstTerm > term && job.Plan.Schedule.Version is null &&
                 state is { LastRun: null, Status: LeaderJobStatus.Waiting })
-                await node.Work.Operator.RunAsync(job.Name, job.Plan.Unfinished?.Time, stopping);
+                await controller.Operator.RunAsync(job.Name, job.Plan.Unfinished?.Time, stopping);
             _continued[job.Name] = job;
         }
     }

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace AspireElection.Jobs;
 
 /// <summary>Tracks for how long the leader has lacked work that this candidate has. Thread-safe.</summary>
-internal sealed class MissingWork(Candidate node, TimeProvider clock)
+internal sealed class MissingWork(Candidate node, WorkloadController controller, TimeProvider clock)
 {
     private readonly long _startedAt = clock.GetTimestamp();
     private readonly ConcurrentDictionary<string, long> _coveredAt = new();
@@ -26,7 +26,7 @@ internal sealed class MissingWork(Candidate node, TimeProvider clock)
 
     public string Explain(WorkReading reading)
     {
-        var own = node.Work.Workload.All.Select(work => work.Name);
+        var own = controller.Workload.All.Select(work => work.Name);
         var hasWork = reading.Catalog is { Jobs.Count: > 0 } || reading.Stored.Commands.Partitioned.Except(own).Any();
         return $"The build of the leader, {node.Leader?.NodeId}, does not have this work. That is harmless during a " +
             "rollout. Otherwise two projects share this election: use one election name per project" +

@@ -14,7 +14,7 @@ internal sealed record ProblemReport(string NodeId, string Incarnation, string J
 /// <summary>
 /// Stores this node's problems with the job commands, which any node can write. A healthy node writes nothing.
 /// </summary>
-internal sealed class ProblemReporter(Candidate node)
+internal sealed class ProblemReporter(ElectionContext context, JobCommandStore store)
 {
     private const string Key = "problems";
     private const int MaxTextLength = 400;
@@ -29,6 +29,8 @@ internal sealed class ProblemReporter(Candidate node)
     private List<(string Job, ProblemReason Reason)>? _stored = [];
     private long _refreshAt;
 
+    private CandidateId Self => context.Node.Id;
+
     public static IEnumerable<ProblemReport> Read(JobCommands commands) =>
         (UntrustedJson.Parse(commands.Find(Key) ?? "[]", ProblemsJson.Default.ProblemReportArray) ?? [])
         .Where(report => report is { Text: not null } && UntrustedText.IsName(report.Job))
@@ -39,20 +41,20 @@ internal sealed class ProblemReporter(Candidate node)
     {
         var problems = standings
             .SelectMany(job => job.Problems.Where(p => !p.IsInStore).Select(p => (job.Job, p.Reason, p.Text))).ToList();
-        var (clock, kinds) = (node.Context.Clock, problems.ConvertAll(problem => (problem.Job, problem.Reason)));
+        var (clock, kinds) = (context.Clock, problems.ConvertAll(problem => (problem.Job, problem.Reason)));
         if (_stored?.SequenceEqual(kinds) == true && (kinds.Count == 0 || clock.GetTimestamp() < _refreshAt))
             return;
 
         var own = problems.Take(MaxReports / 2).Select(problem => new ProblemReport(
-            node.Id.NodeId, node.Id.Incarnation, problem.Job, UntrustedText.Line(problem.Text, MaxTextLength)));
+            Self.NodeId, Self.Incarnation, problem.Job, UntrustedText.Line(problem.Text, MaxTextLength)));
         _stored = null;
-        await node.Work.Operator.Store.WriteAsync((_, commands) => [(Key, Merge(own, commands))], stopping);
+        await store.WriteAsync((_, commands) => [(Key, Merge(own, commands))], stopping);
         (_stored, _refreshAt) = (kinds, clock.After(RefreshInterval));
     }
 
     /// <summary>The newest reports come first, so those of nodes that have ended are the ones to drop out.</summary>
     private string Merge(IEnumerable<ProblemReport> own, JobCommands commands) => JsonSerializer.Serialize(
-        [.. own.Concat(Read(commands).Where(report => !report.IsFrom(node.Id))).Take(MaxReports)],
+        [.. own.Concat(Read(commands).Where(report => !report.IsFrom(Self))).Take(MaxReports)],
         ProblemsJson.Default.ProblemReportArray);
 }
 

@@ -9,7 +9,8 @@ namespace AspireElection.Jobs;
 /// Decides whether each job, service and partition of this node runs as scheduled, is suspended on purpose, or has a
 /// problem. The health checks, the metrics, the log and the election page only present the result.
 /// </summary>
-internal sealed class WorkHealth(Candidate node, WorkContext context, MissingWork missing)
+internal sealed class WorkHealth(
+    Candidate node, WorkloadController controller, WorkContext context, MissingWork missing)
 {
     private const int MaxKeys = 3;
 
@@ -20,7 +21,7 @@ internal sealed class WorkHealth(Candidate node, WorkContext context, MissingWor
 
     private readonly DateTimeOffset _startedAt = context.Clock.GetUtcNow();
 
-    private Workload Workload => node.Work.Workload;
+    private Workload Workload => controller.Workload;
 
     /// <param name="reading">The latest read of the store, or null.</param>
     public List<JobStanding> Assess(WorkReading? reading) =>
@@ -65,7 +66,7 @@ internal sealed class WorkHealth(Candidate node, WorkContext context, MissingWor
     private TimeSpan GetOverdue(JobDefinition job, JobState state, WorkReading reading)
     {
         // A job may have succeeded since the read, so its state says nothing about a later time while a node leads.
-        var term = node.Work.LeaderTerm;
+        var term = controller.LeaderTerm;
         var isCurrent = term is not null && !reading.IsOutdated && context.Main.Health.Error is null;
         // A node that does not campaign expects nothing of a leader that lacks the job.
         var isExpected = !state.IsPaused && !(state.IsInitial && term is not null && context.Main.Node.IsPassive);

@@ -4,7 +4,7 @@ using AspireElection.Timing;
 namespace AspireElection.Jobs;
 
 /// <summary>Logs the problems of this node's work, and stores them for the election page.</summary>
-internal sealed class WorkWatcher(Candidate node, JobMonitor monitor)
+internal sealed class WorkWatcher(Candidate node, WorkloadController controller, JobMonitor monitor)
 {
     private const int ChecksPerRead = 3;
 
@@ -16,8 +16,8 @@ internal sealed class WorkWatcher(Candidate node, JobMonitor monitor)
 
     private readonly Dictionary<(string Job, ProblemReason? Reason), long> _loggedAt = [];
     private readonly HashSet<string> _unhealthy = [];
-    private readonly ProblemReporter _reporter = new(node);
-    private readonly LostStates _lostStates = new(node);
+    private readonly ProblemReporter _reporter = new(node.Context, controller.Operator.Store);
+    private readonly LostStates _lostStates = new(node.Context, controller);
     private bool _needsReads;
     private long? _confirmedTerm;
 
@@ -49,7 +49,7 @@ internal sealed class WorkWatcher(Candidate node, JobMonitor monitor)
         if (Context.Health.Error is not null)
             return;
         // A follower without a problem reads twice per term: the first read may precede the leader's catalog.
-        var term = node.Work.LeaderTerm;
+        var term = controller.LeaderTerm;
         var (last, isWanted) = (monitor.Last, _needsReads || node.IsLeader || term is null || term != _confirmedTerm);
         if (last?.Term != term || (isReadDue && isWanted))
         {
@@ -58,7 +58,7 @@ internal sealed class WorkWatcher(Candidate node, JobMonitor monitor)
         }
 
         var (reading, standings) = (monitor.Last, monitor.GetStandings());
-        if (reading is { IsOutdated: true } || (reading is not null && reading.Term != node.Work.LeaderTerm))
+        if (reading is { IsOutdated: true } || (reading is not null && reading.Term != controller.LeaderTerm))
         {
             _needsReads = true;
             return;
@@ -89,7 +89,7 @@ internal sealed class WorkWatcher(Candidate node, JobMonitor monitor)
     /// <summary>Returns whether the leader lacks any work.</summary>
     private bool WarnAboutMissingWork(WorkReading? reading)
     {
-        var times = (node.Work.Workload.Leader?.Slots ?? [])
+        var times = (controller.Workload.Leader?.Slots ?? [])
             .Select(slot => (slot.Definition.Name, Time: monitor.Missing.GetTime(slot.Definition, reading))).ToList();
         var names = string.Join(", ", times
             .Where(job => job.Time >= MissingWarningTime && job.Time < WorkDefinition.RolloutTime)

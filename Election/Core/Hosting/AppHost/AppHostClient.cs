@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using AspireElection.Jobs;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,7 +33,9 @@ internal sealed class AppHostClient(
         services.TryAddSingleton<ElectionPagePath>();
         services.TryAddKeyedSingleton(election, new RunQueue(TimeProvider.System));
         services.TryAddKeyedSingleton(election, (provider, key) => new WorkReporter(
-            provider.GetRequiredKeyedService<Candidate>(key), provider.GetRequiredKeyedService<RunQueue>(key)));
+            provider.GetRequiredKeyedService<Candidate>(key),
+            provider.GetRequiredKeyedService<WorkloadController>(key),
+            provider.GetRequiredKeyedService<RunQueue>(key)));
         services.AddHostedService(provider => provider.GetRequiredService<AppHostClient>());
         services.TryAddSingleton(provider => new AppHostClient(
             new AppHostSettings(environment),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using AspireElection.Jobs;
 using Microsoft.Extensions.DependencyInjection;
 using static AspireElection.Hosting.AppHostProtocol;
 
@@ -33,7 +34,9 @@ internal sealed class AppHostCommands(IServiceProvider services)
                 break;
             case ([Run or Pause or Resume or Cancel, _, var job, ..], { } node):
                 ReporterOf(node).Invalidate();
-                await appHost.SendAsync(await AppHostJobCommands.ExecuteAsync(node, request[0], job), stopping);
+                var jobOperator = services.GetRequiredKeyedService<WorkloadController>(node.Election).Operator;
+                var response = await AppHostJobCommands.ExecuteAsync(node.Context, jobOperator, request[0], job);
+                await appHost.SendAsync(response, stopping);
                 break;
             default:
                 await appHost.SendAsync(Execute(request), stopping);

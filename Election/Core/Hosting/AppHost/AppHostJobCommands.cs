@@ -13,19 +13,20 @@ internal static class AppHostJobCommands
     /// <summary>The AppHost closes the connection after ten seconds without a response.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(8);
 
-    public static async Task<string[]> ExecuteAsync(Candidate node, string command, string job)
+    public static async Task<string[]> ExecuteAsync(
+        ElectionContext context, JobOperator jobOperator, string command, string job)
     {
-        using var limit = new CancellationTokenSource(TimeLimit, node.Context.Clock);
+        using var limit = new CancellationTokenSource(TimeLimit, context.Clock);
         try
         {
-            var response = await StoreAsync(node.Work.Operator, command, job, limit.Token).AbandonOn(limit.Token);
+            var response = await StoreAsync(jobOperator, command, job, limit.Token).AbandonOn(limit.Token);
             if (response is [Ok, ..])
-                ControlLog.CommandAccepted(node.Context.Logger, node.Election, $"{command} {job}", User);
+                ControlLog.CommandAccepted(context.Logger, context.Election, $"{command} {job}", User);
             return response;
         }
         catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
         {
-            return [Error, $"may not have stored the command: {node.Context.Health.Describe(exception)}"];
+            return [Error, $"may not have stored the command: {context.Health.Describe(exception)}"];
         }
         catch (Exception exception) when (exception is ArgumentException or InvalidOperationException)
         {

@@ -14,9 +14,10 @@ internal static class JobReports
     public static string? Line(string? text) => UntrustedText.Line(text, MaxTextLength);
 
     /// <summary>Only an observer lists work that its build lacks, which may otherwise have been removed.</summary>
-    public static async Task<List<JobReport>> ReadAsync(Candidate node, CancellationToken cancellationToken)
+    public static async Task<List<JobReport>> ReadAsync(
+        Candidate node, Workload work, CancellationToken cancellationToken)
     {
-        var (work, isObserver) = (node.Work.Workload, node.Context.Node.IsObserver);
+        var isObserver = node.Context.Node.IsObserver;
         var stored = await JobStateReader.ReadAsync(node.Store, node.Election, work.InitialStates, cancellationToken);
         var reports = stored.Jobs
             .Where(job => work.Find(job.Job) is not null || (isObserver && job.Status != LeaderJobStatus.Removed))

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Timing;
 
 namespace AspireElection.Hosting;
@@ -6,7 +7,7 @@ namespace AspireElection.Hosting;
 /// Creates the <see cref="WorkReport"/> of one election. It reads the store in the background, because the AppHost's
 /// next request waits for the response. Not thread-safe.
 /// </summary>
-internal sealed class WorkReporter(Candidate node, RunQueue runs)
+internal sealed class WorkReporter(Candidate node, WorkloadController controller, RunQueue runs)
 {
     private static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
@@ -27,11 +28,11 @@ internal sealed class WorkReporter(Candidate node, RunQueue runs)
     public string? CheckMigrations()
     {
         // Preparing the work would create the application's jobs, which may need the migrations of another election.
-        if (!node.Work.IsPrepared)
+        if (!controller.IsPrepared)
             return $"The election '{node.Election}' has not started.";
         // A new leader checks the database again, which must not hold back a resource that starts later.
-        _hasMigrated |= node.Work.Workload.Migrator is not { IsPending: true };
-        if (_hasMigrated || node.Work.Workload.Migrator is not { MayMigrate: true } migrator)
+        _hasMigrated |= controller.Workload.Migrator is not { IsPending: true };
+        if (_hasMigrated || controller.Workload.Migrator is not { MayMigrate: true } migrator)
             return null;
         // A follower that does not wait for the migrations would never learn of their success.
         if (_migrationsRead.IsCompleted && !migrator.Recorded.IsCompleted)
@@ -47,13 +48,13 @@ internal sealed class WorkReporter(Candidate node, RunQueue runs)
     public async Task<WorkReport> CreateAsync(bool withRows)
     {
         var ended = runs.Take();
-        if (!withRows || !node.Work.IsPrepared)
+        if (!withRows || !controller.IsPrepared)
             (_jobs, _error, _readAt) = (null, null, long.MinValue);
         else if (_reading.IsCompleted && (ended.Count > 0 || Clock.GetTimestamp() >= _readAt))
             await (_reading = ReadAsync()).CompletesWithinAsync(MaxWait, Clock);
         // Only the replica that reports the rows keeps reading the store.
         var problems =
-            from job in node.Work.Workload.Monitor?.GetStandings() ?? []
+            from job in controller.Workload.Monitor?.GetStandings() ?? []
             let text = string.Join(' ', job.Problems.Where(p => withRows || !p.IsInStore).Select(p => p.Text))
             where text.Length > 0
             select (job.Job, JobReports.Line(text)!);
@@ -73,8 +74,9 @@ internal sealed class WorkReporter(Candidate node, RunQueue runs)
         using var limit = new CancellationTokenSource(RequestTimeout.Max, Clock);
         try
         {
-            var standings = node.Work.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask;
-            (_jobs, _error) = (await JobReports.ReadAsync(node, limit.Token).AbandonOn(limit.Token), null);
+            var standings = controller.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask;
+            _jobs = await JobReports.ReadAsync(node, controller.Workload, limit.Token).AbandonOn(limit.Token);
+            _error = null;
             await standings;
         }
         catch (Exception exception)

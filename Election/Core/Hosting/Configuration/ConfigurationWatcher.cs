@@ -43,10 +43,10 @@ internal sealed class ConfigurationWatcher : IDisposable
             _subscriptions.Add(ChangeToken.OnChange(_configuration.GetReloadToken, Reload));
     }
 
-    public void Watch(Candidate candidate)
+    public void Watch(Candidate candidate, WorkloadController controller)
     {
         lock (_gate)
-            _elections.Add(new WatchedElection(candidate));
+            _elections.Add(new WatchedElection(candidate, controller));
     }
 
     /// <summary>Called when all elections and their jobs have been created.</summary>
@@ -116,7 +116,7 @@ internal sealed class ConfigurationWatcher : IDisposable
 
     private void ReloadJobs(WatchedElection election)
     {
-        var workload = election.Candidate.Work.Workload;
+        var workload = election.Workload;
         var jobs = workload.All.ToList();
         var overrides =
             JobConfiguration.Read(_configuration, election.Candidate.Election, jobs, ElectionName.AllOf(_services));
@@ -139,9 +139,9 @@ internal sealed class ConfigurationWatcher : IDisposable
     {
         if (!_knowsAllJobs || _configuration is null)
             return;
-        var jobs = _elections.Select(election => election.Candidate).ToDictionary(
-            candidate => candidate.Election,
-            IReadOnlyList<string> (candidate) => [.. candidate.Work.Workload.All.Select(job => job.Name)]);
+        var jobs = _elections.ToDictionary(
+            election => election.Candidate.Election,
+            IReadOnlyList<string> (election) => [.. election.Workload.All.Select(job => job.Name)]);
         var unknown = UnknownKeys.Find(_configuration, jobs).Take(MaxWarnings).ToList();
         // Values are never logged, because an unknown key may hold a secret.
         foreach (var (key, advice) in unknown.Where(entry => !_unknownKeys.Contains(entry.Key)))
@@ -149,9 +149,11 @@ internal sealed class ConfigurationWatcher : IDisposable
         _unknownKeys = [.. unknown.Select(entry => entry.Key)];
     }
 
-    private sealed class WatchedElection(Candidate candidate)
+    private sealed class WatchedElection(Candidate candidate, WorkloadController controller)
     {
         public Candidate Candidate => candidate;
+
+        public Workload Workload => controller.Workload;
 
         public bool ConfiguredStandby { get; set; } = candidate.Standby;
 

@@ -46,9 +46,9 @@ internal static class DefaultDiagnostics
             if (services.GetKeyedServices<ServiceRegistration>(election).Any() ||
                 services.GetKeyedServices<PartitionRegistration>(election).Any() ||
                 registered?.IsKeyedService(typeof(ILeaderJob), election) != false)
-                Add($"election {election} jobs", host => new WorkCheck(host.GetElection(election), false));
+                Add($"election {election} jobs", host => CreateWorkCheck(host, election, isForPartitions: false));
             if (services.GetKeyedServices<PartitionRegistration>(election).Any())
-                Add($"election {election} partitions", host => new WorkCheck(host.GetElection(election), true));
+                Add($"election {election} partitions", host => CreateWorkCheck(host, election, isForPartitions: true));
         }
 
         void Add(string name, Func<IServiceProvider, IHealthCheck> create)
@@ -56,6 +56,12 @@ internal static class DefaultDiagnostics
             if (names.Add(name))
                 checks.Registrations.Add(new HealthCheckRegistration(name, create, HealthStatus.Degraded, tags: null));
         }
+    }
+
+    private static WorkCheck CreateWorkCheck(IServiceProvider services, string election, bool isForPartitions)
+    {
+        var controller = services.GetRequiredKeyedService<WorkloadController>(election);
+        return new WorkCheck(controller, services.GetElection(election).Context.Clock, isForPartitions);
     }
 
     private static IEnumerable<string> ElectionsWhere(
