@@ -1,5 +1,4 @@
 using AspireElection.History;
-using AspireElection.Jobs;
 using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
