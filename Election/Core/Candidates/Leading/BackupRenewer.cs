@@ -59,7 +59,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
     }
 
     /// <summary>
-    /// Verifies a term in doubt immediately if the pool is full. Until then, another node may lead as well.
+    /// Verifies a term in doubt without waiting for the next check of a full pool, because another node may lead.
     /// </summary>
     public void OnDoubt()
     {
@@ -154,7 +154,8 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         if (!isBusy || hostStopping.IsCancellationRequested)
             return [];
 
-        var late = current.FindAll(term => !term.IsResigning && IsLate(term));
+        // A term that has not started has no work to lose, and another node can start it sooner.
+        var late = current.FindAll(term => term.HasStarted && !term.IsResigning && IsLate(term));
         if (late.RemoveAll(HasReachedLimit) > 0)
             Volatile.Write(ref _limitReachedAt, Clock.GetTimestamp());
         return late;

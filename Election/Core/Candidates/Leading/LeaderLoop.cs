@@ -14,8 +14,10 @@ internal sealed class LeaderLoop
     private readonly WakeSignal _wake;
     private readonly LeaderTasks _work;
     private readonly ClockJumpWatch _clockJumps;
+    private IDisposable? _protection;
     private LazyCompletion _completion;
     private LossReasonLatch _resignReason;
+    private volatile bool _hasStarted;
     private volatile bool _isReleasing;
     private long _lastIterationAt;
 
@@ -48,6 +50,9 @@ internal sealed class LeaderLoop
     /// <summary>The timestamp of the leader loop's last iteration.</summary>
     public long LastIterationAt => Volatile.Read(ref _lastIterationAt);
 
+    /// <summary>Whether <see cref="RunAsync"/> was called. A full thread pool delays that after the grant.</summary>
+    public bool HasStarted => _hasStarted;
+
     public bool IsResigning => _resignReason.Value is not null;
 
     /// <summary>
@@ -64,13 +69,17 @@ internal sealed class LeaderLoop
     private TimeProvider Clock => _context.Clock;
 
     /// <summary>
-    /// Registers the trust window with the deadline thread, which ends it on time even if this loop is late.
+    /// Registers the term with the deadline thread and the backup renewer, which act on time even if this loop is late.
     /// </summary>
-    public void WatchTrustWindow() => _context.Threads.WatchDeadline(Leadership, Times.ClockCheckInterval);
+    public void WatchTrustWindow()
+    {
+        _context.Threads.WatchDeadline(Leadership, Times.ClockCheckInterval);
+        _protection = _context.Backup?.Protect(this);
+    }
 
     public async Task RunAsync(IReadOnlyList<Func<Leadership, Task>> whileLeading)
     {
-        using var protection = _context.Backup?.Protect(this);
+        _hasStarted = true;
         _clockJumps.Start();
         try
         {
@@ -102,7 +111,7 @@ internal sealed class LeaderLoop
         finally
         {
             _clockJumps.Stop();
-            _completion.Set();
+            Complete();
         }
     }
 
@@ -131,7 +140,7 @@ internal sealed class LeaderLoop
     {
         Leadership.End(LossReason.Stopped);
         await ReleaseAsync();
-        _completion.Set();
+        Complete();
     }
 
     /// <summary>Steps down after an unexpected exception, and leaves the lease to expire.</summary>
@@ -144,7 +153,7 @@ internal sealed class LeaderLoop
         }
         finally
         {
-            _completion.Set();
+            Complete();
         }
     }
 
@@ -219,6 +228,12 @@ internal sealed class LeaderLoop
 
     private Task ReleaseAsync() =>
         LeaseRelease.ReleaseAsync(_context, Leadership.Term, isShutdown: _resignReason.Value == LossReason.Stopped);
+
+    private void Complete()
+    {
+        _protection?.Dispose();
+        _completion.Set();
+    }
 
     private void RecordIteration() => Volatile.Write(ref _lastIterationAt, Clock.GetTimestamp());
 }
