@@ -5,6 +5,8 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+env:
+  RunAnalyzers: true
 jobs:
   list:
     runs-on: ubuntu-24.04

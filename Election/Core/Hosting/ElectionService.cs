@@ -9,15 +9,15 @@ namespace AspireElection.Hosting;
 /// services stop, so that the successor takes over while this node still serves requests.
 /// </summary>
 internal sealed class ElectionService(
-    Elections elections, IEnumerable<WorkloadController> workloads, WarmUp warmUp, ConfigurationWatcher configuration)
+    Elections elections, IEnumerable<WorkloadController> controllers, WarmUp warmUp, ConfigurationWatcher configuration)
     : IHostedLifecycleService
 {
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        foreach (var workload in workloads)
+        foreach (var controller in controllers)
         {
-            workload.Prepare();
-            workload.Startup?.OnStarting();
+            controller.Prepare();
+            controller.Startup?.OnStarting();
         }
 
         configuration.OnHostStarting();
@@ -31,8 +31,8 @@ internal sealed class ElectionService(
         if (BuildTool.IsRunning)
             return Task.CompletedTask;
 
-        foreach (var workload in workloads)
-            workload.Startup?.OnStarted();
+        foreach (var controller in controllers)
+            controller.Startup?.OnStarted();
         foreach (var candidate in elections.Candidates)
             candidate.Lifetime.TryStart();
 

@@ -5,7 +5,7 @@ using AspireElection.Timing;
 
 namespace AspireElection;
 
-/// <summary>Renews the lease of one term, and extends its trust window or steps down as the store responds.</summary>
+/// <summary>Renews the lease of one term, and applies each response to its trust window.</summary>
 /// <param name="context">The candidate's context.</param>
 /// <param name="leadership">The term.</param>
 /// <param name="events">Publishes each renewal.</param>
@@ -71,7 +71,7 @@ internal sealed class LeaseRenewer(
         }
     }
 
-    /// <summary>Extends the trust window or steps down, as the store has responded to a renewal.</summary>
+    /// <summary>Extends the trust window or steps down, depending on the store's response to a renewal.</summary>
     /// <param name="sentAt">A timestamp from before the renewal was sent.</param>
     /// <param name="result">The store's response.</param>
     public void ApplyRenewal(long sentAt, RenewAnswer result)

@@ -41,7 +41,8 @@ internal sealed class ProblemReporter(ElectionContext context, JobCommandStore s
     {
         var problems = standings
             .SelectMany(job => job.Problems.Where(p => !p.IsInStore).Select(p => (job.Job, p.Reason, p.Text))).ToList();
-        var (clock, kinds) = (context.Clock, problems.ConvertAll(problem => (problem.Job, problem.Reason)));
+        var clock = context.Clock;
+        var kinds = problems.ConvertAll(problem => (problem.Job, problem.Reason));
         if (_stored?.SequenceEqual(kinds) == true && (kinds.Count == 0 || clock.GetTimestamp() < _refreshAt))
             return;
 
