@@ -121,7 +121,10 @@ public sealed partial class QuorumStore
                     LedgerOutcome.Stale when createStaleError is not null => throw createStaleError(),
                     LedgerOutcome.Full => throw new StoreUnavailableException(
                         $"quorum: the ledger of election '{election}' is full ({ElectionState.MaxLedgerSize} " +
-                        "characters); store less data"),
+                        "characters); store less data")
+                    {
+                        IsLedgerFull = true,
+                    },
                     LedgerOutcome.Unknown => throw new StoreUnavailableException(
                         "quorum: the leader did not confirm the write, or its term ended first; " +
                         "the write may or may not have been applied, so read before retrying"),

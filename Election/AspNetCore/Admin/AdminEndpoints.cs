@@ -64,6 +64,13 @@ internal static class AdminEndpoints
                     ? (await AdminJobCommands.ExecuteAsync(http, candidate, command, job, KeyOf(http))).ToResponse()
                     : AdminCommands.UnknownElection(name));
         }
+
+        election.MapPost(
+            $"/jobs/{{job}}/{AdminJobCommands.Retry}",
+            async (HttpContext http, string name, string job, [FromQuery] string? scheduledTime) =>
+                FindCandidate(http) is { } candidate
+                    ? (await AdminJobCommands.RetryAsync(http, candidate, job, scheduledTime)).ToResponse()
+                    : AdminCommands.UnknownElection(name));
     }
 
     /// <summary>

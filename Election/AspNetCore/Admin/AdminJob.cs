@@ -19,12 +19,13 @@ internal sealed record AdminJob(
     long Runs,
     int Interrupted,
     DateTimeOffset? LastSuccess,
-    IReadOnlyList<PastRun> LastRuns)
+    IReadOnlyList<PastRun> LastRuns,
+    IReadOnlyList<PastRun> UnfinishedRuns)
 {
     public static AdminJob From(JobState state) => new(
         state.Job, state.Schedule, state.Status.ToString().ToLowerInvariant(), state.IsPaused, state.Progress,
         state.NextRun, state.LastRun, state.LastNode, state.LastDurationMs, state.LastError, state.Runs,
-        state.Interrupted, state.LastSuccess, state.LastRuns);
+        state.Interrupted, state.LastSuccess, state.LastRuns, state.UnfinishedRuns);
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

@@ -1,3 +1,5 @@
+using System.Globalization;
+using AspireElection.Jobs;
 using AspireElection.Stores;
 
 namespace AspireElection.AspNetCore.Admin;
@@ -7,10 +9,12 @@ namespace AspireElection.AspNetCore.Admin;
 /// </summary>
 internal static class AdminJobCommands
 {
-    public const string Run = "run", Pause = "pause", Resume = "resume", Cancel = "cancel";
+    public const string Run = "run", Pause = "pause", Resume = "resume", Cancel = "cancel", Retry = "retry";
 
     /// <summary>The route is separate, because an earlier release would ignore a key and run every partition.</summary>
     public const string RunPartition = "partitions/run";
+
+    private const string UnknownOutcome = "the store is unavailable, and the command may or may not have been stored";
 
     /// <summary>Shorter than common proxy timeouts, so that the caller receives the reason for a failure.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
@@ -28,6 +32,56 @@ internal static class AdminJobCommands
         if (result.IsAccepted)
             CommandAudit.Log(http, election, command, key is null ? job : $"{job} {UntrustedText.Line(key)}");
         return result;
+    }
+
+    /// <summary>Stores the retry of an occurrence, and logs its user.</summary>
+    public static async Task<CommandResult> RetryAsync(HttpContext http, Candidate election, string job, string? time)
+    {
+        if (ParseTime(time) is not { } scheduledTime)
+        {
+            return new(
+                StatusCodes.Status400BadRequest,
+                "the parameter 'scheduledTime' must be one time with an offset, such as 2026-03-01T02:00:00Z");
+        }
+
+        var description = FormattableString.Invariant($"{job} for {scheduledTime:u}");
+        using var timeout = new CancellationTokenSource(TimeLimit);
+        try
+        {
+            if (!await election.RetryJobAsync(job, scheduledTime, timeout.Token).WaitAsync(timeout.Token))
+                return new(StatusCodes.Status409Conflict, $"there is no unfinished run of {description}");
+
+            CommandAudit.Log(http, election, Retry, description);
+            return new(StatusCodes.Status202Accepted, $"requested a retry of {description}");
+        }
+        catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
+        {
+            return Unavailable(UnknownOutcome, exception);
+        }
+        catch (ArgumentException invalid) when (invalid.Data.Contains(JobDirectory.UnknownJob))
+        {
+            return new(StatusCodes.Status404NotFound, $"unknown job '{job}'");
+        }
+        catch (ArgumentException invalid)
+        {
+            return new(StatusCodes.Status400BadRequest, invalid.Message);
+        }
+        catch (InvalidOperationException refused)
+        {
+            return new(StatusCodes.Status409Conflict, refused.Message);
+        }
+    }
+
+    /// <summary>A time without an offset is refused, because it would depend on the node's time zone.</summary>
+    private static DateTimeOffset? ParseTime(string? text)
+    {
+        string[] formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'"];
+        // A plus sign that the client has not escaped arrives as a space.
+        var restored = text?.Replace(' ', '+');
+        return DateTimeOffset.TryParseExact(
+            restored, formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : null;
     }
 
     private static async Task<CommandResult> StoreAsync(
@@ -73,7 +127,7 @@ internal static class AdminJobCommands
             // The leader can run a job without storing the request, such as when it may not use the side election.
             if (command == Run && election.TryRunJob(job))
                 return new(StatusCodes.Status202Accepted, $"running {job}");
-            return Unavailable("the store is unavailable, and the command may or may not have been stored", exception);
+            return Unavailable(UnknownOutcome, exception);
         }
         catch (ArgumentException unknown)
         {

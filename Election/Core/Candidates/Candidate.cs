@@ -219,6 +219,11 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
         Work.Operator.CancelAsync(job, user: null, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<bool> RetryJobAsync(
+        string job, DateTimeOffset scheduledTime, CancellationToken cancellationToken = default) =>
+        Work.Operator.RetryAsync(job, scheduledTime, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<PartitionMap> GetPartitionsAsync(string service, CancellationToken cancellationToken = default) =>
         PartitionClient.GetMapAsync(Work.Prepare().Partitions, Context, service, cancellationToken);
 

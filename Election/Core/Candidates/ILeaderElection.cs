@@ -109,7 +109,7 @@ public interface ILeaderElection
     /// </para>
     /// <para>
     /// Other jobs run on the leader. If the leader's build does not have the job, this node requests a handover, and
-    /// returns the leadership if the run fails.
+    /// returns the leadership if the run fails or is canceled.
     /// </para>
     /// <para>
     /// If this call starts the candidate, only the awaited job and the <see cref="JobSchedule.Once"/> jobs before it
@@ -150,8 +150,9 @@ public interface ILeaderElection
     Task PauseJobAsync(string job, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Resumes a paused job or hosted service. Runs that were due during the pause are not caught up. Any node can call
-    /// it, also while there is no leader. Idempotent.
+    /// Resumes a paused job or hosted service. A run that was due before the pause continues, unless a later occurrence
+    /// has passed. Runs that came due during the pause are not caught up. Any node can call it, also while there is no
+    /// leader. Idempotent.
     /// </summary>
     /// <remarks>
     /// The call returns when the command is stored, and the leader applies it within
@@ -211,17 +212,18 @@ public interface ILeaderElection
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RunPartitionAsync)}.");
 
     /// <summary>
-    /// Cancels the run of a job that is in progress, and its retries, in all partitions. Any node can call it. No later
-    /// leader repeats the run, and no later run is affected.
+    /// Cancels the runs of a job that are in progress or due, and the requests and retries that wait, in all
+    /// partitions. If there are none, it ends the report of the job's failure instead. Any node can call it. No later
+    /// leader repeats a canceled run, and no later run is affected.
     /// </summary>
     /// <remarks>
     /// The call returns when the command is stored, and the run's token is canceled within
-    /// <see cref="ElectionOptions.RetryPeriod"/>. A canceled <see cref="JobSchedule.Once"/> job stays unfinished until
-    /// <see cref="RunJobAsync"/> requests it.
+    /// <see cref="ElectionOptions.RetryPeriod"/>. A canceled version of a <see cref="JobSchedule.Once"/> job stays
+    /// unfinished until <see cref="RunJobAsync"/> requests the job.
     /// </remarks>
     /// <param name="job">The name of the job.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
-    /// <returns>False if nothing is running or waiting for a retry.</returns>
+    /// <returns>False if no run is open and the job has not failed.</returns>
     /// <exception cref="ArgumentException">Neither this node nor the store knows a job with that name.</exception>
     /// <exception cref="InvalidOperationException">
     /// The job is a hosted service or <c>migrations</c>, or runs on a release that cannot cancel it.
@@ -232,6 +234,35 @@ public interface ILeaderElection
     /// <exception cref="NotSupportedException">Another implementation of this interface lacks this method.</exception>
     Task<bool> CancelJobAsync(string job, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(CancelJobAsync)}.");
+
+    /// <summary>
+    /// Runs one occurrence of a cron job again, with the same <see cref="JobContext.ScheduledTime"/>, if it is among
+    /// the job's <see cref="JobState.UnfinishedRuns"/>. Of a partitioned job, only the partitions that list it run. Any
+    /// node can call it, and retries of different times do not replace each other.
+    /// </summary>
+    /// <remarks>
+    /// The call returns when the command is stored. The retry starts when no other run of the job is in progress or
+    /// due, even if the job is paused or its <see cref="JobSchedule.StartWithin"/> window has passed. An earlier
+    /// occurrence gets one attempt, whose outcome does not affect the job's health. The latest occurrence continues as
+    /// after <see cref="RunJobAsync"/>.
+    /// </remarks>
+    /// <param name="job">The name of the job.</param>
+    /// <param name="scheduledTime">The <see cref="PastRun.ScheduledTime"/> of an unfinished run, in any offset.</param>
+    /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
+    /// <returns>
+    /// False if the stored states show that there is nothing to retry. True if there is, or if only the job's next
+    /// leader or owner can determine that.
+    /// </returns>
+    /// <exception cref="ArgumentException">
+    /// The job is unknown or has no cron schedule, or the time is in the future.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">The job is disabled, or 100 other retries have not ended.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The store is unavailable. The command may still have been stored.
+    /// </exception>
+    /// <exception cref="NotSupportedException">Another implementation of this interface lacks this method.</exception>
+    Task<bool> RetryJobAsync(string job, DateTimeOffset scheduledTime, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RetryJobAsync)}.");
 
     /// <summary>
     /// Returns which node owns each partition of a service or job. A node that runs it responds from memory, and any

@@ -6,6 +6,9 @@ namespace AspireElection.Jobs;
 /// <summary>Finds the jobs, keys and runs that a command refers to, also if this node's build lacks the job.</summary>
 internal sealed class JobDirectory(ElectionContext context, WorkloadController controller)
 {
+    /// <summary>Marks an exception's data if the name is unknown, as opposed to a job of the wrong kind.</summary>
+    public const string UnknownJob = "AspireElection.UnknownJob";
+
     private const int MaxConcurrentReads = 32;
 
     private Workload Workload => controller.Workload;
@@ -39,24 +42,29 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         }
     }
 
-    /// <summary>Reads the states of the partitions with the selected keys, with one request for each.</summary>
-    public async Task<List<JobState>> ReadPartitionsAsync(
-        string job, Func<string, bool> selects, CancellationToken cancellationToken)
+    /// <summary>Reads what a command affects: the job itself, or each of its partitions with one request.</summary>
+    public async Task<List<ObservedJob>> ObserveAsync(
+        JobState job, bool isPartitioned, JobCommands commands, CancellationToken cancellationToken)
     {
-        var map = await ReadMapAsync(job, cancellationToken);
-        List<JobState?> states = [];
-        foreach (var batch in map.Partitions.Where(partition => selects(partition.Key)).Chunk(MaxConcurrentReads))
-            states.AddRange(await Task.WhenAll(batch.Select(each => map.GetJobStateAsync(each, cancellationToken))));
-        return [.. states.OfType<JobState>()];
+        var commandsFor = commands.For(job.Job);
+        if (!isPartitioned)
+            return [new(job, commandsFor(null)) { IsAttended = job.LastTerm == controller.LeaderTerm }];
+
+        var partitions = await ReadPartitionsAsync(job.Job, _ => true, cancellationToken);
+        return partitions.ConvertAll(each => new ObservedJob(each.State, commandsFor(each.Partition.Key))
+        {
+            IsAttended = each.Partition.Owner is { } owner && owner.NodeId == each.State?.LastNode,
+        });
     }
 
     /// <summary>Returns the requests whose run has started, or whose key is no longer listed.</summary>
     public async Task<List<RunRequest>> FindServedAsync(
-        string job, KeyRequests stored, IEnumerable<string> keys, CancellationToken cancellationToken)
+        string job, RequestQueue stored, IEnumerable<string> keys, CancellationToken cancellationToken)
     {
         var listed = keys.Select(stored.Find).ToHashSet();
-        var states = await ReadPartitionsAsync(job, key => stored.Find(key) is not null, cancellationToken);
-        return [.. stored.Requests.Where(r => !listed.Contains(r) || states.Exists(state => state.KeyRequest == r.Id))];
+        var partitions = await ReadPartitionsAsync(job, key => stored.Find(key) is not null, cancellationToken);
+        var started = partitions.Select(each => each.State?.Position.KeyRequest).ToHashSet();
+        return [.. stored.Requests.Where(request => !listed.Contains(request) || started.Contains(request.Id))];
     }
 
     /// <summary>Finds a job of this build or, for a node of another build, one that the store lists.</summary>
@@ -71,9 +79,12 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
         var partitioned = (await GetPartitionedAsync(cancellationToken)).ToList();
         if (partitioned.Find(state => state.Job == job) is { } found)
             return (found, true);
+        if (recorded is not null)
+            return (recorded, false);
+
         var names = partitioned.Concat(jobs).Select(state => state.Job).Distinct().DefaultIfEmpty("none");
-        return recorded is not null ? (recorded, false) : throw new ArgumentException(
-            $"Election '{context.Election}' has no job '{job}'; it has: {string.Join(", ", names)}", nameof(job));
+        var message = $"Election '{context.Election}' has no job '{job}'; it has: {string.Join(", ", names)}";
+        throw new ArgumentException(message, nameof(job)) { Data = { [UnknownJob] = true } };
     }
 
     /// <summary>Describes the partitioned services and jobs, as far as commands need it.</summary>
@@ -92,6 +103,21 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
                         ? LeaderJobStatus.Disabled
                         : LeaderJobStatus.Waiting,
             });
+    }
+
+    /// <summary>Reads the states of the partitions with the selected keys, with one request for each.</summary>
+    private async Task<List<(PartitionState Partition, JobState? State)>> ReadPartitionsAsync(
+        string job, Func<string, bool> selects, CancellationToken cancellationToken)
+    {
+        var map = await ReadMapAsync(job, cancellationToken);
+        List<(PartitionState, JobState?)> partitions = [];
+        foreach (var batch in map.Partitions.Where(partition => selects(partition.Key)).Chunk(MaxConcurrentReads))
+        {
+            var states = await Task.WhenAll(batch.Select(each => map.GetJobStateAsync(each, cancellationToken)));
+            partitions.AddRange(batch.Zip(states));
+        }
+
+        return partitions;
     }
 
     private Task<PartitionMap> ReadMapAsync(string job, CancellationToken cancellationToken) =>

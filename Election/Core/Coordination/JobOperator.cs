@@ -34,8 +34,9 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
                 var order = Math.Max(now.UtcTicks, Math.Max(stored?.Order ?? 0, HighestOf(job).Pause) + 1);
                 // Resuming a job that is not paused must not skip a run that is due. The command is still written,
                 // because the leader may remember a pause that the store has lost.
-                var at = isPaused || state.IsPaused || stored is { IsPaused: true } ? now : stored?.At ?? default;
-                return [JobCommands.ToEntry(job, new PauseCommand(isPaused, at, order))];
+                var isPauseLost = state.IsPaused && stored is not { IsPaused: true };
+                var last = isPauseLost ? null : stored ?? new PauseCommand(false, default);
+                return [JobCommands.ToEntry(job, PauseCommand.After(last, isPaused, now, order))];
             },
             cancellationToken);
         return state.IsPaused;
@@ -109,10 +110,10 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
                 return [];
             request = new(NextId(job, term, stored.Id), RunRequest.Hash(key)) { At = Now };
             List<RunRequest> open = [.. stored.Requests.Except(served).Where(r => r.Keys != request.Keys), request];
-            return open.Count <= KeyRequests.MaxCount
-                ? [JobCommands.ToEntry(job, new KeyRequests(request.Id, open))]
+            return open.Count <= RequestQueue.MaxCount
+                ? [JobCommands.ToKeyRequestsEntry(job, new(request.Id, open))]
                 : throw new InvalidOperationException(
-                    $"{KeyRequests.MaxCount} requested partitions of the job '{job}' have not started yet, which is " +
+                    $"{RequestQueue.MaxCount} requested partitions of the job '{job}' have not started yet, which is " +
                     "the limit. Try again later, or run the whole job.");
         }
     }
@@ -127,17 +128,79 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             throw new InvalidOperationException($"The service {refusal}. Pause it instead.");
         if (IsMigration(job))
             throw new InvalidOperationException($"The job {refusal}. Stop the node that migrates instead.");
-        var states = isPartitioned ? await Jobs.ReadPartitionsAsync(job, _ => true, cancellationToken) : [state];
-        var runs = RunRequest.Describe(states.Select(each => each.ActiveRun?.Id).OfType<string>().Distinct());
-        var by = $"{user ?? "a caller"} on {context.Node.Id.NodeId}";
+        var stored = await Store.ReadAsync(cancellationToken);
+        var observed = await Jobs.ObserveAsync(state, isPartitioned, stored, cancellationToken);
+        var now = Now;
+        var runs = RunRequest.Describe(OpenRuns.FindCancelable(observed, now));
         if (runs.Length > 0)
             await WriteAsync("cancel", job, Create, cancellationToken);
-        return states.Find(each => each is { Status: LeaderJobStatus.Running, ActiveRun: null }) is { } other
-            ? throw new InvalidOperationException($"The job {refusal} on {other.LastNode}, whose release is too old.")
+
+        var foreign = observed.Find(each => each.State is { Status: LeaderJobStatus.Running, Position.HasActiveRun: false });
+        return foreign?.State is { } running
+            ? throw new InvalidOperationException($"The job {refusal} on {running.LastNode}, whose release is too old.")
             : runs.Length > 0;
 
-        List<(string Key, string Value)> Create(Term term, JobCommands commands) =>
-            [JobCommands.ToEntry(job, new CancelCommand(NextId(job, term, commands.CancelOf(job)?.Id), runs, by))];
+        List<(string Key, string Value)> Create(Term term, JobCommands commands)
+        {
+            var id = NextId(job, term, commands.CancelOf(job)?.Id);
+            var by = $"{user ?? "a caller"} on {context.Node.Id.NodeId}";
+            return [JobCommands.ToEntry(job, new CancelCommand(id, runs, by) { At = now })];
+        }
+    }
+
+    /// <inheritdoc cref="ILeaderElection.RetryJobAsync"/>
+    public async Task<bool> RetryAsync(string job, DateTimeOffset scheduledTime, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
+        var now = Now;
+        if (scheduledTime > now)
+            throw new ArgumentException(
+                $"The time {scheduledTime:u} is in the future. Pass a scheduled time of the job's unfinished runs.",
+                nameof(scheduledTime));
+
+        var earlier = await Store.ReadAsync(cancellationToken);
+        var observed = await Jobs.ObserveAsync(state, isPartitioned, earlier, cancellationToken);
+        var schedule = FindCronSchedule(job, observed);
+        ThrowIfDisabled(state);
+        if (!observed.Exists(each => OpenRuns.MayBeUnfinished(each, schedule, scheduledTime, now)))
+            return false;
+
+        var served = earlier.RetriesOf(job).Requests.Where(retry => !observed.Exists(each => OpenRuns.Awaits(each, retry, now)));
+        RunRequest? request = null;
+        await WriteAsync("retry", job, Add, cancellationToken);
+        return true;
+
+        List<(string Key, string Value)> Add(Term term, JobCommands commands)
+        {
+            var stored = commands.RetriesOf(job);
+            // A write that is repeated may already have been served.
+            if (stored.Requests.Contains(request))
+                return [];
+
+            request = new(NextId(job, term, stored.Id), null) { At = scheduledTime };
+            List<RunRequest> open = [.. stored.Requests.Except(served).Where(r => r.At != scheduledTime), request];
+            return open.Count <= RequestQueue.MaxCount
+                ? [JobCommands.ToRetriesEntry(job, new(request.Id, open))]
+                : throw new InvalidOperationException(
+                    $"{RequestQueue.MaxCount} retries of the job '{job}' have not ended yet, which is the limit. " +
+                    "Try again later.");
+        }
+    }
+
+    /// <summary>Returns the job's cron schedule, or null if only the store knows of one.</summary>
+    private JobSchedule? FindCronSchedule(string job, List<ObservedJob> observed)
+    {
+        var own = Jobs.FindOwn(job)?.Work ?? Workload.Find(job);
+        var stored = observed.Select(each => each.State).OfType<JobState>().ToList();
+        if (own?.Schedule is { Expression: not null } cron)
+            return stored.TrueForAll(state => state.Schedule == cron.ToString()) ? cron : null;
+
+        var isUnknown = own is null && stored.Count == 0;
+        return isUnknown || stored.Exists(state => state.HasCronSchedule) ? null : throw new ArgumentException(
+            $"'{job}' of election '{context.Election}' has no cron schedule, so it has no occurrence to retry. " +
+            $"Use {nameof(ILeaderElection.RunJobAsync)} instead.",
+            nameof(job));
     }
 
     private bool IsMigration(string job) =>

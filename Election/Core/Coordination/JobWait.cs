@@ -5,7 +5,7 @@ namespace AspireElection.Jobs;
 
 /// <summary>
 /// Waits for a job that runs on the leader. If the leader's build does not have the job, this node requests a handover
-/// to run it, and yields leadership again if the run fails.
+/// to run it, and yields leadership again if the job cannot succeed soon.
 /// </summary>
 internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runner, WorkDefinition job)
 {
@@ -19,16 +19,16 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
 
     // Earlier run-once jobs run before the awaited job, so their failure also blocks it.
-    private readonly string[] _required =
+    private readonly WorkDefinition[] _required =
     [
         .. runner.Slots.Select(slot => slot.Definition)
             .TakeWhile(other => other != job)
-            .Where(other => other.Schedule is { HoldsBackOtherWork: true })
-            .Select(other => other.Name),
-        job.Name,
+            .Where(other => other.Schedule is { HoldsBackOtherWork: true }),
+        job,
     ];
     private IDisposable? _handoverRequest;
     private Task _yielding = Task.CompletedTask;
+    private CancellationTokenSource? _obstacle;
     private (long Term, long Since) _leader;
     private int _failedHandovers;
     private long _nextRequestAt = long.MinValue;
@@ -48,9 +48,13 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     /// <summary>The maximum time that a leader needs to learn of a handover request from the heartbeats.</summary>
     private TimeSpan HandoverTime => Context.Times.LeaseDuration * 3;
 
+    private bool HoldsBackOtherWork => _handoverRequest is not null || !work.Admission.AllAdmitted.IsCompleted;
+
+    private bool ShouldYield => HoldsBackOtherWork && _yielding.IsCompleted && node.Loop.HasOtherCandidate;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        work.Admission.Admit(_required);
+        work.Admission.Admit([.. _required.Select(required => required.Name)]);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
@@ -64,6 +68,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         {
             _handoverRequest?.Dispose();
             await ended.CancelAsync();
+            _obstacle?.Dispose();
         }
     }
 
@@ -86,19 +91,20 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         if (record.IsSkipped)
             throw new InvalidOperationException(
                 $"The job '{job.Name}' of election '{Context.Election}' was {record.State!.State}{SkipAdvice}");
-        if (Schedule.Version is null && record.Runs is [.., { HasSucceeded: true }])
+        var hasFailed = record.State?.Status == LeaderJobStatus.Failed;
+        if (Schedule.Version is null && !hasFailed && PastRun.LastResultOf(record.Runs) is { HasSucceeded: true })
             return true;
         if (job.Override.IsDisabled)
             throw new InvalidOperationException(
                 $"The job '{job.Name}' of election '{Context.Election}' is disabled by configuration, " +
                 "so the wait for it would never end.");
-        if (await IsPausedAsync(entries, cancellationToken))
+        if (await new WaitObstacles(Context, _required).FindAsync(entries, cancellationToken) is { } obstacle)
         {
-            WithdrawRequest();
-            _log.Report("it is paused");
+            StandAside(obstacle, cancellationToken);
             return false;
         }
 
+        await StopStandingAsideAsync();
         _log.Report(
             Context.Node.IsPassive
                 ? $"this node is {(Context.Node.IsObserver ? "an observer" : "on standby")}, " +
@@ -108,12 +114,30 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         return false;
     }
 
-    /// <summary>Also reads the commands, because a leader that lacks the job does not record its resume.</summary>
-    private async Task<bool> IsPausedAsync(
-        IReadOnlyDictionary<string, string> entries, CancellationToken cancellationToken) =>
-        JobControlRecord.From(entries, job.Name).IsPaused &&
-        (await JobCommands.ReadOrNoneAsync(Context.Store, Context.Election, cancellationToken)).PauseOf(job.Name)
-            is not { IsPaused: false };
+    /// <summary>Leaves the leadership to other candidates for as long as only an operator can end the wait.</summary>
+    private void StandAside(string obstacle, CancellationToken cancellationToken)
+    {
+        _log.Report(obstacle);
+        // A pause lets a run finish, and a request runs a paused job.
+        if (node.IsLeader && runner.Slots.Any(slot => slot.IsBusy && _required.Contains(slot.Definition)))
+            return;
+
+        if (node.IsLeader && ShouldYield)
+        {
+            _obstacle ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            var reason = $"job '{job.Name}' cannot succeed: {obstacle}";
+            _yielding = node.Lifetime.YieldLeadershipAsync(reason, Timeout.InfiniteTimeSpan, _obstacle.Token);
+        }
+
+        WithdrawRequest();
+    }
+
+    private async Task StopStandingAsideAsync()
+    {
+        using var obstacle = _obstacle;
+        _obstacle = null;
+        await (obstacle?.CancelAsync() ?? Task.CompletedTask);
+    }
 
     /// <summary>
     /// Yields leadership if the awaited job has failed or is not due soon and this node blocks other work. Returns the
@@ -125,14 +149,10 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         JobRecord record,
         CancellationToken cancellationToken)
     {
-        var failed = Array.Find(
-            _required,
-            name =>
-                RecordReader.Read(entries, name).Runs.Any(run =>
-                    run.Term == leadership.Token && run.HasFailed));
-        var blocksOtherWork = _handoverRequest is not null || !work.Admission.AllAdmitted.IsCompleted;
-        if ((failed is not null || IsDueMuchLater(record)) && blocksOtherWork && _yielding.IsCompleted &&
-            node.Loop.HasOtherCandidate)
+        var failed = _required.Select(required => required.Name).FirstOrDefault(name =>
+            RecordReader.Read(entries, name).Runs.Any(run =>
+                run is { HasFailed: true, IsRetry: false } && run.Term == leadership.Token));
+        if ((failed is not null || IsDueMuchLater(record)) && ShouldYield)
         {
             WithdrawRequest();
             var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }

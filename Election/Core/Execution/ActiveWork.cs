@@ -34,6 +34,8 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
     /// <summary>Whether an operator has canceled the current run, which then has no other outcome.</summary>
     protected virtual bool IsCanceled => false;
 
+    protected WorkLogScope CreateLogScope() => new(term.Context.Main.Election, Name, Key);
+
     protected void ReportEnd(string outcome, JobResult result = default, long request = 0) =>
         term.Context.OnRunEnded?.Invoke(new(Name, Key, outcome, result, request));
 
@@ -52,12 +54,14 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
 
     /// <summary>Runs the application's code, and reports the result to the log and the telemetry.</summary>
     /// <param name="span">The span of the run, or null.</param>
+    /// <param name="logScope">The logging scope of the run.</param>
     /// <param name="run">Returns the outcome, or null if the work was stopped.</param>
     /// <param name="isRoutine">Whether the run is one of so many that only a failure is worth a log line.</param>
-    protected async Task<JobResult> ExecuteAsync(Activity? span, Func<Task<JobOutcome?>> run, bool isRoutine = true)
+    protected async Task<JobResult> ExecuteAsync(
+        Activity? span, WorkLogScope logScope, Func<Task<JobOutcome?>> run, bool isRoutine = true)
     {
         var (telemetry, (election, _, token)) = (term.Context.Main.Telemetry, term.Leadership.Term);
-        using var scope = term.Logger.BeginScope(new WorkLogScope(term.Context.Main.Election, Name, Key));
+        using var scope = term.Logger.BeginScope(logScope);
         var startedAt = term.Clock.GetTimestamp();
         telemetry.JobStarted(Name);
         JobResult result;

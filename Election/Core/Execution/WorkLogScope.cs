@@ -1,3 +1,4 @@
+using System.Globalization;
 using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
@@ -12,6 +13,16 @@ internal sealed class WorkLogScope : List<KeyValuePair<string, object?>>
             Add(new("Partition", partition));
     }
 
-    public override string ToString() =>
-        string.Join(' ', this.Select(pair => $"{pair.Key}:{UntrustedText.Line((string?)pair.Value)}"));
+    /// <summary>Returns a scheduled time in the form in which the admin API accepts it for a retry.</summary>
+    public static string Format(DateTimeOffset time) => time.ToString("O", CultureInfo.InvariantCulture);
+
+    public WorkLogScope WithRun(DateTimeOffset scheduledTime, int attempt)
+    {
+        Add(new("ScheduledTime", Format(scheduledTime)));
+        Add(new("Attempt", attempt));
+        return this;
+    }
+
+    public override string ToString() => string.Join(' ', this.Select(pair =>
+        $"{pair.Key}:{UntrustedText.Line(Convert.ToString(pair.Value, CultureInfo.InvariantCulture))}"));
 }

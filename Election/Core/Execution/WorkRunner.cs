@@ -134,8 +134,10 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         // Since the last poll, a run may have been canceled, or the store may have lost that a request was served.
         var commands = context.Commands.For(definition, term.Partition!.Key);
         var record = RecordReader.Read(entries, definition.Name);
-        if ((commands.RequestApplies && commands.Request > record.Control.RunRequest) ||
-            commands.KeyRequest?.Id > record.KeyRequest || record.State?.Plan?.Unfinished is not null)
+        var isRequested = commands.RequestApplies && commands.Request > record.Control.RunRequest;
+        var isQueued = commands.KeyRequest?.Id > record.KeyRequest ||
+            commands.Retries?.Requests.Any(retry => retry.Id > record.ServedRetry) == true;
+        if (isRequested || isQueued || record.State?.Plan?.Current is not null)
             await context.Commands.RefreshAsync()
                 .CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
         return entries;

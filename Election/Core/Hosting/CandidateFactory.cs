@@ -36,7 +36,7 @@ internal static class CandidateFactory
         var candidate = new Candidate(
             election, services.GetKeyedService<StoreWrapper>(election)?.Wrap(store) ?? store, options, logger, runtime);
         var lifetime = services.GetService<IHostApplicationLifetime>();
-        lifetime?.ApplicationStopping.UnsafeRegister(static _ => JobRun.OnHostStopping(), null);
+        lifetime?.ApplicationStopping.UnsafeRegister(static _ => JobAttempt.OnHostStopping(), null);
         var controller = candidate.Work;
         controller.Attach(
             () => WorkloadFactory.Create(services, candidate, controller, store, options),

@@ -43,7 +43,7 @@ internal sealed class ElectionService(
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        JobRun.OnHostStopping();
+        JobAttempt.OnHostStopping();
         warmUp.Stop();
         try
         {

@@ -10,6 +10,7 @@ internal static partial class JobLog
     public const int ReturnedAfterCancellationId = 75;
     public const int MissedId = 84;
     public const int CanceledId = 85;
+    public const int MissedRunsId = 87;
 
     [LoggerMessage(
         29,
@@ -96,6 +97,11 @@ internal static partial class JobLog
         "Election '{Election}': job '{Job}' missed its run of {Time:u}, which may start only within {Window}")]
     public static partial void Missed(
         ILogger logger, string election, string job, DateTimeOffset time, TimeSpan window);
+
+    [LoggerMessage(MissedRunsId, LogLevel.Warning,
+        "Election '{Election}': job '{Job}' missed {Count} of its runs, the latest for {Time:u}. A cron job lists " +
+        "them in UnfinishedRuns, and RetryJobAsync runs one again")]
+    public static partial void MissedRuns(ILogger logger, string election, string job, int count, DateTimeOffset time);
 
     [LoggerMessage(CanceledId, LogLevel.Warning,
         "Election '{Election}': the run of job '{Job}' for {Time:u} was canceled by {User}")]

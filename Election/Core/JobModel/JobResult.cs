@@ -21,11 +21,11 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     /// <summary>The outcome as it appears in telemetry and in the ledger.</summary>
     public string OutcomeName => Outcome switch
     {
-        RunOutcome.Done => "done",
+        RunOutcome.Done => PastRun.Done,
         RunOutcome.Skipped => "skipped",
         RunOutcome.Stopped => "stopped",
         RunOutcome.Canceled => PastRun.Canceled,
-        _ => "failed",
+        _ => PastRun.Failed,
     };
 }
 

@@ -10,6 +10,8 @@ internal sealed record TermContext(WorkContext Context, Leadership Leadership, P
     /// <summary>A timestamp of <see cref="Clock"/>.</summary>
     public long StartedAt { get; } = Context.Clock.GetTimestamp();
 
+    public LedgerDetails Details { get; } = new();
+
     public TimeProvider Clock => Context.Clock;
 
     public ILogger Logger => Election.Logger;

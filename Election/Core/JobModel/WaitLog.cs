@@ -34,7 +34,7 @@ internal sealed class WaitLog(string job, string election, TimeProvider clock, I
     {
         { Status: LeaderJobStatus.Running } => $"it is running on {state.LastNode}",
         { Status: LeaderJobStatus.Failed } => $"it failed on {state.LastNode}: {state.LastError}",
-        { Plan.Unfinished.DroppedAs: { } outcome } => $"its run was {outcome}; request another",
+        { Plan.Current.DroppedAs: { } outcome } => $"its run was {outcome}; request another",
         _ => "it has not succeeded yet",
     };
 }

@@ -36,6 +36,9 @@ public sealed class StoreUnavailableException : Exception
     /// </summary>
     internal bool IsUnsuitable { get; init; }
 
+    /// <summary>Whether a write was refused because the ledger has reached its maximum size.</summary>
+    internal bool IsLedgerFull { get; init; }
+
     /// <summary>Whether the server has refused the credentials or a permission, which waiting does not fix.</summary>
     internal bool IsDenied { get => field || IsPermissionDenied; init; }
 }

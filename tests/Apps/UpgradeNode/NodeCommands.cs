@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json;
+using AspireElection.Jobs;
 
 namespace AspireElection.UpgradeNode;
 
@@ -59,6 +61,16 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
             case ["run-partition", var job, var key]:
                 // This file is also compiled against releases that lack the method.
                 await (Task)((dynamic)election).RunPartitionAsync(job, key);
+                return null;
+            case ["retry", var job, var time]:
+                var scheduledTime = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
+                await (Task)((dynamic)election).RetryJobAsync(job, scheduledTime);
+                return null;
+            case ["schedule", var seconds]:
+                BillingJob.CurrentSchedule = JobSchedule.Cron($"{seconds} * * * * *");
+                return null;
+            case ["behave", var behavior]:
+                BillingJob.Behavior = behavior;
                 return null;
             default:
                 throw new ArgumentException($"The command '{line}' is unknown.", nameof(line));

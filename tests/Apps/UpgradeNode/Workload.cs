@@ -38,6 +38,7 @@ internal static class Workload
             .AddLeaderJob(PausableJob, often, PrintRunOf(PausableJob))
             .AddLeaderJob(OnceJob, JobSchedule.Once("v1"), PrintRunOf(OnceJob))
             .AddLeaderJob(ManualJob, JobSchedule.Manual, PrintRunOf(ManualJob))
+            .AddLeaderJob<BillingJob>()
             .AddPartitionedService<CheckpointService>(PartitionCount, SettleQuickly)
             .AddPartitionedJob(
                 PartitionedJob,

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using AspireElection.Hosting;
@@ -94,6 +95,40 @@ public sealed class AdminApiTests : IAsyncDisposable
         var run = await started.Task;
         Assert.Equal(("2", 202), (run.Key, await PostAsync(Cancel)));
         await Wait.UntilAsync(() => run.Token.IsCancellationRequested, "the run is canceled");
+
+        async Task<int> PostAsync(string path) => (await _replicas.PostAsync(replica, path)).Status;
+    }
+
+    [Fact]
+    public async Task Only_an_admin_can_retry_an_occurrence_that_the_list_of_jobs_shows_as_unfinished()
+    {
+        const string Retry = "shop/jobs/bill/retry?scheduledTime=";
+        ConcurrentQueue<DateTimeOffset> starts = [];
+        _replicas.Extend = election => election.AddLeaderJob(
+            "bill",
+            JobSchedule.Cron("* * * * * *", "Asia/Tokyo"),
+            (context, _) =>
+            {
+                starts.Enqueue(context.ScheduledTime);
+                return starts.Count == 1 ? throw new IOException("No route.") : Task.CompletedTask;
+            },
+            JobRetry.Never);
+        var replica = await _replicas.StartLeaderAsync("one");
+        await Wait.UntilAsync(() => starts.Count >= 2, "a later occurrence has started");
+        var failed = starts.First();
+        await _replicas.SignInAsync(replica, "customer");
+        Assert.Equal(403, await PostAsync($"{Retry}{failed:O}"));
+
+        await _replicas.SignInAsync(replica);
+        using var jobs = JsonDocument.Parse(await _replicas.Http.GetStringAsync(new Uri(replica.Root, "shop/jobs")));
+        var bill = jobs.RootElement.EnumerateArray().Single(job => job.GetProperty("job").GetString() == "bill");
+        var listed = bill.GetProperty("unfinishedRuns")[0].GetProperty("scheduledTime").GetString();
+        Assert.Equal(400, await PostAsync($"{Retry}2026-01-01T02:00:00"));
+        Assert.Equal(400, await PostAsync($"{Retry}2199-01-01T02:00:00Z"));
+        Assert.Equal(404, await PostAsync($"shop/jobs/other/retry?scheduledTime={listed}"));
+        Assert.Equal(409, await PostAsync($"{Retry}2020-01-01T02:00:00Z"));
+        Assert.Equal(202, await PostAsync($"{Retry}{listed}"));
+        await Wait.UntilAsync(() => starts.Count(time => time == failed) == 2, "the occurrence runs again");
 
         async Task<int> PostAsync(string path) => (await _replicas.PostAsync(replica, path)).Status;
     }

@@ -12,8 +12,8 @@ internal static class CoreMutants
     private const string YieldPolicy = "Core/Candidates/Leading/YieldPolicy.cs";
     private const string Leadership = "Core/Candidates/Leadership.cs";
     private const string LeaseObserver = "Core/Candidates/Following/LeaseObserver.cs";
-    private const string JobRules = "Core/Execution/Jobs/JobRules.cs";
-    private const string WorkJournal = "Core/JobModel/Records/WorkJournal.cs";
+    private const string JobRules = "Core/Execution/Jobs/Rules/JobRules.Planning.cs";
+    private const string RecordDraft = "Core/JobModel/Records/RecordDraft.cs";
 
     public static IReadOnlyList<Mutant> All { get; } =
     [
@@ -178,12 +178,12 @@ internal static class CoreMutants
 
         // Jobs.
         new("a run-once job is recorded as done before it runs", "the job is not retried after a crash",
-            new Edit(WorkJournal, "LastRun = now,", "LastRun = now, DoneVersion = Plan.Version,")),
+            new Edit(RecordDraft, "LastRun = now,", "LastRun = now, DoneVersion = Plan.Version,")),
         new("a run-once job never runs", "a migration that no node applied goes unnoticed",
             new Edit(JobRules, "succeeded.Contains(version)", "version.Length > 0")),
         new("completed versions are ignored", "every new leader repeats the migration",
             new Edit(JobRules, "succeeded.Contains(version)", "version.Length == 0")),
         new("a failed job counts as done", "a migration that threw an exception is never retried",
-            new Edit(WorkJournal, "MaxErrorLength), };", "MaxErrorLength), DoneVersion = Plan.Version };")),
+            new Edit(RecordDraft, "MaxErrorLength), };", "MaxErrorLength), DoneVersion = Plan.Version };")),
     ];
 }

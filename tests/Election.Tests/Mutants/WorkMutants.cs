@@ -1,6 +1,7 @@
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Jobs;
 using AspireElection.Tests.Jobs.Rules;
+using AspireElection.Tests.Jobs.Rules.Exhaustive;
 using AspireElection.Tests.Partitions;
 using AspireElection.Tests.Simulation.Work;
 
@@ -9,8 +10,13 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>Defects of jobs, services and commands, each with the test that must detect it.</summary>
 internal static class WorkMutants
 {
-    private const string Rules = "Core/Execution/Jobs/JobRules.cs";
-    private const string Occurrences = "Core/Execution/Jobs/JobRules.Occurrences.cs";
+    private const string Rules = "Core/Execution/Jobs/Rules/JobRules.cs";
+    private const string Events = "Core/Execution/Jobs/Rules/JobRules.Events.cs";
+    private const string Closing = "Core/Execution/Jobs/Rules/JobRules.Closing.cs";
+    private const string Planning = "Core/Execution/Jobs/Rules/JobRules.Planning.cs";
+    private const string Requests = "Core/Execution/Jobs/Rules/JobRules.Commands.cs";
+    private const string Failures = "Core/Execution/Jobs/Rules/FailureState.cs";
+    private const string Converter = "Core/Execution/Jobs/Rules/PlanConverter.cs";
     private const string Retry = "Core/JobModel/Schedules/RetryState.cs";
     private const string Known = "Core/JobModel/Commands/KnownCommands.cs";
     private const string Commands = "Core/JobModel/Commands/Commands.cs";
@@ -21,34 +27,41 @@ internal static class WorkMutants
     [
         InRules("a long cron run is not retried", "a nightly job that fails after a minute waits a day",
             new Edit(
-                Rules,
-                "!policy.Allows(retry.Failures) ?",
-                "!policy.Allows(retry.Failures) || " +
-                "(plan.Schedule.Expression is not null && result.Duration.TotalMinutes > 1) ?")),
+                Events,
+                "if (!policy.Allows(backoff.Failures))",
+                "if (!policy.Allows(backoff.Failures) || " +
+                "(plan.Schedule.Expression is not null && duration.TotalMinutes > 1))")),
         InRules("a missed occurrence is dropped", "a job that was due without a leader does not run",
-            new Edit(Rules, "saved.Schedule == schedule.ToString() ?", "saved.Scheduled > now.Wall ?")),
+            new Edit(Converter, "saved.Scheduled is { } scheduled ?", "saved.Scheduled is { } scheduled && scheduled > now.Wall ?")),
         InRules("a resume catches up", "runs that were due during the pause start",
-            new Edit(Rules, "missed && missed < from", "missed && missed < from.AddYears(-100)")),
+            new Edit(Rules, "plan.Schedule.FirstRunFrom(firstSkipped!.Value, resumedAt)", "firstSkipped")),
         InRules("a retry shifts the schedule", "a periodic job drifts with its failures",
             new Edit(
-                Rules,
-                "isScheduled ? NextAfterStart",
-                "plan.Scheduled != null ? NextAfterStart")),
+                Events,
+                "if (now.HasReached(plan.Scheduled)) plan = AdvanceSchedule",
+                "if (plan.Scheduled != null) plan = AdvanceSchedule")),
         InRules("a handover counts as a crash", "a rolling update delays a long job",
-            new Edit(
-                Rules,
-                "past.CountsAsCrash ? saved.Retry.AfterCrash()",
-                "past.WasInterrupted ? saved.Retry.AfterCrash()")),
+            new Edit(Planning, "if (past.CountsAsCrash)", "if (past.WasInterrupted)")),
         InRules("the schedule overrides a crash delay", "a frequent job kills every node in turn",
-            new Edit(Rules, "is { } held &&", "is { } held && !now.HasReached(plan.Scheduled) &&")),
+            new Edit(Events, "is { } held &&", "is { } held && !now.HasReached(plan.Scheduled) &&")),
         InRules("a new term forgets the occurrence", "a repeated run covers another day",
-            new Edit(Rules, "saved.Unfinished ?? InferUnfinished(past, schedule)", "null")),
+            new Edit(Converter, "past.Plan.Current ?? Infer(", "Infer(")),
         InRules("a retry ignores the window", "a morning job runs at night",
-            new Edit(Occurrences, "- failed.Time > window)", "- failed.Time > window * 1000)")),
+            new Edit(Closing, "repeatAt, WasRequested: false }", "repeatAt, WasRequested: false, Attempts: 0 }")),
         InRules("a cancel covers any run", "an old command drops a later retry",
-            new Edit(Occurrences, "&& cancel.Covers(plan.Unfinished))", ")")),
+            new Edit(Closing, "!isOpen || !cancel.Covers(plan.Current!.Id)", "!isOpen")),
         InRules("a slow failure ends the backoff", "a job that times out is retried every second",
-            new Edit(Rules, "plan.Retry.AfterFailure(", "plan.Retry.AfterServiceFailure(")),
+            new Edit(Failures, "Backoff.AfterFailure(", "Backoff.AfterServiceFailure(")),
+        InSearch("a replaced run is not recorded", "a night is lost without a trace",
+            new Edit(Closing, "plan = CloseOccurrence(plan, times[index], RunState.Missed, count);", "_ = count;")),
+        InSearch("a resume skips what was due before the pause", "a short pause leaves waiting tenants unbilled",
+            new Edit(Rules, "hasPassed || suspension.HasEndedByEnabling", "hasPassed || suspension.Until is not null")),
+        InSearch("the plan does not carry a change of the list", "a crash during a save loses a failed night",
+            new Edit("Core/JobModel/Records/RecordDraft.cs", "= FindUnacknowledgedChanges() }", "= null }")),
+        InSearch("a failed retry stays in the queue", "a retry is attempted without end",
+            new Edit(Events, "outcome != RunOutcome.Stopped || !repeatsInterruption", "!repeatsInterruption")),
+        InSearch("another version forgets a cancel", "a canceled version starts after a handover to the old build",
+            new Edit(Converter, "CanceledVersions = saved.CanceledVersions,", "CanceledVersions = null,")),
         new(
             new("only a very long run ends a backoff", "a consumer that is often disconnected waits five minutes",
                 new Edit(
@@ -58,8 +71,7 @@ internal static class WorkMutants
             typeof(ServiceRestartTests),
             nameof(ServiceRestartTests.The_delay_starts_over_after_a_run_that_lasted_much_longer)),
         InHistories("any other request is new", "a stale or restored request runs the job again",
-            new Edit(Rules, "commands.Request > plan.Request &&", "commands.Request != plan.Request &&"),
-            new Edit(Rules, "Math.Max(plan.Request, commands.Request)", "commands.Request"),
+            new Edit(Requests, "commands.Request > requests.Known", "commands.Request != requests.Known"),
             new Edit(Known, "_isRequestLost ? null : _request;", "_request;")),
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
             new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
@@ -68,11 +80,11 @@ internal static class WorkMutants
                 "Core/Coordination/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
-                new Edit(Commands, "other?.Order > known.Order ||", "other is not null ||")),
+                new Edit("Core/JobModel/Commands/PauseCommand.cs", "other?.Order > known.Order ||", "other is not null ||")),
             typeof(PauseOrderTests),
             nameof(PauseOrderTests.A_command_replaces_only_an_older_one)),
         InHistories("a pause does not hold the schedule", "a paused job keeps running",
-            new Edit(Rules, "if (plan.Control.IsSuspended ||", "if (plan.Control.IsDisabled ||")),
+            new Edit(Events, "due = plan.Control.IsSuspended ?", "due = plan.Control.IsDisabled ?")),
         InHistories("commands are read too seldom", "a pause takes longer than a retry period",
             new Edit("Core/JobModel/Commands/CommandFeed.cs", "RetryPeriod * 0.75", "RetryPeriod * 3")),
         InHistories("a lost lease cancels a service from the pool", "two instances work while the pool is blocked",
@@ -122,6 +134,11 @@ internal static class WorkMutants
         new(name, reason, edits),
         typeof(JobRulesTests),
         nameof(JobRulesTests.Every_run_is_due_and_every_due_run_starts_on_time));
+
+    private static TestedMutant InSearch(string name, string reason, params Edit[] edits) => new(
+        new(name, reason, edits),
+        typeof(LongExhaustiveRulesTests),
+        nameof(LongExhaustiveRulesTests.Long_random_sequences_of_events_account_for_every_run));
 
     private static TestedMutant InHistories(string name, string reason, params Edit[] edits) => new(
         new(name, reason, edits),

@@ -21,6 +21,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     /// <summary>Called with the election's name before each write to a ledger.</summary>
     public Action<string>? OnWrite { get; set; }
 
+    /// <summary>Called with the key and the value of each write.</summary>
+    public Action<string, string>? OnWriteEntry { get; set; }
+
     public Action? OnReadLog { get; set; }
 
     public Action? OnList { get; set; }
@@ -121,6 +124,7 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         OnWrite?.Invoke(term.Election);
+        OnWriteEntry?.Invoke(key, value);
         ThrowIfFailing();
         return store.WriteAsync(term, key, value, cancellationToken);
     }

@@ -34,12 +34,33 @@ internal sealed class MixedCluster(string store) : IAsyncDisposable
             Start(build);
     }
 
-    /// <summary>Stops a node gracefully, starts one of another build, and waits until it has its partitions.</summary>
-    public async Task<UpgradeNodeProcess> ReplaceAsync(UpgradeNodeProcess node, NodeBuild build)
+    public UpgradeNodeProcess Start(NodeBuild build)
+    {
+        var node = new UpgradeNodeProcess(
+            $"{build.Name}-{_started.Count + 1}", build, store, _server.ConnectionString, Journal);
+        _started.Add(node);
+        _running.Add(node);
+        return node;
+    }
+
+    public async Task StopAsync(UpgradeNodeProcess node)
     {
         _running.Remove(node);
         await node.StopAsync();
         Trace($"{node.Id} has stopped");
+    }
+
+    public async Task KillAsync(UpgradeNodeProcess node)
+    {
+        _running.Remove(node);
+        await node.KillAsync();
+        Trace($"{node.Id} was killed");
+    }
+
+    /// <summary>Stops a node gracefully, starts one of another build, and waits until it has its partitions.</summary>
+    public async Task<UpgradeNodeProcess> ReplaceAsync(UpgradeNodeProcess node, NodeBuild build)
+    {
+        await StopAsync(node);
         var replacement = Start(build);
         await UntilBalancedAsync();
         return replacement;
@@ -103,15 +124,6 @@ internal sealed class MixedCluster(string store) : IAsyncDisposable
         foreach (var node in _started)
             await node.DisposeAsync();
         await _server.DisposeAsync();
-    }
-
-    private UpgradeNodeProcess Start(NodeBuild build)
-    {
-        var node = new UpgradeNodeProcess(
-            $"{build.Name}-{_started.Count + 1}", build, store, _server.ConnectionString, Journal);
-        _started.Add(node);
-        _running.Add(node);
-        return node;
     }
 
     private bool IsEven(IEnumerable<string?> owners, int partitions) =>

@@ -63,10 +63,15 @@ internal sealed class UpgradeNodeProcess : IAsyncDisposable
         Assert.True(_process.ExitCode == 0, $"{Id} exited with code {_process.ExitCode}.\n{Log}");
     }
 
-    public async ValueTask DisposeAsync()
+    public Task KillAsync()
     {
         _process.Kill();
-        await _process.WaitForExitAsync();
+        return _process.WaitForExitAsync();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await KillAsync();
         _process.Dispose();
     }
 

@@ -183,6 +183,14 @@ public sealed class ElectionTelemetry
         Record(JobDuration, duration, tags);
     }
 
+    internal void JobMissed(string job, int count)
+    {
+        var tags = CreateTags("outcome", "missed");
+        tags.Add("election.job", job);
+        if (!_isMuted)
+            JobRuns.Add(count, tags);
+    }
+
     internal void ChangeDropped() => Count(StoreMetrics.FanOutDropped, Tags(TagsElectionName));
 
     internal void ClockJumped() => Count(ClockJumps, Tags(TagsElectionName));

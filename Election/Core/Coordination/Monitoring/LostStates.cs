@@ -25,13 +25,13 @@ internal sealed class LostStates(ElectionContext context, WorkloadController con
 
         foreach (var (slot, state) in recorded)
         {
-            if (slot.Current is not ScheduledJob { IsUnfinished: true, Term.Leadership.Token: var term } job ||
+            if (slot.Current is not ScheduledJob { InterruptedRun: { } run, Term.Leadership.Token: var term } job ||
                 (reading!.Term ?? 0) <= term || _continued.GetValueOrDefault(job.Name) == job)
                 continue;
             // A run-once job without a record is due anyway.
             if (state.FirstTerm > term && job.Plan.Schedule.Version is null &&
                 state is { LastRun: null, Status: LeaderJobStatus.Waiting })
-                await controller.Operator.RunAsync(job.Name, job.Plan.Unfinished?.Time, stopping);
+                await controller.Operator.RunAsync(job.Name, run.Time, stopping);
             _continued[job.Name] = job;
         }
     }

@@ -90,7 +90,7 @@ internal sealed class WorkHealth(
         }
 
         var waited = current is null ? leadership.Age : context.Clock.GetElapsedTime(current.Term.StartedAt);
-        var hasNothingToDo = current is ScheduledJob { Plan: { Scheduled: null, RetryAt: null, IsRequested: false } } &&
+        var hasNothingToDo = current is ScheduledJob { Plan.HasWork: false } &&
             !context.Commands.For(slot.Definition).RequestApplies;
         if (current is { HasBegun: true } || hasNothingToDo || waited <= MaxStartTime)
             return null;

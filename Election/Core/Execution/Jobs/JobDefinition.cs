@@ -16,12 +16,14 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
     : WorkDefinition(job.Name)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MissWarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private JobSchedule _own = job.Schedule;
     private volatile JobSchedule? _effective;
     private volatile JobRetry _retry = job.Retry ?? JobRetry.Default;
     private string? _error;
+    private long _nextMissWarningAt = long.MinValue;
 
     public ILeaderJob Job => job;
 
@@ -49,6 +51,19 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
         (Schedule.Expression is not null ? Schedule.NextAfter(since) : Schedule.IsManual ? null : since) is { } dueAt
             ? new(dueAt, GetGracePeriod(since))
             : null;
+
+    /// <summary>Returns whether a missed run may be logged now. All partitions of a node share the limit.</summary>
+    public bool TryReserveMissWarning()
+    {
+        lock (_gate)
+        {
+            if (clock.GetTimestamp() < _nextMissWarningAt)
+                return false;
+
+            _nextMissWarningAt = clock.After(MissWarningInterval);
+            return true;
+        }
+    }
 
     /// <summary>Reads the job's properties if that is due, and returns whether its schedule has changed.</summary>
     public async ValueTask<bool> PollAsync()

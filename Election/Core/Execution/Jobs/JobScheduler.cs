@@ -37,7 +37,7 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
                 if (next.Slot.IsBusy)
                     await next.Slot.WhenIdleAsync(term);
                 else if (next.RunLimit is { } limit && _turn is null)
-                    _turn = await limit.TryEnterAsync(term.Stopping);
+                    await WaitForTurnAsync(next, limit);
                 else
                     await RunAsync(next, reason);
                 continue;
@@ -61,6 +61,20 @@ internal sealed class JobScheduler(TermContext term, IReadOnlyList<ScheduledJob>
     {
         await job.RunAsync(reason);
         EndTurn();
+    }
+
+    private async Task WaitForTurnAsync(ScheduledJob job, Turnstile limit)
+    {
+        var entering = limit.TryEnterAsync(term.Stopping);
+        try
+        {
+            if (!entering.IsCompleted)
+                await job.SaveBeforeWaitingAsync();
+        }
+        finally
+        {
+            _turn = await entering;
+        }
     }
 
     private void EndTurn() => Interlocked.Exchange(ref _turn, null)?.Dispose();

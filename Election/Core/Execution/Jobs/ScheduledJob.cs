@@ -8,9 +8,11 @@ internal sealed class ScheduledJob : ActiveWork
 {
     private readonly JobDefinition _job;
     private readonly JobJournal _journal;
+    private readonly ClosedRunReporter _reporter;
     private readonly long _firstTerm;
+    private readonly bool _takesCommands;
     private volatile bool _hasBegun;
-    private JobRun? _run;
+    private JobAttempt? _attempt;
     private CancellationTokenSource? _stopping;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
@@ -21,25 +23,29 @@ internal sealed class ScheduledJob : ActiveWork
     public ScheduledJob(WorkSlot slot, TermContext term, JobJournal journal, int position, bool? existed)
         : base(slot, term)
     {
-        (_job, _journal) = ((JobDefinition)slot.Definition, journal);
-        var now = Moment.Of(term.Clock);
-        Plan = JobRules.Restore(journal.History, _job.Schedule, _job.Retry, position, now);
+        _job = (JobDefinition)slot.Definition;
+        _journal = journal;
+        _reporter = new(_job, term);
+        _takesCommands = existed is not null;
         _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
-        if (existed == false && slot.Current is ScheduledJob { IsUnfinished: true } lost && Succeeds(lost))
-            Plan = JobRules.OnRecordLost(Plan, lost.Plan, now);
-        if (existed is not null)
-            Plan = JobRules.OnCommands(Plan, term.ExchangeCommands(_job, Plan.Control, existed.Value), now);
         HasFailedEarlier = journal.State.Status == LeaderJobStatus.Failed;
+
+        var now = Moment.Of(term.Clock);
+        var control = journal.History.Plan.Control;
+        var commands = existed is null ? default : term.ExchangeCommands(_job, control, existed.Value);
+        Plan = JobRules.Restore(journal.History, _job.Schedule, _job.Retry, position, commands, now);
+        if (existed == false && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
+            Plan = JobRules.OnRecordLost(Plan, run, lost.Plan.Failures.DueSince, now);
     }
 
     public override bool IsRunning => Slot.IsBusy;
 
     public override bool HasBegun => _hasBegun;
 
-    public override bool IsFailing => JobRules.IsFailing(Plan, _job.Retry);
+    public override bool IsFailing => Plan.Failures.IsFailing(_job.Retry);
 
-    /// <summary>Whether the next term has to repeat the last run, which was interrupted or has not ended.</summary>
-    public bool IsUnfinished { get; private set; }
+    /// <summary>The run that the next term has to repeat, because it was interrupted or has not ended.</summary>
+    public JobRun? InterruptedRun { get; private set; }
 
     public JobState State => _journal.State;
 
@@ -60,29 +66,31 @@ internal sealed class ScheduledJob : ActiveWork
     /// <summary>When to read the job's schedule again. A node reads it once for all partitions.</summary>
     public long PollAt => Term.Partition is null ? _job.PollAt : long.MaxValue;
 
-    protected override bool IsCanceled => _run!.IsCanceled;
+    protected override bool IsCanceled => _attempt!.IsCanceled;
 
     /// <summary>Applies the latest schedule and commands.</summary>
     public async ValueTask UpdateAsync()
     {
         if (Term.Partition is null)
             await _job.PollAsync();
+
         var now = Moment.Of(Term.Clock);
-        if (_job.Schedule is var schedule && schedule != Plan.Schedule)
-            Plan = JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now);
         if (Slot.TakeRunRequest())
-            Plan = JobRules.OnRequested(Plan, $"local-{Term.Leadership.Token}-{Slot.StartedRuns}", now.Wall);
+            Plan = JobRules.OnRequested(Plan, RunIds.OfLocalRequest(Term.Leadership.Token, Slot.StartedRuns), now.Wall);
+
         var commands = Term.ExchangeCommands(_job, Plan.Control);
-        Plan = JobRules.OnCommands(JobRules.OnTime(Plan, now), commands, now);
-        while (JobRules.TryDrop(Plan, commands.Cancel, now) is var (plan, dropped))
+        Plan = JobRules.Update(Plan, commands, now);
+        var schedule = _job.Schedule;
+        if (schedule != Plan.Schedule)
+            Plan = JobRules.Update(JobRules.OnScheduleChanged(Plan, schedule, _journal.Versions, now), commands, now);
+
+        if (Plan.Failures == FailureState.None)
         {
-            (Plan, IsUnfinished) = (plan, false);
-            _journal.RecordDropped(dropped.DroppedAs!, now.Wall);
-            OnDropped(dropped);
-            ReportEnd(dropped.DroppedAs!, request: Plan.StartedRequest);
+            Error = null;
+            HasFailedEarlier = false;
         }
 
-        ReportCrashes(Plan.Retry, Plan.HeldUntil, now);
+        ReportCrashes(Plan.Failures.Backoff, Plan.Failures.HeldUntil, now);
     }
 
     /// <summary>Records the plan, so that a later leader catches up if there is none when the job is due.</summary>
@@ -93,56 +101,71 @@ internal sealed class ScheduledJob : ActiveWork
         OnRecorded();
     }
 
+    /// <summary>Records only what a cancel or a retry must see while the job waits for a slot.</summary>
+    public Task SaveBeforeWaitingAsync() =>
+        Plan.HasMovedSince(_journal.Plan) ? SaveAsync(nextRunAt: Term.Clock.GetTimestamp()) : Task.CompletedTask;
+
     /// <summary>Runs the job and records the result. Returns null if the term ends before the run starts.</summary>
     public async Task<JobResult?> RunAsync(RunReason reason)
     {
         using var turn = await Slot.EnterAsync(Term, _job.Retry.TimeLimit);
         if (turn is null || Slot.IsYielding)
             return null;
-        var now = Moment.Of(Term.Clock);
-        Plan = JobRules.OnStarted(Plan, reason, now);
-        UpdateJournal();
-        IsUnfinished = _job.Retry.Allows(retries: 1);
-        var report = await _journal.RecordStartAsync(now.Wall, keepsError: reason != RunReason.Schedule);
-        if (_stopping is null || _run!.WasSignaled)
-            _stopping = CancellationTokenSource.CreateLinkedTokenSource(Term.Stopping);
-        var run = _run = new JobRun(_job, Term, Plan.Unfinished!, report);
-        OnRecorded();
-        JobResult result;
-        using (var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Key))
-        {
-            var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
-            result = await ExecuteAsync(span, () => run.InvokeAsync(_stopping), isRoutine);
-            result = result with { ReturnedAfterCancellation = run.ReturnedAfterCancellation };
-        }
 
-        now = Moment.Of(Term.Clock);
-        Plan = JobRules.OnEnded(Plan, result, _job.Retry, now);
-        (Error, HasFailedEarlier) = (result.Outcome == RunOutcome.Failed ? result.Text : null, false);
-        IsUnfinished &= result.Outcome == RunOutcome.Stopped || !Term.Leadership.IsTrusted;
-        _journal.RecordEnd(result, isRetry: reason == RunReason.Retry);
-        if (result.Outcome == RunOutcome.Canceled)
-            OnDropped(Plan.Unfinished!);
-        if (result.Outcome == RunOutcome.Failed && Plan is { RetryAt: null, Retry.Failures: > 1 and var attempts })
-            JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, attempts);
-        var next = JobRules.Decide(Plan, now);
-        await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), Term.Clock));
-        Slot.NotifyRunRecorded(Slot.StartedRuns, _journal);
-        ReportEnd(result.JobOutcomeName, result, Plan.StartedRequest);
+        var now = Moment.Of(Term.Clock);
+        Plan = JobRules.Start(Plan, reason, now);
+        var run = Plan.Running!;
+        UpdateJournal();
+        InterruptedRun = _job.Retry.Allows(retries: 1) && run.Cause != RunCause.Retry ? run : null;
+        var report = await _journal.RecordStartAsync(run, reason, now.Wall);
+        OnRecorded();
+        var result = await AttemptAsync(run, reason, report);
+        await RecordEndAsync(run, result);
         return result;
     }
 
-    private void OnDropped(Occurrence run)
+    private async Task<JobResult> AttemptAsync(JobRun run, RunReason reason, Func<double, Task> report)
     {
-        var election = Term.Context.Main.Election;
-        if (run.DroppedAs == PastRun.Missed)
-        {
-            JobLog.Missed(Term.Logger, election, Name, run.Time, Plan.Schedule.StartWindow!.Value);
-            return;
-        }
+        if (_stopping is null || _attempt!.WasSignaled)
+            _stopping = CancellationTokenSource.CreateLinkedTokenSource(Term.Stopping);
 
-        (Error, HasFailedEarlier) = (null, false);
-        JobLog.Canceled(Term.Logger, election, Name, run.Time, Term.Context.Commands.For(_job).Cancel!.By);
+        var attempt = _attempt = new JobAttempt(_job, Term, run, report);
+        using var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Key);
+        span?.SetTag("election.job.scheduled_time", WorkLogScope.Format(attempt.ScheduledTime));
+        span?.SetTag("election.job.attempt", run.Attempts);
+        var scope = CreateLogScope().WithRun(attempt.ScheduledTime, run.Attempts);
+        var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
+        var result = await ExecuteAsync(span, scope, () => attempt.InvokeAsync(_stopping), isRoutine);
+        return result with { ReturnedAfterCancellation = attempt.ReturnedAfterCancellation };
+    }
+
+    private async Task RecordEndAsync(JobRun run, JobResult result)
+    {
+        var now = Moment.Of(Term.Clock);
+        Plan = JobRules.End(Plan, result, _job.Retry, now);
+        _journal.RecordEnd(result);
+        if (result.Outcome != RunOutcome.Stopped && Term.Leadership.IsTrusted)
+            InterruptedRun = null;
+
+        if (run.Cause != RunCause.Retry)
+            ReportResult(result);
+
+        // Only this term knows which occurrences have passed behind the attempt, and it may end with this save.
+        if (_takesCommands)
+            Plan = JobRules.Update(Plan, Term.Context.Commands.For(_job, Key), now);
+
+        var next = JobRules.Decide(Plan, now);
+        await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), Term.Clock));
+        Slot.NotifyRunRecorded(Slot.StartedRuns, _journal);
+        ReportEnd(result.JobOutcomeName, result, Plan.Requests.Started);
+    }
+
+    private void ReportResult(JobResult result)
+    {
+        Error = result.Outcome == RunOutcome.Failed ? result.Text : null;
+        HasFailedEarlier = false;
+        if (Plan is { Current.State: RunState.Failed, Failures.Backoff.Failures: > 1 and var attempts })
+            JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, attempts);
     }
 
     /// <summary>Whether no other node is known to have had a term since an earlier one of this node.</summary>
@@ -157,18 +180,32 @@ internal sealed class ScheduledJob : ActiveWork
 
     private void UpdateJournal()
     {
-        var saved = Plan.Save();
-        var isLimited = Plan.LastRun >= Plan.DueSince && saved.FirstAttemptUntil - Plan.LastRun > _job.Retry.TimeLimit;
-        _journal.Update(saved with
+        var now = Term.Clock.GetUtcNow();
+        var closed = Plan.Closed;
+        Plan = Plan with { Closed = [] };
+        _journal.Update(AddHealth(PlanConverter.Save(Plan), now), closed, now);
+        _reporter.Report(closed, now);
+        if (closed.LastOrDefault(run => run.NeedsEntry) is { } last)
+            ReportEnd(last.Run.Outcome, request: Math.Max(Plan.Requests.Started, Plan.Control.RunRequest));
+    }
+
+    /// <summary>Adds what readers need to judge the job's health without its configuration.</summary>
+    private SavedPlan AddHealth(SavedPlan saved, DateTimeOffset now)
+    {
+        var timeLimit = _job.Retry.TimeLimit;
+        var isLimited = Plan.LastRun >= saved.DueSince && saved.FirstAttemptUntil - Plan.LastRun > timeLimit;
+        var hasMissedWindow = Plan is { Schedule.StartWindow: not null, Current.State: RunState.Missed } &&
+            saved is { DueSince: not null, FirstAttemptUntil: null };
+        return saved with
         {
-            FirstAttemptUntil = isLimited ? Plan.LastRun + _job.Retry.TimeLimit : saved.FirstAttemptUntil,
+            FirstAttemptUntil = isLimited ? Plan.LastRun + timeLimit : saved.FirstAttemptUntil,
             FirstTerm = _firstTerm,
             // A configured grace period says for how long the failures of a scheduled job are tolerated.
             IsFailing = IsFailing && (_job.Override.GracePeriod is null || Plan.Schedule.IsManual),
-            // No retry follows a miss, so there is nothing to wait for.
-            GracePeriod = Plan.Unfinished?.DroppedAs == PastRun.Missed
+            // No retry follows a missed window, so there is nothing to wait for.
+            GracePeriod = hasMissedWindow
                 ? _job.Override.GracePeriod ?? TimeSpan.Zero
-                : _job.GetGracePeriod(Plan.Scheduled?.Wall ?? Term.Clock.GetUtcNow()),
-        });
+                : _job.GetGracePeriod(saved.Scheduled ?? now),
+        };
     }
 }

@@ -10,15 +10,27 @@ internal sealed class ServiceJournal : WorkJournal
 
     /// <summary>The <paramref name="stored"/> entries are null for a partition that was handed over.</summary>
     public ServiceJournal(WorkDefinition service, TermContext term, IReadOnlyDictionary<string, string>? stored)
-        : base(service, term, stored is null ? JobRecord.None : RecordReader.Read(stored, service.Name), stored) =>
-        (_wasRead, IsUnsaved) = (stored is not null, !IsPartition || History.HasCrashed);
+        : base(service, term, stored is null ? JobRecord.None : RecordReader.Read(stored, service.Name), stored)
+    {
+        _wasRead = stored is not null;
+        IsUnsaved = !IsPartition || History.HasCrashed;
+    }
 
     private bool IsPartition => Term.Partition is not null;
+
+    public void Update(SavedPlan plan)
+    {
+        lock (Gate)
+        {
+            IsUnsaved |= IsPartition ? plan.Crashes != Draft.Plan.Crashes : plan != Draft.Plan;
+            Draft = Draft with { Plan = plan };
+        }
+    }
 
     public Task RecordStartAsync(DateTimeOffset now)
     {
         lock (Gate)
-            Start(now, keepsError: false);
+            Draft = Draft.Start(now, keepsError: false);
         return _wasRead ? Writer.TryWriteAsync() : Task.CompletedTask;
     }
 
@@ -26,15 +38,12 @@ internal sealed class ServiceJournal : WorkJournal
     {
         lock (Gate)
         {
-            AddRun(result, result.OutcomeName);
-            (Current, IsUnsaved) = (Finish(result), IsUnsaved || !IsPartition || result.Outcome == RunOutcome.Failed);
+            var instance = Draft.Describe(Draft.State.LastRun!.Value, result, result.OutcomeName);
+            Draft = Draft with { Record = Draft.Record.WithAttempt(instance) with { State = Draft.Finish(result) } };
+            IsUnsaved |= !IsPartition || result.Outcome == RunOutcome.Failed;
         }
     }
 
-    protected override bool NeedsSave(SavedPlan plan) => IsPartition ? plan.Crashes != Plan.Crashes : plan != Plan;
-
-    protected override JobState Compose() => base.Compose() with { Interrupted = Plan.Crashes };
-
     protected override IEnumerable<RecordEntry> GetEntries() =>
-        IsPartition ? [new("", Compose().ToJson())] : base.GetEntries();
+        IsPartition ? [new("", Draft.Compose().ToJson())] : base.GetEntries();
 }

@@ -104,7 +104,8 @@ internal sealed class SupervisedService : ActiveWork
             return null;
         await _journal.RecordStartAsync(Term.Clock.GetUtcNow());
         // A service gets no span, because all of its work would end up in one trace that lasts for days.
-        var result = await ExecuteAsync(null, () => instance.RunAsync(error => Report(error is null, error)));
+        var result = await ExecuteAsync(
+            null, CreateLogScope(), () => instance.RunAsync(error => Report(error is null, error)));
         Report(false, result.Outcome == RunOutcome.Stopped ? null : result.Text ?? Error);
         if (instance.WasCalled)
             Definition.OnSpent?.Invoke();

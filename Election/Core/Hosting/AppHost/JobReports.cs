@@ -43,7 +43,7 @@ internal static class JobReports
     {
         var isService = job.Schedule == JobState.ServiceSchedule;
         var commands = job.Job == MigrationJob.JobName ? [AppHostProtocol.Run]
-            : CommandsFor(job.Status, isService, job.IsPaused, canCancel: job.ActiveRun is not null);
+            : CommandsFor(job.Status, isService, job.IsPaused, job.IsCancelable);
         return new(job.Job, $"{job.Status}", job.Schedule, commands)
         {
             IsService = isService,

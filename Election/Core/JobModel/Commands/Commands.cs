@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json.Serialization;
 
 namespace AspireElection.Jobs;
 
@@ -24,23 +23,9 @@ internal readonly record struct Commands(PauseCommand? Pause, bool IsDisabled, l
     public RunRequest? KeyRequest { get; init; }
 
     public CancelCommand? Cancel { get; init; }
-}
 
-/// <param name="IsPaused">True for a pause, false for a resume.</param>
-/// <param name="At">When the job was paused or resumed, by the wall clock of the node that stored the command.</param>
-/// <param name="Sequence">The <see cref="Order"/>. Earlier releases do not store one.</param>
-internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequence = null)
-{
-    /// <summary>
-    /// Increases with each command for a job. It follows the clock, so it keeps increasing if the store loses data.
-    /// </summary>
-    [JsonIgnore]
-    public long Order => Sequence is < JobCommands.MaxOrder and { } sequence ? sequence : At.UtcTicks;
-
-    public static PauseCommand? Later(PauseCommand? known, PauseCommand? other) =>
-        known is null || other?.Order > known.Order || (other?.Order == known.Order && other.IsPaused != known.IsPaused)
-            ? other
-            : known;
+    /// <summary>The retries of cron occurrences, each with its occurrence in <see cref="RunRequest.At"/>.</summary>
+    public RequestQueue? Retries { get; init; }
 }
 
 /// <summary>A request to run a job once.</summary>

@@ -58,8 +58,11 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public static (string Key, string Value) ToEntry(string job, CancelCommand command) =>
         ($"cancel/{job}", JsonSerializer.Serialize(command, JobControlJson.Default.CancelCommand));
 
-    public static (string Key, string Value) ToEntry(string job, KeyRequests requests) =>
-        ($"key-requests/{job}", JsonSerializer.Serialize(requests, JobControlJson.Default.KeyRequests));
+    public static (string Key, string Value) ToKeyRequestsEntry(string job, RequestQueue requests) =>
+        ($"key-requests/{job}", JsonSerializer.Serialize(requests, JobControlJson.Default.RequestQueue));
+
+    public static (string Key, string Value) ToRetriesEntry(string job, RequestQueue retries) =>
+        ($"retries/{job}", JsonSerializer.Serialize(retries, JobControlJson.Default.RequestQueue));
 
     public static (string Key, string Value) ToDisablingEntry(string job, PauseCommand change) =>
         ($"disabled/{job}", JsonSerializer.Serialize(change, JobControlJson.Default.PauseCommand));
@@ -94,10 +97,34 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
             ? command with { By = UntrustedText.Line(command.By) }
             : null;
 
-    public KeyRequests KeyRequestsOf(string job) =>
-        Read($"key-requests/{job}", JobControlJson.Default.KeyRequests) is (var id, { } requests) && id < MaxOrder
-            ? new(id, [.. requests.Where(request => request?.Id <= id).Take(KeyRequests.MaxCount)])
-            : KeyRequests.None;
+    public RequestQueue KeyRequestsOf(string job) => ReadQueue($"key-requests/{job}");
+
+    public RequestQueue RetriesOf(string job)
+    {
+        var stored = ReadQueue($"retries/{job}");
+        return stored.Requests.Count == 0
+            ? stored
+            : stored with { Requests = [.. stored.Requests.Where(retry => retry.At is not null).OrderBy(r => r.Id)] };
+    }
+
+    /// <summary>Returns a function from a partition's key, or null for the leader, to the commands for it.</summary>
+    public Func<string?, Commands> For(string job)
+    {
+        var request = RunRequestOf(job);
+        var keyRequests = KeyRequestsOf(job);
+        var shared = new Commands
+        {
+            Pause = PauseOf(job),
+            Request = request?.Id ?? 0,
+            Cancel = CancelOf(job),
+            Retries = RetriesOf(job),
+        };
+        return key => shared with
+        {
+            RequestApplies = request?.AppliesTo(key, existed: true) == true,
+            KeyRequest = keyRequests.Find(key),
+        };
+    }
 
     /// <summary>The partitioned services and jobs that any build has run, in ordinal order.</summary>
     public IEnumerable<string> Partitioned => entries.Keys
@@ -109,6 +136,11 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     /// <summary>Returns true for a partitioned service, false for a partitioned job, and otherwise null.</summary>
     public bool? IsPartitionedService(string name) =>
         entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
+
+    private RequestQueue ReadQueue(string key) =>
+        Read(key, JobControlJson.Default.RequestQueue) is (var id, { } requests) && id < MaxOrder
+            ? new(id, [.. requests.Where(request => request?.Id <= id).Take(RequestQueue.MaxCount)])
+            : RequestQueue.None;
 
     private T? Read<T>(string key, JsonTypeInfo<T> type)
         where T : class => Find(key) is { } json ? UntrustedJson.Parse(json, type) : null;

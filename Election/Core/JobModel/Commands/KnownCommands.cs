@@ -9,7 +9,8 @@ internal sealed class KnownCommands(WorkDefinition work)
     private PauseCommand? _pause;
     private PauseCommand? _disabling;
     private RunRequest? _request;
-    private KeyRequests _keyRequests = KeyRequests.None;
+    private RequestQueue _keyRequests = RequestQueue.None;
+    private RequestQueue _retries = RequestQueue.None;
     private CancelCommand? _cancel;
     private (bool IsPaused, bool IsDisabled, long Request) _logged;
 
@@ -22,7 +23,7 @@ internal sealed class KnownCommands(WorkDefinition work)
     public bool IsRegistered { get; set; }
 
     public (long Pause, long Request) Highest =>
-        (_pause?.Order ?? 0, Math.Max(_request?.Id ?? 0, Math.Max(_keyRequests.Id, _cancel?.Id ?? 0)));
+        (_pause?.Order ?? 0, Enumerable.Max([_request?.Id ?? 0, _keyRequests.Id, _retries.Id, _cancel?.Id ?? 0]));
 
     /// <summary>Returns the commands for the leader or for one partition.</summary>
     /// <inheritdoc cref="RunRequest.AppliesTo"/>
@@ -35,13 +36,17 @@ internal sealed class KnownCommands(WorkDefinition work)
             RequestedAt = request?.At,
             KeyRequest = _keyRequests.Find(key),
             Cancel = _cancel,
+            Retries = _retries,
         };
     }
 
     public void SetDisabledEverywhere(bool isDisabled, DateTimeOffset now)
     {
         if (isDisabled != (_disabling?.IsPaused ?? false))
-            _disabling = new(isDisabled, now, Math.Max(now.UtcTicks, (_disabling?.Order ?? 0) + 1));
+        {
+            var order = Math.Max(now.UtcTicks, (_disabling?.Order ?? 0) + 1);
+            _disabling = PauseCommand.After(_disabling, isDisabled, now, order);
+        }
     }
 
     /// <summary>Adopts the stored commands that are later than the known ones, and returns whether any are.</summary>
@@ -49,7 +54,8 @@ internal sealed class KnownCommands(WorkDefinition work)
     /// <param name="previousRead">When the read before it started, by the clock of the jobs.</param>
     public bool Merge(JobCommands stored, DateTimeOffset previousRead)
     {
-        var before = (_pause, _request, _isRequestLost, _keyRequests, _cancel);
+        var before = (_pause, _request, _isRequestLost, _keyRequests, _retries, _cancel);
+        _retries = _retries.Merge(stored.RetriesOf(work.Name));
         _keyRequests = _keyRequests.Merge(stored.KeyRequestsOf(work.Name));
         if (stored.CancelOf(work.Name) is { } cancel && JobCommands.IsBehind(_cancel?.Id, cancel.Id))
             _cancel = cancel;
@@ -57,13 +63,13 @@ internal sealed class KnownCommands(WorkDefinition work)
         var pause = PauseCommand.Later(_pause, stored.PauseOf(work.Name));
         // The previous read showed a pause, so the resume came later, whatever the clock of its node said.
         _pause = _pause is { IsPaused: true } && pause is { IsPaused: false } && pause.At < previousRead
-            ? new(false, previousRead, pause.Order)
+            ? pause with { At = previousRead, Sequence = pause.Order }
             : pause;
         var request = stored.RunRequestOf(work.Name);
         (_isRequestLost, _isRequestNew) = (_request?.Id > (request?.Id ?? 0), previousRead != default);
         if (!_isRequestLost && !(_request is { IsClosed: true } && _request.Id == request?.Id))
             _request = request;
-        return before != (_pause, _request, _isRequestLost, _keyRequests, _cancel);
+        return before != (_pause, _request, _isRequestLost, _keyRequests, _retries, _cancel);
     }
 
     /// <summary>
@@ -90,7 +96,9 @@ internal sealed class KnownCommands(WorkDefinition work)
         if (_cancel is not null && JobCommands.IsBehind(stored.CancelOf(work.Name)?.Id, _cancel.Id))
             yield return JobCommands.ToEntry(work.Name, _cancel);
         if (stored.KeyRequestsOf(work.Name).Id < _keyRequests.Id)
-            yield return JobCommands.ToEntry(work.Name, _keyRequests with { Requests = [] });
+            yield return JobCommands.ToKeyRequestsEntry(work.Name, _keyRequests with { Requests = [] });
+        if (stored.RetriesOf(work.Name).Id < _retries.Id)
+            yield return JobCommands.ToRetriesEntry(work.Name, _retries with { Requests = [] });
         var request = _request is null ? null : stored.RunRequestOf(work.Name);
         if (_request?.Id > (request?.Id ?? 0) ||
             (_request is { IsClosed: true } && request is { IsClosed: false } && request.Id == _request.Id))

@@ -22,7 +22,15 @@ internal sealed record JobControlRecord
 
     public bool IsDisabled { get; init; }
 
-    /// <summary>When the job was last resumed or enabled. Runs that were due before then are skipped.</summary>
+    /// <summary>When the last suspension began, or null if that is unknown. Earlier releases drop it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? SuspendedAt { get; init; }
+
+    /// <inheritdoc cref="Suspension.WasDisabled"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasDisabled { get; init; }
+
+    /// <summary>When the job was last resumed or enabled.</summary>
     public DateTimeOffset? ResumedAt { get; init; }
 
     /// <summary>The last run request that was served, or 0.</summary>
@@ -33,37 +41,68 @@ internal sealed record JobControlRecord
 
     /// <param name="entries">The ledger's entries below <see cref="JobState.KeyPrefix"/>.</param>
     /// <param name="job">The job's name.</param>
-    public static JobControlRecord From(IReadOnlyDictionary<string, string> entries, string job) =>
-        !entries.TryGetValue(JobState.KeyPrefix + job + KeySuffix, out var json) ? None
-        : UntrustedJson.Parse(json, JobControlJson.Default.JobControlRecord) is not { } record ? None
-        : record with { Pause = record.Pause ?? (record.IsPaused ? new(true, DateTimeOffset.MinValue) : null) };
+    public static JobControlRecord From(IReadOnlyDictionary<string, string> entries, string job)
+    {
+        if (!entries.TryGetValue(JobState.KeyPrefix + job + KeySuffix, out var json) ||
+            UntrustedJson.Parse(json, JobControlJson.Default.JobControlRecord) is not { } record)
+            return None;
+
+        if (!record.IsPaused)
+            return record;
+
+        var pause = record.Pause ?? new(true, DateTimeOffset.MinValue);
+        return record with { Pause = pause, SuspendedAt = record.SuspendedAt ?? pause.At };
+    }
+
+    /// <summary>Returns the suspension that continues or that ended last, or null if there was none.</summary>
+    public Suspension? GetLastSuspension(DateTimeOffset now)
+    {
+        var from = SuspendedAt ?? DateTimeOffset.MinValue;
+        if (IsSuspended)
+            return new(from, null, WasDisabled);
+
+        // The time of a resume is limited, because it may come from a clock that was ahead.
+        return ResumedAt is { } resumedAt ? new(from, Earlier(resumedAt, now), WasDisabled) : null;
+    }
 
     /// <summary>Applies a pause, a resume and the configuration. An older command has no effect.</summary>
     public JobControlRecord Apply(Commands commands, DateTimeOffset now)
     {
-        var pause = PauseCommand.Later(Pause, commands.Pause);
+        var latest = PauseCommand.Later(Pause, commands.Pause);
+        var pause = latest is { Previous: not null } ? latest with { Previous = null } : latest;
+        var next = this with { IsPaused = pause?.IsPaused == true, Pause = pause, IsDisabled = commands.IsDisabled };
+        if (next.IsSuspended && !IsSuspended)
+            next = next with { SuspendedAt = next.IsPaused ? Earlier(pause!.At, now) : now, WasDisabled = false };
+
         // A job may have been resumed while there was no leader. Runs that were due after that are still caught up.
-        var isNewResume = pause is { IsPaused: false } && pause != Pause && pause.At > ResumedAt.GetValueOrDefault();
-        var resumedAt = IsDisabled && !commands.IsDisabled ? now
-            : isNewResume ? (pause!.At < now ? pause.At : now)
-            : ResumedAt;
-        if (commands.Disabling is { IsPaused: false, At: var enabledAt } && enabledAt > resumedAt.GetValueOrDefault() &&
-            enabledAt - now <= Moment.MaxClockSkew)
-            resumedAt = enabledAt;
-        return this with
+        if (IsDisabled && !commands.IsDisabled)
+            next = next with { ResumedAt = now };
+        else if (pause is { IsPaused: false } && pause != Pause && pause.At > ResumedAt.GetValueOrDefault())
+            next = next.EndSuspension(Earlier(pause.At, now), wasSeen: IsSuspended, began: null);
+
+        // Partitions have no owner while they are disabled on all nodes.
+        if (commands.Disabling is { IsPaused: false } enabling && enabling.At > next.ResumedAt.GetValueOrDefault() &&
+            enabling.At - now <= Moment.MaxClockSkew)
         {
-            IsPaused = pause?.IsPaused == true,
-            Pause = pause,
-            IsDisabled = commands.IsDisabled,
-            ResumedAt = resumedAt,
-        };
+            next = next.EndSuspension(enabling.At, wasSeen: IsSuspended, began: enabling.Previous?.At);
+            next = next with { WasDisabled = true };
+        }
+
+        return next with { WasDisabled = next.WasDisabled || IsDisabled || next.IsDisabled };
     }
 
     public string ToJson() => JsonSerializer.Serialize(this, JobControlJson.Default.JobControlRecord);
+
+    private static DateTimeOffset Earlier(DateTimeOffset first, DateTimeOffset second) =>
+        first < second ? first : second;
+
+    private JobControlRecord EndSuspension(DateTimeOffset at, bool wasSeen, DateTimeOffset? began) => wasSeen
+        ? this with { ResumedAt = at }
+        : this with { ResumedAt = at, SuspendedAt = began, WasDisabled = false };
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(JobControlRecord))]
 [JsonSerializable(typeof(CancelCommand))]
-[JsonSerializable(typeof(KeyRequests))]
+[JsonSerializable(typeof(RequestQueue))]
 internal sealed partial class JobControlJson : JsonSerializerContext;

@@ -25,34 +25,87 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
     public JobControlRecord Control { get; init; } = JobControlRecord.None;
 
-    /// <summary>The last of the <see cref="KeyRequests"/> that this partition has started, or 0.</summary>
+    /// <summary>The last request for this partition alone that has started, or 0.</summary>
     public long KeyRequest { get; init; }
+
+    /// <summary>The unfinished occurrences, including the changes that their key lacks.</summary>
+    public UnfinishedList Unfinished { get; init; } = UnfinishedList.None;
+
+    /// <summary>The unfinished occurrences as their key has them.</summary>
+    public UnfinishedList StoredUnfinished { get; init; } = UnfinishedList.None;
+
+    /// <inheritdoc cref="JobPlan.CanceledVersions"/>
+    public IReadOnlyList<CanceledVersion>? CanceledVersions { get; init; }
 
     public bool IsSkipped => State?.Status == LeaderJobStatus.Skipped;
 
-    /// <summary>Takes the job's name from its ledger key, because the stored state could claim another.</summary>
-    public JobState? ForDisplay(string job) => State is null ? null : State with
-    {
-        Job = UntrustedText.Line(job),
-        LastRuns = Runs,
-        Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
-        IsFailing = State.Status != LeaderJobStatus.Done &&
-            (State.Plan?.IsFailing ?? State.Status == LeaderJobStatus.Failed),
-        FirstTerm = State.Plan?.FirstTerm ?? 0,
-        SucceededVersions = Versions,
-        KeyRequest = KeyRequest,
-        ActiveRun =
-            State is { Status: LeaderJobStatus.Running } or { Plan.RetryAt: not null } ? State.Plan?.Unfinished : null,
-        Plan = null,
-    };
+    /// <inheritdoc cref="RetryQueue.Served"/>
+    public long ServedRetry => Math.Max(State?.Plan?.ServedRetry ?? 0, StoredUnfinished.ServedRetry);
 
-    public JobRecord WithRun(PastRun run, bool isRetry = false) => this with
+    /// <summary>The retry that has started, unless another key shows that it is served.</summary>
+    public RunningRetry? RunningRetry =>
+        State?.Plan?.RunningRetry is { } retry && retry.Id > ServedRetry ? retry : null;
+
+    /// <summary>Takes the job's name from its ledger key, because the stored state could claim another.</summary>
+    public JobState? ForDisplay(string job)
     {
-        Runs = isRetry && Runs is [.., { HasFailed: true } failed]
-            ? [.. Runs.SkipLast(1), run.AsRetryOf(failed)]
-            : [.. Runs.Append(run).TakeLast(PastRun.Kept)],
-        Versions = run is { HasSucceeded: true, Version: { } version } ? Recent([.. Versions, version]) : Versions,
-    };
+        if (State is null)
+            return null;
+
+        var state = State with
+        {
+            Job = UntrustedText.Line(job),
+            LastRuns = Runs,
+            UnfinishedRuns = UnfinishedReader.ForDisplay(this),
+            Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
+            IsFailing = State.Status != LeaderJobStatus.Done &&
+                (State.Plan?.IsFailing ?? State.Status == LeaderJobStatus.Failed),
+            FirstTerm = State.Plan?.FirstTerm ?? 0,
+            SucceededVersions = Versions,
+            Position = RunPosition.Of(this, State),
+            Plan = null,
+        };
+        if (RunningRetry?.Attempt is not { } retry)
+            return state;
+
+        return state with
+        {
+            Status = LeaderJobStatus.Running,
+            LastRun = retry.Started,
+            LastNode = retry.Node,
+            LastTerm = retry.Term,
+        };
+    }
+
+    /// <summary>Adds an attempt to the history, where it replaces a failed attempt of the same run.</summary>
+    public JobRecord WithAttempt(PastRun attempt)
+    {
+        // Earlier releases store no scheduled time.
+        var previous = Runs.LastOrDefault(run => run.ScheduledTime == attempt.ScheduledTime) ??
+            (Runs is [.., { ScheduledTime: null } last] && !attempt.IsRetry ? last : null);
+        var runs = attempt.Attempts > 1 && previous is { HasFailed: true }
+            ? Runs.Where(run => !ReferenceEquals(run, previous)).Append(attempt.AsRetryOf(previous))
+            : Runs.Append(attempt);
+        var succeeded = attempt.HasSucceeded ? attempt.Version : null;
+        return this with
+        {
+            Runs = [.. runs.TakeLast(PastRun.Kept)],
+            Versions = succeeded is null ? Versions : Recent([.. Versions, succeeded]),
+        };
+    }
+
+    /// <summary>Adds a run that was missed or canceled while it waited. Consecutive misses are one entry.</summary>
+    public JobRecord WithUnstartedRun(PastRun run)
+    {
+        if (run.MissedCount == 0 || Runs is not [.., { MissedCount: > 0 } earlier])
+            return this with { Runs = [.. Runs.Append(run).TakeLast(PastRun.Kept)] };
+
+        // A term whose state was not written has recorded the same miss.
+        if (run.ScheduledTime <= earlier.ScheduledTime && run.Term != earlier.Term)
+            return this;
+
+        return this with { Runs = [.. Runs.SkipLast(1), run with { MissedCount = earlier.MissedCount + run.MissedCount }] };
+    }
 
     /// <summary>The newest <see cref="MaxVersions"/> distinct job versions, oldest first.</summary>
     public static IReadOnlyList<string> Recent(IEnumerable<string> versions) =>

@@ -121,6 +121,18 @@ public sealed record JobState
     [JsonIgnore]
     public IReadOnlyList<PastRun> LastRuns { get; init; } = [];
 
+    /// <summary>
+    /// Gets up to 20 of the latest occurrences of a cron job that have not succeeded, oldest first: one entry for each
+    /// <see cref="PastRun.ScheduledTime"/> that failed or was interrupted, missed or canceled. Pass that time to
+    /// <see cref="ILeaderElection.RetryJobAsync"/>. They are stored under a separate ledger key.
+    /// </summary>
+    /// <remarks>
+    /// An occurrence that came due while the job was paused or disabled is not listed. An entry whose run has left
+    /// <see cref="LastRuns"/> keeps only its times, outcome, node, trace and the beginning of its error.
+    /// </remarks>
+    [JsonIgnore]
+    public IReadOnlyList<PastRun> UnfinishedRuns { get; init; } = [];
+
     /// <summary>The last run request for which a run has started, or 0 if there was none.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -142,11 +154,12 @@ public sealed record JobState
 
     internal IReadOnlyList<string> SucceededVersions { get; init; } = [];
 
-    /// <summary>The run that is in progress or waits for a retry, and can therefore be canceled.</summary>
-    internal Occurrence? ActiveRun { get; init; }
+    internal RunPosition Position { get; init; } = RunPosition.None;
 
-    /// <inheritdoc cref="JobRecord.KeyRequest"/>
-    internal long KeyRequest { get; init; }
+    /// <summary>Whether the job has a run in progress or planned, or a failure, that a cancel would end.</summary>
+    internal bool IsCancelable => Position.HasActiveRun || IsFailing;
+
+    internal bool HasCronSchedule => JobSchedule.IsCronText(Schedule);
 
     /// <summary>Whether a leader is expected to record the job, and none has yet.</summary>
     internal bool IsInitial { get; init; }
@@ -210,6 +223,9 @@ public sealed record JobState
                 LastRun = NullIfImplausible(parsed.LastRun),
                 LastSuccess = NullIfImplausible(parsed.LastSuccess),
                 NextRun = NullIfImplausible(parsed.NextRun),
+                Plan = parsed.Plan is { RunningRetry: { } retry } plan
+                    ? plan with { RunningRetry = retry.Sanitize() }
+                    : parsed.Plan,
             }
             : null;
     }

@@ -24,10 +24,27 @@ public sealed record PastRun
     /// <summary>Appended to the ledger key of the job's state to form the key of its runs.</summary>
     internal const string KeySuffix = "/runs";
 
+    internal const string Done = "done", Failed = "failed";
     internal const string Interrupted = "interrupted", Canceled = "canceled", Missed = "missed";
+
+    private const int MaxCount = 1_000_000;
 
     /// <summary>Gets the start time of the job's run, by the wall clock of its node.</summary>
     public required DateTimeOffset Started { get; init; }
+
+    /// <summary>
+    /// Gets the <see cref="JobContext.ScheduledTime"/> of the run. The value is null for a hosted service, or if a
+    /// leader of an earlier release has written the history since.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ScheduledTime { get; init; }
+
+    /// <summary>
+    /// Gets the number of consecutive missed runs that an entry of <see cref="JobState.LastRuns"/> stands for, or 0 for
+    /// any other entry. <see cref="ScheduledTime"/> is that of the latest. At most 1,000 are counted per downtime.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MissedCount { get; init; }
 
     /// <summary>Gets the ID of the node that ran the job.</summary>
     public required string Node { get; init; }
@@ -44,7 +61,7 @@ public sealed record PastRun
     /// <summary>
     /// Gets the outcome: <c>done</c>, <c>failed</c>, <c>interrupted</c> (the leader was stopped, killed or
     /// disconnected), <c>stopped</c> (a service that ended with its leadership), <c>canceled</c> (by an operator) or
-    /// <c>missed</c> (see <see cref="JobSchedule.StartWithin"/>).
+    /// <c>missed</c> (replaced by a later occurrence, or too late for <see cref="JobSchedule.StartWithin"/>).
     /// </summary>
     public required string Outcome { get; init; }
 
@@ -64,8 +81,8 @@ public sealed record PastRun
     public string? TraceId { get; init; }
 
     /// <summary>
-    /// Gets the number of failed attempts before this one since the job was due or requested. The other properties
-    /// describe the last attempt.
+    /// Gets the number of consecutive failed attempts of the same run before this one. The other properties describe
+    /// the last attempt.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Retries { get; init; }
@@ -84,13 +101,23 @@ public sealed record PastRun
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReturnedAfterCancellation { get; init; }
 
-    internal bool HasSucceeded => Outcome == "done";
+    /// <summary>The number of attempts that have started for the scheduled time, or 0 if that is unknown.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Attempts { get; init; }
+
+    /// <summary>Whether an operator has retried an earlier occurrence, which says nothing about the job's health.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsRetry { get; init; }
+
+    internal bool HasSucceeded => Outcome == Done;
 
     /// <summary>When the run ended, or null if its stored times are implausible.</summary>
     internal DateTimeOffset? Ended =>
         JobState.NullIfImplausible(Started)?.AddMilliseconds(DurationMs is > 0 and < 1e12 ? DurationMs.Value : 0);
 
-    internal bool HasFailed => Outcome == "failed";
+    internal bool HasFailed => Outcome == Failed;
 
     /// <summary>Returns this run as the latest attempt of a failed one.</summary>
     internal PastRun AsRetryOf(PastRun failed) => this with
@@ -100,31 +127,35 @@ public sealed record PastRun
         FirstError = failed.FirstError ?? failed.Error,
     };
 
+    /// <summary>Returns the last entry that shows whether the job itself succeeds, or null.</summary>
+    internal static PastRun? LastResultOf(IReadOnlyList<PastRun> runs) =>
+        runs.LastOrDefault(run => run is { IsRetry: false, Outcome: not (Missed or Canceled) });
+
     internal static string ToJson(IReadOnlyList<PastRun> runs) =>
-        JsonSerializer.Serialize(runs, PastRunsJson.Default.IReadOnlyListPastRun);
+        JsonSerializer.Serialize(runs, RunRecordsJson.Default.IReadOnlyListPastRun);
 
     /// <summary>
     /// Parses a job's past runs, or returns an empty list if they are corrupt. At worst, the job then runs again.
     /// </summary>
     internal static IReadOnlyList<PastRun> FromJson(string? json)
     {
-        var runs = json is null ? null : UntrustedJson.Parse(json, PastRunsJson.Default.IReadOnlyListPastRun);
-        return
-        [
-            .. (runs ?? []).TakeLast(Kept).Where(r => r is { Node: not null, Outcome: not null }).Select(r => r with
-            {
-                Node = UntrustedText.Line(r.Node),
-                Outcome = UntrustedText.Line(r.Outcome),
-                Error = UntrustedText.Line(r.Error, MaxErrorLength),
-                ErrorType = UntrustedText.Line(r.ErrorType, MaxErrorLength),
-                TraceId = r.TraceId is { Length: 32 } id && id.All(char.IsAsciiHexDigitLower) ? id : null,
-                FirstStarted = JobState.NullIfImplausible(r.FirstStarted),
-                FirstError = UntrustedText.Line(r.FirstError, MaxErrorLength),
-            }),
-        ];
+        var runs = json is null ? null : UntrustedJson.Parse(json, RunRecordsJson.Default.IReadOnlyListPastRun);
+        return [.. Sanitize(runs ?? [])];
     }
-}
 
-[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(IReadOnlyList<PastRun>))]
-internal sealed partial class PastRunsJson : JsonSerializerContext;
+    /// <summary>Limits stored entries to what is safe to display and to calculate with.</summary>
+    internal static IEnumerable<PastRun> Sanitize(IEnumerable<PastRun> runs) =>
+        runs.TakeLast(Kept).Where(run => run is { Node: not null, Outcome: not null }).Select(run => run with
+        {
+            ScheduledTime = JobState.NullIfImplausible(run.ScheduledTime),
+            MissedCount = Math.Clamp(run.MissedCount, 0, MaxCount),
+            Attempts = Math.Clamp(run.Attempts, 0, MaxCount),
+            Node = UntrustedText.Line(run.Node),
+            Outcome = UntrustedText.Line(run.Outcome),
+            Error = UntrustedText.Line(run.Error, MaxErrorLength),
+            ErrorType = UntrustedText.Line(run.ErrorType, MaxErrorLength),
+            TraceId = run.TraceId is { Length: 32 } id && id.All(char.IsAsciiHexDigitLower) ? id : null,
+            FirstStarted = JobState.NullIfImplausible(run.FirstStarted),
+            FirstError = UntrustedText.Line(run.FirstError, MaxErrorLength),
+        });
+}

@@ -11,8 +11,10 @@ internal static class RecordReader
         var state = entries.TryGetValue(key, out var json) ? JobState.FromJson(json) : null;
         var runs = PastRun.FromJson(entries.GetValueOrDefault(key + PastRun.KeySuffix));
         // Earlier releases record a success only among the runs.
-        if (state?.Schedule != JobState.ServiceSchedule && runs.LastOrDefault(run => run.HasSucceeded) is { } success)
-            state = state is null ? null : state with { LastSuccess = success.Ended };
+        var success = runs.LastOrDefault(run => run is { HasSucceeded: true, IsRetry: false });
+        if (state is { Schedule: not JobState.ServiceSchedule } && success is not null)
+            state = state with { LastSuccess = success.Ended };
+
         // A job's state, runs and versions are written under separate keys, and earlier releases write only the first
         // two. Any of them proves that a version succeeded.
         string?[] versions =
@@ -21,8 +23,12 @@ internal static class RecordReader
             .. runs.Where(run => run.HasSucceeded).Select(run => run.Version),
             state?.DoneVersion,
         ];
+        var unfinished = UnfinishedList.FromJson(entries.GetValueOrDefault(key + UnfinishedList.KeySuffix));
         return new JobRecord(state, runs, JobRecord.Recent(versions.OfType<string>()))
         {
+            Unfinished = UnfinishedReader.Complete(unfinished, state, runs),
+            StoredUnfinished = unfinished,
+            CanceledVersions = CanceledVersion.Read(state, entries.GetValueOrDefault(key + CanceledVersion.KeySuffix)),
             Control = JobControlRecord.From(entries, job),
             KeyRequest = Math.Max(
                 state?.Plan?.KeyRequest ?? 0,
@@ -33,28 +39,30 @@ internal static class RecordReader
     /// <summary>Closes a run that the previous term left open, and converts the record for the rules.</summary>
     public static (JobRecord Record, JobHistory History) Recover(this JobRecord stored, WorkDefinition work)
     {
-        var (record, version) = (stored, work.Schedule?.Version);
-        var state = stored.State ?? work.InitialState;
-        var isHidden = stored.State is not null && IsSuccessHidden(stored, state, version);
-        var hasCrashed = !isHidden && state.Status == LeaderJobStatus.Running;
-        if (isHidden)
-        {
-            var duration = TimeSpan.FromMilliseconds(stored.Runs[^1].DurationMs ?? 0);
-            state = state.WithFinishedRun(duration) with { DoneVersion = stored.Runs[^1].Version, LastError = null };
-        }
+        var record = stored with { State = stored.State ?? work.InitialState };
+        if (work.Schedule is { Expression: not null } cron)
+            record = record with { Unfinished = UnfinishedReader.Reconcile(stored, cron) };
+
+        var version = work.Schedule?.Version;
+        var hidden = stored.State is null ? null : FindHiddenSuccess(stored, stored.State, version);
+        var hasCrashed = hidden is null && record.State.Status == LeaderJobStatus.Running;
+        if (hidden is not null)
+            record = WithSuccess(record, hidden);
         else if (hasCrashed)
-        {
-            if (state is { LastRun: { } started, LastNode: { } node })
-                record = stored.WithRun(
-                    new() { Started = started, Node = node, Term = state.LastTerm, Outcome = PastRun.Interrupted });
-            state = state.AsInterrupted();
-        }
+            record = WithCrash(record);
 
         // A rollback returns to a version that has succeeded, whatever became of the later one.
+        var state = record.State!;
         if (version is not null && stored.Versions.Contains(version))
             state = state with { Status = LeaderJobStatus.Done, DoneVersion = state.DoneVersion ?? version };
-        var plan = stored.State is null ? new() { Control = stored.Control } : ToPlan(stored, stored.State);
-        plan = plan with { KeyRequest = stored.KeyRequest, Unfinished = isHidden ? null : plan.Unfinished };
+
+        var plan = ToPlan(record, stored);
+        if (hidden is not null)
+            plan = WithoutFailures(plan);
+
+        if (plan.RunningRetry is { } retry && !HasResult(stored, retry))
+            record = record.WithAttempt(retry.Attempt);
+
         var history = new JobHistory(plan, state.LastRun, hasCrashed, state.Interrupted > 0, stored.Versions);
         return (record with { State = state }, history);
     }
@@ -71,19 +79,76 @@ internal static class RecordReader
                 ? JobState.NullIfImplausible(unsuccessful.LastOrDefault()?.Started) ?? state.LastRun
             : null;
         var isHidden = state.Status == LeaderJobStatus.Running &&
-            state.LastRuns is [.., { HasSucceeded: true } last] && last.Started == state.LastRun;
+            PastRun.LastResultOf(state.LastRuns) is { HasSucceeded: true } last && last.Started == state.LastRun;
         return isHidden ? null : since;
     }
 
     /// <summary>
-    /// Whether the runs show a success that the state lacks, because its write failed or, in an earlier release, was
-    /// overtaken by an abandoned one.
+    /// Returns a success that the runs show and the state lacks, because its write failed or, in an earlier release,
+    /// was overtaken by an abandoned one.
     /// </summary>
-    private static bool IsSuccessHidden(JobRecord record, JobState state, string? version) =>
-        record.Runs is [.., { HasSucceeded: true } last] && last.Term == state.LastTerm &&
-        ((state.Status == LeaderJobStatus.Running && last.Started == state.LastRun) ||
-            (version is not null && last.Version == version && state.DoneVersion != version &&
-                last.Started >= state.LastRun));
+    private static PastRun? FindHiddenSuccess(JobRecord record, JobState state, string? version)
+    {
+        if (PastRun.LastResultOf(record.Runs) is not { HasSucceeded: true } last || last.Term != state.LastTerm)
+            return null;
+
+        var isStillRunning = state.Status == LeaderJobStatus.Running && last.Started == state.LastRun;
+        var lacksVersion = version is not null && last.Version == version && state.DoneVersion != version;
+        return isStillRunning || (lacksVersion && last.Started >= state.LastRun) ? last : null;
+    }
+
+    private static JobRecord WithSuccess(JobRecord record, PastRun success)
+    {
+        var finished = record.State!.WithFinishedRun(TimeSpan.FromMilliseconds(success.DurationMs ?? 0));
+        return record with { State = finished with { DoneVersion = success.Version, LastError = null } };
+    }
+
+    private static JobRecord WithCrash(JobRecord record)
+    {
+        var state = record.State!;
+        if (state is { LastRun: { } started, LastNode: { } node })
+        {
+            record = record.WithAttempt(new()
+            {
+                Started = started,
+                Node = node,
+                Term = state.LastTerm,
+                Outcome = PastRun.Interrupted,
+                ScheduledTime = state.Plan?.Current?.Time,
+                Attempts = state.Plan?.Current?.Attempts ?? 0,
+            });
+        }
+
+        return record with { State = state.AsInterrupted() };
+    }
+
+    private static SavedPlan WithoutFailures(SavedPlan plan) =>
+        plan with { Current = null, DueSince = null, RetryAt = null, Retry = default, FailedRuns = 0 };
+
+    private static bool HasResult(JobRecord record, RunningRetry retry) => record.Runs.Any(run =>
+        (run.ScheduledTime, run.Attempts, run.Term) ==
+        (retry.Attempt.ScheduledTime, retry.Attempt.Attempts, retry.Attempt.Term));
+
+    /// <summary>Collects the plan from the job's keys.</summary>
+    /// <param name="repaired">The record with the unfinished occurrences that the rules continue from.</param>
+    /// <param name="stored">The record as it was read.</param>
+    private static SavedPlan ToPlan(JobRecord repaired, JobRecord stored)
+    {
+        var plan = stored.State is null ? new() : ToPlan(stored, stored.State);
+        var retry = stored.RunningRetry;
+        // The history shows a success whose other writes were lost.
+        var isRetryDone = retry is not null &&
+            stored.Runs.Any(run => run.HasSucceeded && run.ScheduledTime == retry.Attempt.ScheduledTime);
+        return plan with
+        {
+            Control = stored.Control,
+            KeyRequest = stored.KeyRequest,
+            ServedRetry = stored.ServedRetry,
+            RunningRetry = isRetryDone ? null : retry,
+            UnfinishedRuns = repaired.Unfinished.ListTimes(),
+            CanceledVersions = stored.CanceledVersions,
+        };
+    }
 
     private static SavedPlan ToPlan(JobRecord record, JobState state)
     {
@@ -104,7 +169,6 @@ internal static class RecordReader
             Scheduled = isSkipped ? null : plan.Scheduled,
             DueSince = GetDueSince(state with { LastRuns = record.Runs }),
             Schedule = state.Schedule,
-            Control = record.Control,
             StartedRequest = state.RunRequest,
         };
     }

@@ -28,7 +28,7 @@ internal sealed class RecordWriter(
 
     public async Task TryWriteAsync()
     {
-        if (await WriteChangesAsync() is { } error)
+        if (await WriteOrMakeRoomAsync() is { } error)
             LogFailure(error, isFirst: true);
     }
 
@@ -36,7 +36,7 @@ internal sealed class RecordWriter(
     /// <param name="nextRunAt">The timestamp of the next run, which ends the retries because it writes again.</param>
     public async Task WriteAsync(long nextRunAt)
     {
-        for (var isFirst = true; await WriteChangesAsync() is { } error; isFirst = false)
+        for (var isFirst = true; await WriteOrMakeRoomAsync() is { } error; isFirst = false)
         {
             LogFailure(error, isFirst);
             var runsAgain = nextRunAt != long.MaxValue && !term.Stopping.IsCancellationRequested;
@@ -48,20 +48,20 @@ internal sealed class RecordWriter(
         }
     }
 
-    /// <summary>Returns an exception, or null if all writes succeeded.</summary>
-    private async Task<Exception?> WriteChangesAsync()
+    /// <summary>Writes what has changed, once. Returns an exception, or null if all writes succeeded.</summary>
+    public async Task<Exception?> WriteChangesAsync()
     {
         List<Task<Exception?>> writes = [];
         // The writes start under the lock, so that they apply in the order of the changes. Some stores batch them.
         lock (gate)
         {
-            foreach (var (suffix, value, isFrequent) in getEntries())
+            foreach (var entry in getEntries())
             {
-                var key = JobState.KeyPrefix + job + suffix;
-                if (value == _sent.GetValueOrDefault(key, stored?.GetValueOrDefault(key)))
+                var key = JobState.KeyPrefix + job + entry.Suffix;
+                if (entry.Value == _sent.GetValueOrDefault(key, stored?.GetValueOrDefault(key)))
                     continue;
-                _sent[key] = value;
-                writes.Add(WriteEntryAsync(key, value, isFrequent));
+                _sent[key] = entry.Value;
+                writes.Add(WriteEntryAsync(key, entry));
             }
         }
 
@@ -70,13 +70,20 @@ internal sealed class RecordWriter(
         return error;
     }
 
-    private async Task<Exception?> WriteEntryAsync(string key, string value, bool isFrequent)
+    private async Task<Exception?> WriteOrMakeRoomAsync()
+    {
+        var error = await WriteChangesAsync();
+        return LedgerDetails.IsLedgerFull(error) && await term.Details.DropAsync() ? await WriteChangesAsync() : error;
+    }
+
+    private async Task<Exception?> WriteEntryAsync(string key, RecordEntry entry)
     {
         try
         {
             var ledger = term.Context.Ledger;
-            var write = (isFrequent ? StoreCapabilities.Of(ledger).WriteSeparatelyAsync : null) ?? ledger.WriteAsync;
-            await write(Leadership.Term, key, value, Leadership.Lost);
+            var writeSeparately = entry.IsFrequent ? StoreCapabilities.Of(ledger).WriteSeparatelyAsync : null;
+            await (writeSeparately ?? ledger.WriteAsync)(Leadership.Term, key, entry.Value, Leadership.Lost);
+            entry.OnWritten?.Invoke();
             return null;
         }
         catch (Exception exception)
@@ -104,4 +111,8 @@ internal sealed class RecordWriter(
 /// <param name="Suffix">What follows the job's name in the key.</param>
 /// <param name="Value">The value.</param>
 /// <param name="IsFrequent">See <see cref="StoreCapabilities.WriteSeparatelyAsync"/>.</param>
-internal readonly record struct RecordEntry(string Suffix, string Value, bool IsFrequent = false);
+internal readonly record struct RecordEntry(string Suffix, string Value, bool IsFrequent = false)
+{
+    /// <summary>Called when the store has acknowledged the value.</summary>
+    public Action? OnWritten { get; init; }
+}

@@ -4,7 +4,7 @@ namespace AspireElection.Jobs;
 
 /// <summary>
 /// The part of a job's or service's plan that outlasts a term. The members that JSON ignores are stored in the job's
-/// state and control record, where earlier releases read them.
+/// state and under its other keys.
 /// </summary>
 internal sealed record SavedPlan
 {
@@ -17,11 +17,11 @@ internal sealed record SavedPlan
 
     public DateTimeOffset? HeldUntil { get; init => field = JobState.NullIfImplausible(value); }
 
-    /// <inheritdoc cref="JobPlan.DueSince"/>
+    /// <inheritdoc cref="FailureState.DueSince"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? DueSince { get; init => field = JobState.NullIfImplausible(value); }
 
-    /// <inheritdoc cref="JobPlan.FirstAttemptUntil"/>
+    /// <inheritdoc cref="FailureState.FirstAttemptUntil"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? FirstAttemptUntil { get; init; }
 
@@ -37,9 +37,29 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsFailing { get; init; }
 
-    /// <inheritdoc cref="JobPlan.Unfinished"/>
+    /// <inheritdoc cref="JobPlan.Current"/>
+    [JsonPropertyName("unfinished")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Occurrence? Unfinished { get; init => field = value is { IsPlausible: true } ? value : null; }
+    public SavedRun? Current { get; init => field = value is { IsPlausible: true } ? value : null; }
+
+    /// <inheritdoc cref="RetryQueue.Served"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long ServedRetry { get; init => field = value < JobCommands.MaxOrder ? value : 0; }
+
+    /// <inheritdoc cref="RetryQueue.Crashes"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int RetryCrashes { get; init => field = Math.Clamp(value, 0, MaxCount); }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunningRetry? RunningRetry { get; init; }
+
+    /// <summary>The changes of the <see cref="UnfinishedList"/> that the store has not acknowledged.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<UnfinishedRun>? UnfinishedChanges { get; init; }
+
+    /// <inheritdoc cref="JobPlan.CanceledVersions"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CanceledVersion>? CanceledVersions { get; init; }
 
     public int Failures { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
@@ -61,6 +81,10 @@ internal sealed record SavedPlan
 
     [JsonIgnore]
     public JobControlRecord Control { get => field ?? JobControlRecord.None; init; }
+
+    /// <inheritdoc cref="JobPlan.Unfinished"/>
+    [JsonIgnore]
+    public IReadOnlyList<UnfinishedRun> UnfinishedRuns { get => field ?? []; init; }
 
     [JsonIgnore]
     public long StartedRequest { get; init; }

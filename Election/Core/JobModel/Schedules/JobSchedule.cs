@@ -8,6 +8,9 @@ public sealed record JobSchedule
 {
     internal const string PeriodPrefix = "every ";
 
+    /// <summary>A long downtime can contain millions of occurrences.</summary>
+    private const int MaxListedOccurrences = 1000;
+
     private readonly CronExpression? _cron;
 
     private JobSchedule(string? version, TimeSpan? period)
@@ -159,6 +162,51 @@ public sealed record JobSchedule
 
     /// <summary>Returns the next cron occurrence after the given time, or null if there is none.</summary>
     internal DateTimeOffset? NextAfter(DateTimeOffset time) => _cron!.GetNextOccurrence(time, Zone!);
+
+    /// <summary>Whether a result of <see cref="ToString"/>, as stored in a job's state, is a cron schedule.</summary>
+    internal static bool IsCronText(string? text) =>
+        text is not (null or "once" or "manual" or JobState.ServiceSchedule) &&
+        !text.StartsWith(PeriodPrefix, StringComparison.Ordinal);
+
+    /// <summary>Reverses <see cref="ToString"/>. Returns null for other text, or if the time zone is unknown.</summary>
+    internal static JobSchedule? ParseCron(string? text)
+    {
+        var fields = IsCronText(text) ? text!.Split(' ') : [];
+        // The ID of a Windows time zone has spaces.
+        for (var count = Math.Min(fields.Length - 1, 6); count > 0; count--)
+        {
+            try
+            {
+                return Cron(string.Join(' ', fields[..count]), string.Join(' ', fields[count..]));
+            }
+            catch (ArgumentException)
+            {
+                // The expression may have fewer fields.
+            }
+        }
+
+        return null;
+    }
+
+    internal bool HasOccurrenceAt(DateTimeOffset time) => NextAfter(time.AddTicks(-1)) == time;
+
+    /// <summary>Lists the cron occurrences from one time until before another. Other schedules have none.</summary>
+    /// <param name="start">The first time to include.</param>
+    /// <param name="end">The first time to exclude.</param>
+    /// <param name="exactTail">How many of the last occurrences a list that is too long still ends with.</param>
+    internal List<DateTimeOffset> ListOccurrences(DateTimeOffset start, DateTimeOffset end, int exactTail)
+    {
+        List<DateTimeOffset> times = [];
+        var next = Expression is null ? null : NextAfter(start.AddTicks(-1));
+        for (; next < end && times.Count < MaxListedOccurrences; next = NextAfter(next.Value))
+            times.Add(next.Value);
+
+        var isTruncated = next < end;
+        for (var position = 1; isTruncated && position <= exactTail; position++)
+            end = times[^position] = LatestDue(times[0], end.AddTicks(-1));
+
+        return times;
+    }
 
     /// <summary>Moves a missed run past those that were due before a time. Null if no later run is due.</summary>
     internal DateTimeOffset? FirstRunFrom(DateTimeOffset planned, DateTimeOffset time) =>

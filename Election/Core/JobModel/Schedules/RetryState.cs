@@ -12,7 +12,7 @@ internal readonly record struct RetryState(int Failures, int Level, int Crashes)
     public const int FailuresToReport = 3;
 
     /// <summary>Nodes also fail for unrelated reasons, so this many crashes are repeated without a delay.</summary>
-    private const int ToleratedCrashes = 2;
+    public const int ToleratedCrashes = 2;
 
     private const int MuchLonger = 10;
 

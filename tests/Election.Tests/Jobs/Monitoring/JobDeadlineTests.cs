@@ -59,14 +59,14 @@ public sealed class JobDeadlineTests
         var (policy, schedule) = (JobRetry.Never, JobSchedule.Cron("0 2 * * *"));
         var (monday, tuesday) = (new Moment(Due, default), new Moment(Due.AddDays(1), TimeSpan.FromDays(1)));
         var plan = new JobPlan(schedule, JobControlRecord.None) { Scheduled = new DueTime(Due) };
-        plan = JobRules.OnStarted(plan, RunReason.Schedule, monday);
-        Assert.Equal(tuesday.Wall, Repeat(plan, monday).FirstAttemptUntil);
+        plan = JobRules.Start(plan, RunReason.Schedule, monday);
+        Assert.Equal(tuesday.Wall, Repeat(plan, monday).Failures.FirstAttemptUntil);
 
-        plan = JobRules.OnEnded(plan, new(RunOutcome.Failed, default), policy, monday);
+        plan = JobRules.End(plan, new(RunOutcome.Failed, default), policy, monday);
 
-        Assert.Null(Repeat(JobRules.OnStarted(plan, RunReason.Schedule, tuesday), tuesday).FirstAttemptUntil);
+        Assert.Null(Repeat(JobRules.Start(plan, RunReason.Schedule, tuesday), tuesday).Failures.FirstAttemptUntil);
 
-        JobPlan Repeat(JobPlan running, Moment now) => JobRules.OnStarted(
-            JobRules.OnEnded(running, new(RunOutcome.Stopped, default), policy, now), RunReason.Retry, now);
+        JobPlan Repeat(JobPlan running, Moment now) => JobRules.Start(
+            JobRules.End(running, new(RunOutcome.Stopped, default), policy, now), RunReason.Repeat, now);
     }
 }

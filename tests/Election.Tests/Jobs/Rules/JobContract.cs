@@ -13,9 +13,11 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
     private DateTimeOffset? _retryAt;
     private (DateTimeOffset Earliest, DateTimeOffset Latest) _hold;
     private DateTimeOffset _retryBy;
+    private DateTimeOffset _pausedAt;
     private int _failures;
     private int _crashes;
     private bool _hasCrashed;
+    private bool _hasFailed;
     private bool _isPaused;
     private bool _isRequested;
     private bool _wasRequested;
@@ -47,17 +49,24 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
     {
         _isPaused = isPaused;
         if (isPaused)
-            return;
-        // Runs that were due during the pause are not caught up, but an interrupted run is still repeated.
-        if (_occurrence < now)
         {
-            _occurrence = schedule.Period is { } period
-                ? _occurrence + (period * (((now - _occurrence.Value).Ticks / period.Ticks) + 1))
-                : schedule.NextAfter(now);
+            _pausedAt = now;
+            return;
         }
 
-        if (_failures > 0 && _retryAt < now)
-            (_retryAt, _retryBy) = (_retryBy < now ? null : now + (Tolerance * 2), DateTimeOffset.MaxValue);
+        // What was due before the pause continues, unless a later occurrence has passed.
+        var firstSkipped = _occurrence <= _pausedAt ? FirstAfter(_pausedAt) : _occurrence;
+        if (firstSkipped < now)
+        {
+            if (_occurrence <= _pausedAt && schedule.Expression is not null)
+                (_open, _isExempt) = ((Latest(_pausedAt), 0, true), false);
+            _occurrence = FirstAfter(now);
+            _retryAt = null;
+        }
+
+        // The exact time of a later retry is unknown, so it may or may not have come due during the pause.
+        if (_hasFailed && _retryAt < now)
+            (_retryAt, _retryBy) = (_retryBy < now && _retryAt > _pausedAt ? null : _retryAt, DateTimeOffset.MaxValue);
     }
 
     public void OnIdleUntil(DateTimeOffset now)
@@ -108,6 +117,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
     public void OnEnded(RunOutcome? outcome, TimeSpan duration, DateTimeOffset now)
     {
         _hasCrashed = outcome is null;
+        _hasFailed = outcome == RunOutcome.Failed;
         if (outcome == RunOutcome.Done)
         {
             (_failures, _crashes, _open) = (0, 0, null);
@@ -145,6 +155,10 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
 
         _hasCrashed = false;
     }
+
+    private DateTimeOffset? FirstAfter(DateTimeOffset time) => schedule.Period is { } period
+        ? _occurrence + (period * (((time - _occurrence!.Value).Ticks / period.Ticks) + 1))
+        : schedule.NextAfter(time);
 
     private DateTimeOffset Latest(DateTimeOffset now)
     {

@@ -41,7 +41,7 @@ internal sealed class JobLife
             JobRetry.Never,
             new JobRetry { MaxRetries = 3, InitialDelay = TimeSpan.FromMinutes(2), MaxDelay = TimeSpan.FromHours(1) });
         _contract = new JobContract($"seed {seed}, {_schedule}", _schedule, _policy, _now.Wall);
-        _plan = JobRules.Restore(JobRecord.None.Recover(Definition).History, _schedule, _policy, 0, _now);
+        _plan = JobRules.Restore(JobRecord.None.Recover(Definition).History, _schedule, _policy, 0, _commands, _now);
     }
 
     private JobDefinition Definition => new(
@@ -51,9 +51,7 @@ internal sealed class JobLife
     {
         for (var step = 0; step < Steps; step++)
         {
-            _plan = JobRules.OnCommands(JobRules.OnTime(_plan, _now), _commands, _now);
-            while (JobRules.TryDrop(_plan, _commands.Cancel, _now) is var (rest, _))
-                _plan = rest;
+            _plan = JobRules.Update(_plan, _commands, _now) with { Closed = [] };
             _contract.OnTime(_now.Wall);
             var decision = JobRules.Decide(_plan, _now);
             if (decision.Run is { } reason)
@@ -76,9 +74,9 @@ internal sealed class JobLife
     private void Execute(RunReason reason)
     {
         _reasons.Add(reason);
-        _plan = JobRules.OnStarted(_plan, reason, _now);
-        _contract.OnStarted(_now.Wall, _plan.Unfinished!.Time, _plan.Unfinished.Attempts);
-        Assert.False(_commands.Cancel?.Covers(_plan.Unfinished) ?? false, "An earlier command cancels a later run.");
+        _plan = JobRules.Start(_plan, reason, _now);
+        _contract.OnStarted(_now.Wall, _plan.Current!.Time, _plan.Current.Attempts);
+        Assert.False(_commands.Cancel?.Covers(_plan.Current.Id) ?? false, "An earlier command cancels a later run.");
         var duration = Duration(0.001, 3 * 3600);
         Advance(duration);
         var outcome = _random.Pick<RunOutcome?>(
@@ -91,7 +89,7 @@ internal sealed class JobLife
         }
 
         if (outcome is { } ended)
-            _plan = JobRules.OnEnded(_plan, new(ended, duration), _policy, _now);
+            _plan = JobRules.End(_plan, new(ended, duration), _policy, _now);
         _contract.OnEnded(outcome, duration, _now.Wall);
         if (outcome is null or RunOutcome.Stopped)
             ChangeLeader(outcome is null ? "running" : "waiting", interrupted: outcome is null ? 0 : 1);
@@ -101,7 +99,7 @@ internal sealed class JobLife
     {
         switch (_random.Next(5))
         {
-            case 4 when _plan.RetryAt is not null:
+            case 4 when _plan.Current is { IsWaiting: true }:
                 Cancel();
                 _contract.OnCanceled();
                 break;
@@ -120,18 +118,18 @@ internal sealed class JobLife
         }
     }
 
-    private void Cancel() => _commands = _commands with { Cancel = new(1, RunRequest.Hash(_plan.Unfinished!.Id), "") };
+    private void Cancel() => _commands = _commands with { Cancel = new(1, RunRequest.Hash(_plan.Current!.Id), "") };
 
     private void ChangeLeader(string status, int interrupted)
     {
-        var saved = _plan.Save();
+        var saved = PlanConverter.Save(_plan);
         var state = new JobState
         {
             Job = "job",
             Schedule = saved.Schedule!,
             State = status,
             LastRun = _plan.LastRun,
-            Interrupted = interrupted,
+            Interrupted = _plan.Current is { State: RunState.WaitingAfterInterruption } ? 1 : interrupted,
             RunRequest = saved.StartedRequest,
             Plan = saved,
         };
@@ -139,7 +137,7 @@ internal sealed class JobLife
             new() { ["jobs/job"] = state.ToJson(), ["jobs/job/control"] = saved.Control.ToJson() };
         _now = new(_now.Wall + Duration(0.001, 3 * 86_400), Duration(1, 86_400));
         var history = RecordReader.Read(entries, "job").Recover(Definition).History;
-        _plan = JobRules.Restore(history, _schedule, _policy, _random.Next(100), _now);
+        _plan = JobRules.Restore(history, _schedule, _policy, _random.Next(100), _commands, _now);
         _contract.OnTermStarted(_now.Wall);
     }
 

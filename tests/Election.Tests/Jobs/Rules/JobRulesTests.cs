@@ -16,6 +16,6 @@ public sealed class JobRulesTests
         for (var seed = first; seed < first + count; seed++)
             reasons.UnionWith(new JobLife(seed).Run());
 
-        Assert.Equal(3, reasons.Count);
+        Assert.Equal([RunReason.Schedule, RunReason.Repeat, RunReason.Request], reasons.Order());
     }
 }

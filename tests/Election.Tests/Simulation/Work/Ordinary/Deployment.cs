@@ -57,20 +57,24 @@ internal sealed class Deployment(SimulatedWorld world)
     public async Task<Replica> StartAsync(
         Action<ElectionBuilder> add, string setting = "WarmUp=false", IElectionStore? store = null)
     {
-        var defaults = new ElectionOptions();
-        var replica = new Replica(
-            $"node-{++_started}",
-            store ?? Store,
-            election =>
-            {
-                election.Services.AddSingleton<IConfiguration>(ConfiguredReplica.Of(setting));
-                add(election);
-            },
-            options => (options.LeaseDuration, options.DrainLimit) = (defaults.LeaseDuration, defaults.DrainLimit),
-            _election);
+        var replica = Create(add, setting, store);
         Replicas.Add(await replica.StartAsync());
         await DelayAsync(0.1);
         return replica;
+    }
+
+    /// <summary>Adds a replica that awaits a job before it starts its host, as <c>Program.cs</c> would.</summary>
+    public (Replica Replica, Task Started) StartWaiting(Action<ElectionBuilder> add, string job)
+    {
+        var replica = Create(add, "WarmUp=false", null);
+        Replicas.Add(replica);
+        return (replica, WaitAndStartAsync());
+
+        async Task WaitAndStartAsync()
+        {
+            await replica.Node.WaitForJobAsync(job);
+            await replica.StartAsync();
+        }
     }
 
     public async Task StopAsync(Replica replica)
@@ -114,6 +118,21 @@ internal sealed class Deployment(SimulatedWorld world)
         foreach (var replica in Replicas)
             Assert.Equal("", await HealthOfAsync(replica));
         Assert.Equal((0, 0), (Measure("election.job.unhealthy"), Measure("election.job.overdue")));
+    }
+
+    private Replica Create(Action<ElectionBuilder> add, string setting, IElectionStore? store)
+    {
+        var defaults = new ElectionOptions();
+        return new Replica(
+            $"node-{++_started}",
+            store ?? Store,
+            election =>
+            {
+                election.Services.AddSingleton<IConfiguration>(ConfiguredReplica.Of(setting));
+                add(election);
+            },
+            options => (options.LeaseDuration, options.DrainLimit) = (defaults.LeaseDuration, defaults.DrainLimit),
+            _election);
     }
 }
 

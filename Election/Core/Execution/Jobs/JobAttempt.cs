@@ -5,17 +5,21 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Jobs;
 
 /// <summary>One call of the application's job: its scope, its token, and what a cancellation means.</summary>
-internal sealed class JobRun(JobDefinition job, TermContext term, Occurrence occurrence, Func<double, Task> report)
+internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run, Func<double, Task> report)
 {
     /// <summary>The time that a run which finishes on a handover has to react to its token.</summary>
     private static readonly TimeSpan MaxStopTime = TimeSpan.FromSeconds(1);
 
-    private static readonly AsyncLocal<JobRun> Current = new();
+    private static readonly AsyncLocal<JobAttempt> Current = new();
 
     private readonly JobRetry _policy = job.Retry;
     private readonly bool _runsOnce = job.Schedule.Version is not null;
     private volatile bool _hasStoppedHost;
     private volatile bool _hasTimedOutFirst;
+
+    /// <inheritdoc cref="JobContext.ScheduledTime"/>
+    public DateTimeOffset ScheduledTime { get; } =
+        TimeZoneInfo.ConvertTime(run.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc);
 
     /// <inheritdoc cref="PastRun.ReturnedAfterCancellation"/>
     public bool ReturnedAfterCancellation { get; private set; }
@@ -81,7 +85,7 @@ internal sealed class JobRun(JobDefinition job, TermContext term, Occurrence occ
         while (!call.IsCompleted)
         {
             var changed = term.Context.Commands.Changed;
-            if (term.Context.Commands.For(job).Cancel?.Covers(occurrence) == true)
+            if (term.Context.Commands.For(job).Cancel?.Covers(run.Id) == true)
                 return true;
             await call.CompletesWithinAsync(Timeout.InfiniteTimeSpan, term.Election.Clock, changed);
         }
@@ -103,8 +107,8 @@ internal sealed class JobRun(JobDefinition job, TermContext term, Occurrence occ
             Services = scope?.ServiceProvider,
             Partition = term.Partition,
             Name = job.Name,
-            ScheduledTime = TimeZoneInfo.ConvertTime(occurrence.Time, job.Schedule.Zone ?? TimeZoneInfo.Utc),
-            Attempt = occurrence.Attempts,
+            ScheduledTime = ScheduledTime,
+            Attempt = run.Attempts,
         };
         var outcome = await job.Job.RunAsync(context, token) ??
             throw new InvalidOperationException($"The job returned null instead of a {nameof(JobOutcome)}.");

@@ -1,14 +1,11 @@
 using System.Text.Json.Serialization;
-using static System.FormattableString;
 
 namespace AspireElection.Jobs;
 
-/// <summary>One run of a job together with its retries and repeats, until one of them succeeds.</summary>
-/// <param name="Id">
-/// What a <see cref="CancelCommand"/> refers to. Partitions that run for the same time or request have the same ID.
-/// </param>
+/// <summary>The stored form of a job's current run.</summary>
+/// <param name="Id">One of <see cref="RunIds"/>.</param>
 /// <param name="Time">See <see cref="JobContext.ScheduledTime"/>.</param>
-internal sealed record Occurrence(string Id, DateTimeOffset Time)
+internal sealed record SavedRun(string Id, DateTimeOffset Time)
 {
     public int Attempts { get; init => field = Math.Clamp(value, 0, int.MaxValue - 1); }
 
@@ -26,10 +23,16 @@ internal sealed record Occurrence(string Id, DateTimeOffset Time)
 
     [JsonIgnore]
     public bool IsPlausible => Id is not null && JobState.NullIfImplausible(Time) is not null;
+}
 
-    public static Occurrence DueAt(DateTimeOffset time) =>
-        new(Invariant($"due-{time.UtcTicks}"), time) { IsScheduled = true };
-
-    public static string IdOfRequest(long request, bool isForKey = false) =>
-        Invariant($"{(isForKey ? "key" : "request")}-{request}");
+/// <summary>A retry of an earlier occurrence that has started, and has no result yet.</summary>
+/// <param name="Id">The ID of the retry's command.</param>
+/// <param name="Attempt">The entry for the history if the node fails during the attempt.</param>
+internal sealed record RunningRetry(long Id, PastRun Attempt)
+{
+    /// <summary>Returns null if the stored value is damaged.</summary>
+    public RunningRetry? Sanitize() =>
+        Id < JobCommands.MaxOrder && PastRun.Sanitize([Attempt]).FirstOrDefault() is { ScheduledTime: not null } attempt
+            ? this with { Attempt = attempt }
+            : null;
 }

@@ -1,0 +1,34 @@
+using AspireElection.Telemetry;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Reports the missed and canceled runs of one job to the log and the metrics.</summary>
+internal sealed class ClosedRunReporter(JobDefinition job, TermContext term)
+{
+    private string Election => term.Context.Main.Election;
+
+    public void Report(IReadOnlyList<ClosedRun> closed, DateTimeOffset now)
+    {
+        foreach (var canceled in closed.Where(run => run.Run.State == RunState.Canceled))
+        {
+            var user = term.Context.Commands.For(job).Cancel?.By ?? "a caller";
+            JobLog.Canceled(term.Logger, Election, job.Name, canceled.Run.Time, user);
+        }
+
+        var unserved = closed.Where(run => run.Run.State is RunState.Missed or RunState.Overtaken).ToList();
+        if (unserved.Count > 0)
+            term.Context.Main.Telemetry.JobMissed(job.Name, unserved.Sum(run => run.Count));
+
+        var recorded = unserved.FindAll(run => run.Run.State == RunState.Missed);
+        if (recorded.Count > 0 && job.TryReserveMissWarning())
+            WarnAboutMisses(recorded[^1].Run.Time, recorded.Sum(run => run.Count), now);
+    }
+
+    private void WarnAboutMisses(DateTimeOffset latest, int count, DateTimeOffset now)
+    {
+        if (job.Schedule.StartWindow is { } window && now - latest > window)
+            JobLog.Missed(term.Logger, Election, job.Name, latest, window);
+        else
+            JobLog.MissedRuns(term.Logger, Election, job.Name, count, latest);
+    }
+}

@@ -1,0 +1,73 @@
+namespace AspireElection.Jobs;
+
+/// <summary>Applies the events of a job to its record. Like <see cref="JobRules"/>, it has no I/O, clock or lock.</summary>
+internal static class JobRecording
+{
+    /// <summary>Records a plan, with the runs that it has closed.</summary>
+    public static RecordDraft WithPlan(
+        this RecordDraft draft, SavedPlan plan, IReadOnlyList<ClosedRun> closed, DateTimeOffset now)
+    {
+        var entries = closed.Where(run => run.NeedsEntry).Select(run => Describe(draft, run, now));
+        var record = entries.Aggregate(draft.Record, (earlier, entry) => earlier.WithUnstartedRun(entry));
+        if (!ReferenceEquals(plan.UnfinishedRuns, draft.Plan.UnfinishedRuns))
+        {
+            var list = record.Unfinished.With(plan.UnfinishedRuns, record.Runs, draft.Describe(now));
+            record = record with { Unfinished = list };
+        }
+
+        draft = draft with { Record = record, Plan = plan };
+        var isCanceled = plan.Current?.DroppedAs == PastRun.Canceled && draft.State.Interrupted > 0;
+        var isDismissed = plan.FailedRuns == 0 && draft.State is
+            { Status: LeaderJobStatus.Failed } or { Status: LeaderJobStatus.Waiting, LastError: not null };
+        return isCanceled || isDismissed
+            ? draft.With(draft.State with { Status = LeaderJobStatus.Waiting, LastError = null, Interrupted = 0 })
+            : draft;
+    }
+
+    /// <summary>
+    /// Records the start of an attempt. A retry of an earlier occurrence leaves the job's state alone, because an
+    /// earlier release would repeat a job that it finds running, with a new scheduled time.
+    /// </summary>
+    public static RecordDraft WithStart(this RecordDraft draft, JobRun run, RunReason reason, DateTimeOffset now)
+    {
+        if (run.Cause != RunCause.Retry)
+            return draft.Start(now, keepsError: reason != RunReason.Schedule) with { BeforeRun = draft.State };
+
+        var attempt = WithTime(draft.Describe(now), run) with { Outcome = PastRun.Interrupted };
+        return draft with { RunningRetry = new(RunIds.ParseRetry(run.Id), attempt) };
+    }
+
+    public static RecordDraft WithEnd(this RecordDraft draft, JobRun run, JobResult result)
+    {
+        var started = draft.RunningRetry?.Attempt.Started ?? draft.State.LastRun!.Value;
+        var attempt = WithTime(draft.Describe(started, result, result.JobOutcomeName), run);
+        var state = run.Cause == RunCause.Retry ? draft.State : GetStateAfter(draft, result, attempt);
+        var record = result.Outcome == RunOutcome.Skipped ? draft.Record : draft.Record.WithAttempt(attempt);
+        return draft with
+        {
+            Record = record with { State = state with { Progress = null } },
+            BeforeRun = null,
+            RunningRetry = null,
+        };
+    }
+
+    private static JobState GetStateAfter(RecordDraft draft, JobResult result, PastRun attempt) => result.Outcome switch
+    {
+        RunOutcome.Skipped => draft.BeforeRun!.AsSkipped(result.Text),
+        RunOutcome.Stopped => draft.State.AsInterrupted(),
+        RunOutcome.Failed or RunOutcome.Canceled => draft.Finish(result),
+        _ => draft.Finish(result) with { DoneVersion = draft.Plan.Version, LastSuccess = attempt.Ended },
+    };
+
+    private static PastRun Describe(RecordDraft draft, ClosedRun closed, DateTimeOffset now) =>
+        WithTime(draft.Describe(now), closed.Run) with
+        {
+            Outcome = closed.Run.Outcome,
+            Version = closed.Run.Version,
+            DurationMs = 0,
+            MissedCount = closed.Run.State == RunState.Missed ? closed.Count : 0,
+        };
+
+    private static PastRun WithTime(PastRun entry, JobRun run) =>
+        entry with { ScheduledTime = run.Time, Attempts = run.Attempts, IsRetry = run.Cause == RunCause.Retry };
+}

@@ -1,0 +1,62 @@
+namespace AspireElection.Jobs;
+
+/// <summary>The state from which <see cref="JobRules"/> decides when a job runs.</summary>
+/// <param name="Schedule">The schedule that the other members were planned for.</param>
+/// <param name="Control">The applied commands, with the last run request that needs no further run.</param>
+internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
+{
+    /// <summary>The schedule position: the first occurrence that has neither started nor been closed, or null.</summary>
+    public DueTime? Scheduled { get; init; }
+
+    /// <summary>The latest run, unless it is done. It stays when it is closed, because a request reopens it.</summary>
+    public JobRun? Current { get; init; }
+
+    public RequestState Requests { get; init; } = RequestState.None;
+
+    public RetryQueue Retries { get; init; } = RetryQueue.None;
+
+    public FailureState Failures { get; init; } = FailureState.None;
+
+    /// <summary>The latest cron occurrences that were closed without a success, oldest first.</summary>
+    public IReadOnlyList<UnfinishedRun> Unfinished { get; init; } = [];
+
+    /// <summary>The versions of a run-once job that wait for a request. Null if none has ever been canceled.</summary>
+    public IReadOnlyList<CanceledVersion>? CanceledVersions { get; init; }
+
+    /// <summary>When the last attempt of a current run started.</summary>
+    public DateTimeOffset? LastRun { get; init; }
+
+    /// <summary>When the last attempt of this term started.</summary>
+    public DateTimeOffset? BusySince { get; init; }
+
+    /// <summary>When the last attempt of this term ended.</summary>
+    public DateTimeOffset? BusyUntil { get; init; }
+
+    /// <summary>The runs that have been closed since the plan was last recorded.</summary>
+    public IReadOnlyList<ClosedRun> Closed { get; init; } = [];
+
+    /// <summary>The run whose attempt is executing, or null.</summary>
+    public JobRun? Running => Retries.Running ?? (Current is { State: RunState.Running } ? Current : null);
+
+    /// <summary>Whether anything starts without a further command.</summary>
+    public bool HasWork => Scheduled is not null || Current is { IsWaiting: true } || Requests.IsPending;
+
+    /// <summary>Whether a run was closed or skipped since a plan was saved, as opposed to only coming due.</summary>
+    public bool HasMovedSince(SavedPlan saved) =>
+        Closed.Count > 0 || (saved.Scheduled is { } position && position != Scheduled?.Wall);
+}
+
+internal enum RunReason
+{
+    Schedule,
+
+    /// <summary>The policy repeats a run that failed or was interrupted.</summary>
+    Repeat,
+    Request,
+
+    /// <summary>An operator retries an unfinished occurrence.</summary>
+    Retry,
+}
+
+/// <summary>What to do about a job: run it, wait until a time, or, if both members are null, nothing.</summary>
+internal readonly record struct JobDecision(RunReason? Run, DueTime? WaitUntil);

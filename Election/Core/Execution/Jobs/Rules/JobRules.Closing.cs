@@ -1,0 +1,133 @@
+namespace AspireElection.Jobs;
+
+// The ways in which the rules close a run. Each of them ends in Close.
+internal static partial class JobRules
+{
+    /// <summary>Occurrences that are closer together are not recorded if they pass behind the job's own run.</summary>
+    private static readonly TimeSpan MinRecordedInterval = TimeSpan.FromHours(1);
+
+    /// <summary>A canceled run is missing on purpose, so the job is then neither failing nor overdue.</summary>
+    private static JobPlan CloseCurrent(JobPlan plan, RunState outcome)
+    {
+        plan = Close(plan, plan.Current!, outcome);
+        return plan with
+        {
+            Current = outcome == RunState.Done ? null : plan.Closed[^1].Run,
+            Requests = plan.Requests with { IsInterrupted = false },
+            Failures = outcome is RunState.Done or RunState.Canceled ? FailureState.None : plan.Failures,
+        };
+    }
+
+    /// <summary>Closes the current run if it waits, unless a request demands that it is repeated.</summary>
+    private static JobPlan CloseWaitingRun(JobPlan plan)
+    {
+        if (plan.Current is not { IsWaiting: true } run || plan.Requests.IsInterrupted)
+            return plan;
+
+        if (run.State == RunState.WaitingAfterFailure)
+            return CloseCurrent(plan, RunState.Failed);
+
+        return CloseCurrent(plan, IsOccurrence(plan, run) ? RunState.Missed : RunState.Interrupted);
+    }
+
+    /// <summary>Closes a scheduled time for which nothing has started. A request can still serve it.</summary>
+    private static JobPlan CloseOccurrence(JobPlan plan, DateTimeOffset time, RunState outcome, int count = 1)
+    {
+        plan = Close(plan, JobRun.Scheduled(time), outcome, count);
+        return plan.Current is { IsOpen: true } ? plan : plan with { Current = plan.Closed[^1].Run };
+    }
+
+    private static JobPlan CloseRequest(JobPlan plan, WaitingRequest request, RunState outcome) =>
+        Close(plan with { Requests = plan.Requests.Remove(request) }, request.Run, outcome);
+
+    /// <summary>Moves the schedule position forward to a later occurrence, and closes those that it passes.</summary>
+    private static JobPlan MissOccurrencesBefore(JobPlan plan, DateTimeOffset? end, Moment now)
+    {
+        if (plan.Scheduled?.Wall is not { } first || end is null || first >= end)
+            return plan;
+
+        plan = MoveSchedule(plan, end, now) with { Failures = plan.Failures.Expect(first) };
+        var times = plan.Schedule.ListOccurrences(first, end.Value, exactTail: UnfinishedRun.Kept);
+        var overtaken = times.TakeWhile(time => IsBehindOwnRun(plan, time)).Count();
+        if (overtaken > 0)
+            plan = Close(plan, JobRun.Scheduled(times[overtaken - 1]), RunState.Overtaken, overtaken);
+
+        // The oldest occurrence that can be listed stands for those before it.
+        var firstListed = Math.Max(overtaken, times.Count - UnfinishedRun.Kept);
+        for (var index = firstListed; index < times.Count; index++)
+        {
+            var count = index == firstListed ? firstListed - overtaken + 1 : 1;
+            plan = CloseOccurrence(plan, times[index], RunState.Missed, count);
+        }
+
+        return plan;
+    }
+
+    private static bool IsBehindOwnRun(JobPlan plan, DateTimeOffset time) =>
+        time > plan.BusySince && time <= plan.BusyUntil && plan.Schedule.NextAfter(time) - time < MinRecordedInterval;
+
+    /// <summary>No attempt starts later than the window after its occurrence, except on request.</summary>
+    private static JobPlan EnforceStartWindow(JobPlan plan, Moment now)
+    {
+        if (plan.Schedule.StartWindow is null || plan.Control.IsSuspended)
+            return plan;
+
+        if (plan.Current is { RepeatAt: { } repeatAt, WasRequested: false } run &&
+            IsPastWindow(plan, run.Time, now.HasReached(repeatAt) ? now.Wall : repeatAt.Wall))
+            plan = StayOverdue(CloseCurrent(plan, RunState.Missed), run.Time);
+
+        if (plan.Scheduled?.Wall is not { } due || !IsPastWindow(plan, due, now.Wall))
+            return plan;
+
+        plan = StayOverdue(CloseOccurrence(plan, due, RunState.Missed), due);
+        return MoveSchedule(plan, plan.Schedule.NextAfter(now.Wall), now);
+    }
+
+    private static bool IsPastWindow(JobPlan plan, DateTimeOffset occurrence, DateTimeOffset start) =>
+        start - occurrence > plan.Schedule.StartWindow;
+
+    private static JobPlan StayOverdue(JobPlan plan, DateTimeOffset missed) =>
+        plan with { Failures = plan.Failures.Expect(missed) with { FirstAttemptUntil = null } };
+
+    private static JobPlan CancelCurrent(JobPlan plan, CancelCommand cancel)
+    {
+        // A run-once job that has failed for the last time would reopen in the next term.
+        var isOpen = plan.Current is { IsOpen: true } or { Version: not null, State: not RunState.Canceled };
+        if (!isOpen || !cancel.Covers(plan.Current!.Id))
+            return plan;
+
+        plan = CloseCurrent(plan, RunState.Canceled);
+        return plan.Schedule.Version is null ? plan : plan with { Scheduled = null };
+    }
+
+    /// <summary>Cancels the latest occurrence that was due for the caller. It had replaced the earlier ones.</summary>
+    private static JobPlan CancelDueOccurrences(JobPlan plan, DateTimeOffset seenAt, Moment now)
+    {
+        // The caller's clock may be ahead.
+        var lastSeen = seenAt < now.Wall ? seenAt : now.Wall;
+        if (plan.Scheduled!.Value.Wall > lastSeen)
+            return plan;
+
+        var seen = LatestDue(plan, lastSeen);
+        plan = MissOccurrencesBefore(CloseWaitingRun(plan), seen, now);
+        plan = CloseOccurrence(plan, seen, RunState.Canceled) with { Failures = FailureState.None };
+        return MoveSchedule(plan, plan.Schedule.FirstRunFrom(seen, lastSeen), now);
+    }
+
+    private static bool IsOccurrence(JobPlan plan, JobRun run) =>
+        run.Cause == RunCause.Retry || (run.Cause == RunCause.Schedule && plan.Schedule.Expression is not null);
+
+    private static JobPlan ListAsUnfinished(JobPlan plan, JobRun closed)
+    {
+        if (!IsOccurrence(plan, closed))
+            return plan;
+
+        var entry = new UnfinishedRun(closed.Time, closed.Outcome, closed.Attempts);
+        return plan with { Unfinished = UnfinishedRun.Add(plan.Unfinished, entry) };
+    }
+
+    private static JobPlan WithCanceledVersion(JobPlan plan, string version) => plan with
+    {
+        CanceledVersions = CanceledVersion.Add(plan.CanceledVersions, new(version, plan.Requests.Started)),
+    };
+}

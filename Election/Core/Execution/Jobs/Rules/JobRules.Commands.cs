@@ -1,0 +1,143 @@
+namespace AspireElection.Jobs;
+
+// How pauses, requests and retries enter a plan, and when they count as served.
+internal static partial class JobRules
+{
+    /// <summary>Adds a request from within this process.</summary>
+    public static JobPlan OnRequested(JobPlan plan, string id, DateTimeOffset time) =>
+        plan with { Requests = plan.Requests.Add(RequestScope.Process, id, time) };
+
+    private static JobPlan ApplyControl(JobPlan plan, Commands commands, Moment now)
+    {
+        // A job that was busy or had no leader has not seen each command.
+        foreach (var earlier in commands.Pause?.ListBetween(plan.Control.Pause) ?? [])
+            plan = SetControl(plan, plan.Control.Apply(commands with { Pause = earlier }, now.Wall), now);
+
+        return SetControl(plan, plan.Control.Apply(commands, now.Wall), now);
+    }
+
+    private static JobPlan SetControl(JobPlan plan, JobControlRecord control, Moment now)
+    {
+        // A cron job does not wait for the resume, because what it has missed can be retried during a pause.
+        var isRecordedEarly = control.IsSuspended && plan.Schedule.Expression is not null;
+        var isResumed = control.ResumedAt != plan.Control.ResumedAt;
+        plan = plan with { Control = control };
+        return isResumed || isRecordedEarly ? ApplyLastSuspension(plan, now) : plan;
+    }
+
+    private static JobPlan ApplyLastSuspension(JobPlan plan, Moment now)
+    {
+        if (plan.Control.GetLastSuspension(now.Wall) is not { } suspension)
+            return plan;
+
+        if (plan.Schedule.Version is null)
+            return Suspend(plan, suspension, now);
+
+        // A run-once job skips nothing, but was not overdue while it was suspended.
+        return plan.Failures.DueSince < suspension.Until
+            ? plan with { Failures = plan.Failures with { DueSince = suspension.Until } }
+            : plan;
+    }
+
+    /// <summary>No success is missing from before a resume, but one is expected of an occurrence that continues.</summary>
+    private static JobPlan ExpectSuccessFrom(JobPlan plan, DateTimeOffset resumedAt)
+    {
+        var failures = plan.Failures;
+        if (failures.DueSince < resumedAt)
+            failures = failures with { DueSince = null };
+
+        return plan with { Failures = plan.Scheduled?.Wall < resumedAt ? failures.Expect(resumedAt) : failures };
+    }
+
+    /// <summary>Returns when an occurrence closes a run that waits for a resume, or null if there is none.</summary>
+    private static DueTime? NextReplacementInSuspension(JobPlan plan, Moment now)
+    {
+        var isWaiting = plan.Current is { IsWaiting: true } || HasDueOccurrence(plan, now);
+        if (!plan.Control.IsSuspended || !isWaiting || plan.Schedule.Expression is null)
+            return null;
+
+        return plan.Schedule.NextAfter(now.Wall) is { } next ? new DueTime(next) : null;
+    }
+
+    private static JobPlan ReceiveRequests(JobPlan plan, Commands commands, Moment now)
+    {
+        var requests = plan.Requests;
+        if (commands.Request > requests.Known)
+        {
+            requests = requests with { Known = commands.Request };
+            if (commands.RequestApplies)
+            {
+                var id = RunIds.OfRequest(commands.Request);
+                requests = requests.Add(RequestScope.Job, id, commands.RequestedAt ?? now.Wall);
+            }
+        }
+
+        if (commands.KeyRequest is { } own && own.Id > requests.KnownForKey)
+        {
+            requests = requests with { KnownForKey = own.Id };
+            requests = requests.Add(RequestScope.Key, RunIds.OfKeyRequest(own.Id), own.At ?? now.Wall);
+        }
+
+        plan = plan with { Requests = requests };
+        return plan.Control.IsDisabled ? RefuseRequests(plan) : plan;
+    }
+
+    /// <summary>A request for a disabled job must not start when the job is enabled again.</summary>
+    private static JobPlan RefuseRequests(JobPlan plan)
+    {
+        foreach (var request in plan.Requests.Waiting)
+            plan = CloseRequest(plan, request, RunState.Missed);
+
+        return plan with { Requests = plan.Requests with { IsInterrupted = false } };
+    }
+
+    /// <summary>A request lifts the cancellation of every version, because an older build may be the one to serve it.</summary>
+    private static JobPlan ServeRequests(JobPlan plan) => plan with
+    {
+        Requests = plan.Requests.AfterStart(),
+        CanceledVersions = plan.CanceledVersions is { Count: > 0 } ? [] : plan.CanceledVersions,
+    };
+
+    /// <summary>An interrupted requested run is repeated even if the job is paused, unless it keeps crashing.</summary>
+    private static JobPlan KeepInterruptedRequest(JobPlan plan)
+    {
+        var wasRequested = plan.Requests.Started > plan.Control.RunRequest ||
+            plan.Current!.Id == RunIds.OfKeyRequest(plan.Requests.StartedForKey);
+        var isInterrupted = wasRequested && plan.Failures.Backoff.ExcessCrashes == 0;
+        return plan with { Requests = plan.Requests with { IsInterrupted = isInterrupted } };
+    }
+
+    /// <summary>Serves the waiting retries up to the first one that has something to run.</summary>
+    private static JobPlan SelectRetry(JobPlan plan, Commands commands, Moment now)
+    {
+        var waiting = commands.Retries?.Requests.Where(retry => retry.Id > plan.Retries.Served).ToList() ?? [];
+        plan = plan with { Retries = plan.Retries with { Waiting = waiting } };
+        foreach (var retry in waiting)
+        {
+            if (FindRetriedRun(plan, retry, now) is { } run)
+            {
+                if (commands.Cancel?.Covers(run.Id) != true)
+                    break;
+
+                plan = Close(plan, run with { Cause = RunCause.Retry, Version = null }, RunState.Canceled);
+            }
+
+            plan = plan with { Retries = plan.Retries.ServeThrough(retry.Id) };
+        }
+
+        return plan;
+    }
+
+    /// <summary>Marks the request or retry of the current run as served, unless its attempt must be repeated.</summary>
+    private static JobPlan MarkServed(JobPlan plan)
+    {
+        // An interrupted retry that a later occurrence has replaced is repeated as the retry of an earlier one.
+        var wasInterrupted = plan.Current?.State is RunState.WaitingAfterInterruption or RunState.Missed;
+        if (!wasInterrupted || plan.Failures.Backoff.ExcessCrashes > 0)
+            plan = plan with { Retries = plan.Retries.ServeThrough(RunIds.ParseRetry(plan.Current?.Id)) };
+
+        return plan.Requests.IsPending
+            ? plan
+            : plan with { Control = plan.Control with { RunRequest = plan.Requests.Known } };
+    }
+}

@@ -1,0 +1,149 @@
+namespace AspireElection.Jobs;
+
+// The events of a term, in the order in which a scheduler's loop raises them.
+internal static partial class JobRules
+{
+    /// <summary>Applies the time and the latest commands, while no attempt is executing.</summary>
+    public static JobPlan Update(JobPlan plan, Commands commands, Moment now) =>
+        Update(plan, commands, plan.Scheduled, now);
+
+    public static JobDecision Decide(JobPlan plan, Moment now)
+    {
+        if (plan.Requests.IsPending)
+            return new(RunReason.Request, null);
+
+        var due = plan.Control.IsSuspended ? null : NextAutomaticStart(plan, now);
+        if (now.HasReached(due))
+            return new(now.HasReached(plan.Scheduled) ? RunReason.Schedule : RunReason.Repeat, null);
+
+        if (plan.Retries.Waiting.Count > 0)
+            return new(RunReason.Retry, null);
+
+        return new(null, due ?? NextReplacementInSuspension(plan, now));
+    }
+
+    /// <summary>Starts an attempt, which is then <see cref="JobPlan.Running"/>.</summary>
+    public static JobPlan Start(JobPlan plan, RunReason reason, Moment now)
+    {
+        // An occurrence may have come due since the decision.
+        plan = Replace(plan, now) with { BusySince = now.Wall };
+        if (reason == RunReason.Retry && FindRetriedRun(plan, plan.Retries.Waiting[0], now) is { } retried)
+        {
+            return retried.Cause == RunCause.Retry
+                ? plan with { Retries = plan.Retries with { Running = retried.Started() } }
+                : StartCurrent(plan, retried, reason, now);
+        }
+
+        var run = FindNextRun(plan, now);
+        if (plan.Requests.IsPending)
+        {
+            run = run with { Id = plan.Requests.Latest?.Id ?? run.Id, WasRequested = true };
+            plan = ServeRequests(plan);
+        }
+
+        if (run.Time != plan.Current?.Time)
+            plan = CloseWaitingRun(plan);
+
+        // An attempt that is repeated or requested does not shift the schedule.
+        if (now.HasReached(plan.Scheduled))
+            plan = AdvanceSchedule(plan, now);
+
+        return StartCurrent(plan, run, reason, now);
+    }
+
+    public static JobPlan End(JobPlan plan, JobResult result, JobRetry policy, Moment now)
+    {
+        plan = plan with { BusyUntil = now.Wall };
+        // A planned handover is neither a failure nor a crash.
+        var repeatsInterruption = policy.Allows(retries: 1);
+        if (plan.Retries.Running is not null)
+            return EndRetry(plan, result.Outcome, repeatsInterruption);
+
+        plan = result.Outcome switch
+        {
+            RunOutcome.Failed => Fail(plan, result.Duration, policy, now),
+            RunOutcome.Stopped => Interrupt(plan, repeatsInterruption, now),
+            RunOutcome.Canceled => CloseCurrent(plan, RunState.Canceled),
+            _ => CloseCurrent(plan, RunState.Done),
+        };
+        return MarkServed(plan);
+    }
+
+    /// <summary>A cancel names the <paramref name="storedPosition"/>, which the other rules may have moved.</summary>
+    private static JobPlan Update(JobPlan plan, Commands commands, DueTime? storedPosition, Moment now)
+    {
+        plan = CorrectForClock(plan, now);
+        plan = ApplyControl(plan, commands, now);
+        plan = ReceiveRequests(plan, commands, now);
+        if (commands.Cancel is { } cancel)
+            plan = Cancel(plan, cancel, storedPosition, now);
+
+        plan = Replace(plan, now);
+        plan = EnforceStartWindow(plan, now);
+        plan = SelectRetry(plan, commands, now);
+        return MarkServed(plan);
+    }
+
+    private static DueTime? NextAutomaticStart(JobPlan plan, Moment now)
+    {
+        if ((plan.Current?.RepeatAt ?? plan.Scheduled) is not { } due)
+            return null;
+
+        if (plan.Scheduled is { } scheduled && now.Until(scheduled) < now.Until(due))
+            due = scheduled;
+
+        return plan.Failures.HeldUntil is { } held && now.Until(held) > now.Until(due) ? held : due;
+    }
+
+    private static JobPlan StartCurrent(JobPlan plan, JobRun run, RunReason reason, Moment now)
+    {
+        var backoff = plan.Failures.Backoff;
+        return plan with
+        {
+            Current = run.Started() with { Version = plan.Schedule.Version },
+            LastRun = now.Wall,
+            Failures = plan.Failures with
+            {
+                Backoff = reason == RunReason.Repeat ? backoff : backoff.WithoutFailures(),
+                HeldUntil = null,
+            },
+        };
+    }
+
+    private static JobPlan Fail(JobPlan plan, TimeSpan duration, JobRetry policy, Moment now)
+    {
+        plan = plan with { Failures = plan.Failures.AfterFailure(duration, policy) };
+        var backoff = plan.Failures.Backoff;
+        if (!policy.Allows(backoff.Failures))
+            return CloseCurrent(plan, RunState.Failed);
+
+        var repeatAt = now.After(policy.GetDelay(backoff.Level));
+        return plan with { Current = plan.Current! with { State = RunState.WaitingAfterFailure, RepeatAt = repeatAt } };
+    }
+
+    private static JobPlan Interrupt(JobPlan plan, bool repeats, Moment now)
+    {
+        if (!repeats)
+            return CloseCurrent(plan, RunState.Interrupted);
+
+        var waiting = plan.Current! with { State = RunState.WaitingAfterInterruption, RepeatAt = now.After(default) };
+        return KeepInterruptedRequest(plan with { Current = waiting });
+    }
+
+    /// <summary>A retry gets one attempt. After an interruption it stays in the queue if it may be repeated.</summary>
+    private static JobPlan EndRetry(JobPlan plan, RunOutcome outcome, bool repeatsInterruption)
+    {
+        var run = plan.Retries.Running!;
+        var retries = plan.Retries with { Running = null };
+        if (outcome != RunOutcome.Stopped || !repeatsInterruption)
+            retries = retries.ServeThrough(RunIds.ParseRetry(run.Id));
+
+        return Close(plan with { Retries = retries }, run, outcome switch
+        {
+            RunOutcome.Failed => RunState.Failed,
+            RunOutcome.Stopped => RunState.Interrupted,
+            RunOutcome.Canceled => RunState.Canceled,
+            _ => RunState.Done,
+        });
+    }
+}

@@ -1,0 +1,161 @@
+namespace AspireElection.Jobs;
+
+// How a plan continues in a new term, or under another schedule.
+internal static partial class JobRules
+{
+    /// <summary>Continues, at the start of a term, from what the previous term recorded.</summary>
+    /// <param name="past">What the previous term recorded.</param>
+    /// <param name="schedule">The job's schedule in this build.</param>
+    /// <param name="policy">The job's retry policy.</param>
+    /// <param name="position">See <see cref="RetryState.HoldAfterCrash"/>.</param>
+    /// <param name="commands">The latest commands.</param>
+    /// <param name="now">The current time.</param>
+    public static JobPlan Restore(
+        JobHistory past, JobSchedule schedule, JobRetry policy, int position, Commands commands, Moment now)
+    {
+        var isEdited = past.Plan.Schedule != schedule.ToString();
+        var previous = isEdited ? JobSchedule.ParseCron(past.Plan.Schedule) : null;
+        var plan = PlanConverter.Load(past, previous ?? schedule, policy, now);
+        if (plan.Retries.Running is not null)
+            plan = RecoverRetry(plan, past, policy);
+
+        plan = RecoverCurrent(plan, past, policy, position, now);
+        // The cancel of a version that this build lacks must still be recorded.
+        if (commands.Cancel is { } cancel && plan.Current?.Version != schedule.Version)
+            plan = CancelCurrent(plan, cancel);
+
+        var storedPosition = plan.Scheduled;
+        if (previous is not null)
+            plan = Update(ApplyEndedSuspension(plan, now), commands, storedPosition, now);
+
+        if (isEdited)
+            plan = Reschedule(plan, schedule, hadOccurrences: previous is not null, now);
+
+        return Update(Plan(plan, past.Versions, now), commands, storedPosition, now);
+    }
+
+    /// <summary>Changes the schedule of a plan to which <see cref="Update(JobPlan, Commands, Moment)"/> was applied.</summary>
+    public static JobPlan OnScheduleChanged(
+        JobPlan plan, JobSchedule schedule, IReadOnlyList<string> succeededVersions, Moment now)
+    {
+        if (schedule with { StartWindow = plan.Schedule.StartWindow } == plan.Schedule)
+            return plan with { Schedule = schedule };
+
+        plan = Reschedule(plan, schedule, hadOccurrences: plan.Schedule.Expression is not null, now);
+        return Plan(plan, succeededVersions, now);
+    }
+
+    /// <summary>Repeats a run that was interrupted, and of which only this node still knows.</summary>
+    public static JobPlan OnRecordLost(JobPlan plan, JobRun lost, DateTimeOffset? dueSince, Moment now) => plan with
+    {
+        Current = lost with { State = RunState.WaitingAfterInterruption, RepeatAt = now.After(default) },
+        Failures = plan.Failures with { DueSince = dueSince },
+    };
+
+    /// <summary>A retry has no backoff, so one that keeps crashing its nodes is not repeated.</summary>
+    private static JobPlan RecoverRetry(JobPlan plan, JobHistory past, JobRetry policy)
+    {
+        var crashes = plan.Retries.Crashes + (past.FollowsOutage ? 0 : 1);
+        var repeats = policy.Allows(retries: 1) && crashes <= RetryState.ToleratedCrashes;
+        return EndRetry(plan with { Retries = plan.Retries with { Crashes = crashes } }, RunOutcome.Stopped, repeats);
+    }
+
+    private static JobPlan RecoverCurrent(JobPlan plan, JobHistory past, JobRetry policy, int position, Moment now)
+    {
+        if (past.CountsAsCrash)
+        {
+            var backoff = plan.Failures.Backoff.AfterCrash();
+            var heldUntil = backoff.HoldAfterCrash(policy, position, now);
+            plan = plan with { Failures = plan.Failures with { Backoff = backoff, HeldUntil = heldUntil } };
+        }
+
+        var repeats = policy.Allows(retries: Math.Max(plan.Failures.Backoff.ExcessCrashes, 1));
+        return plan.Current switch
+        {
+            { State: RunState.Running } => Interrupt(plan, repeats, now),
+            { State: RunState.WaitingAfterInterruption } when repeats => KeepInterruptedRequest(plan),
+            // An earlier release closes a run without listing it.
+            { IsOpen: false } closed when plan.Unfinished.All(run => run.Time != closed.Time) =>
+                ListAsUnfinished(plan, closed),
+            _ => plan,
+        };
+    }
+
+    /// <summary>Moves the position to an edited schedule, which replaces an occurrence that is due.</summary>
+    private static JobPlan Reschedule(JobPlan plan, JobSchedule schedule, bool hadOccurrences, Moment now)
+    {
+        var catchUp = FindCatchUp(plan with { Schedule = schedule }, now);
+        if (hadOccurrences && HasDueOccurrence(plan, now) && plan.Scheduled!.Value.Wall != catchUp)
+            plan = CloseOccurrence(plan, plan.Scheduled.Value.Wall, RunState.Missed);
+
+        return plan with { Schedule = schedule, Scheduled = catchUp is { } time ? new DueTime(time) : null };
+    }
+
+    /// <summary>
+    /// Returns the occurrence of an edited cron schedule that replaces a run which the previous schedule had due, or
+    /// null. An occurrence that is closer to the last run than to the replaced one counts as served by the last run.
+    /// </summary>
+    private static DateTimeOffset? FindCatchUp(JobPlan edited, Moment now)
+    {
+        if (edited.Schedule.Expression is null || edited.Scheduled?.Wall is not { } due || due > now.Wall)
+            return null;
+
+        var from = edited.LastRun is { } last && last < due ? last + ((due - last) / 2) : due.AddSeconds(-1);
+        // Its other past occurrences were never due, so they are not missed.
+        return edited.Schedule.NextAfter(from) is { } first ? edited.Schedule.LatestDue(first, now.Wall) : null;
+    }
+
+    /// <summary>Plans the next run by the schedule, keeping the time that an earlier term has planned.</summary>
+    private static JobPlan Plan(JobPlan plan, IReadOnlyList<string> succeeded, Moment now)
+    {
+        // The build that has the other version opens its run again.
+        if (plan.Current?.Version != plan.Schedule.Version)
+            plan = plan with { Current = null };
+
+        if (plan.Schedule.Version is { } version)
+            return PlanOnce(plan, version, succeeded, now);
+
+        if (plan.Schedule.IsManual)
+            plan = plan with { Failures = plan.Failures with { DueSince = null } };
+
+        var planned = plan.Scheduled?.Wall ?? plan.Schedule switch
+        {
+            { Expression: not null } => plan.Schedule.NextAfter(now.Wall),
+            { Period: { } period } when plan.LastRun is { } last => (now with { Wall = last }).After(period).Wall,
+            { Period: not null } => now.Wall,
+            _ => null,
+        };
+        return ApplyEndedSuspension(MoveSchedule(plan, planned, now), now);
+    }
+
+    /// <summary>The store may have a resume without the plan that followed from it.</summary>
+    private static JobPlan ApplyEndedSuspension(JobPlan plan, Moment now) =>
+        plan.Control.IsSuspended ? plan : ApplyLastSuspension(plan, now);
+
+    /// <summary>A run-once job is due in every term until it has succeeded or is canceled, whatever its policy.</summary>
+    private static JobPlan PlanOnce(JobPlan plan, string version, IReadOnlyList<string> succeeded, Moment now)
+    {
+        if (succeeded.Contains(version))
+            return CloseWaitingRun(plan) with { Scheduled = null, Failures = FailureState.None };
+
+        var id = RunIds.OfVersion(version, now.Wall, plan.Requests.Started);
+        var run = plan.Current ?? new JobRun(id, now.Wall, RunCause.Schedule) { Version = version };
+        if (CanceledVersion.Contains(plan.CanceledVersions, version))
+        {
+            return plan with
+            {
+                Current = run with { State = RunState.Canceled, RepeatAt = null },
+                Requests = plan.Requests with { IsInterrupted = false },
+                Scheduled = null,
+                Failures = FailureState.None,
+            };
+        }
+
+        return plan with
+        {
+            Current = run with { State = RunState.Due, RepeatAt = null },
+            Scheduled = now.After(default),
+            Failures = plan.Failures.Expect(now.Wall),
+        };
+    }
+}

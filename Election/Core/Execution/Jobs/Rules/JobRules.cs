@@ -1,0 +1,118 @@
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Decides when a job runs. These functions have no I/O, clock or lock: <see cref="Decide"/> maps a plan to a decision,
+/// and the others map a plan and an event to the next plan. <see cref="JobScheduler"/> executes the decisions.
+/// </summary>
+/// <remarks>
+/// This file has the six rules for runs. The other files have the events that apply them, and their steps.
+/// </remarks>
+internal static partial class JobRules
+{
+    /// <summary>Rule 1, accounting: only this function ends a run, and it adds what is to be recorded.</summary>
+    private static JobPlan Close(JobPlan plan, JobRun run, RunState outcome, int count = 1)
+    {
+        var closed = run with { State = outcome, RepeatAt = null };
+        plan = plan with { Closed = [.. plan.Closed, new(closed, run.State == RunState.Running, count)] };
+        if (outcome == RunState.Done)
+            return plan with { Unfinished = UnfinishedRun.Remove(plan.Unfinished, run.Time) };
+
+        if (outcome == RunState.Canceled && run.Version is { } version)
+            return WithCanceledVersion(plan, version);
+
+        return outcome == RunState.Overtaken ? plan : ListAsUnfinished(plan, closed);
+    }
+
+    /// <summary>Rule 2, replacement: the latest due occurrence closes everything before it that is not running.</summary>
+    private static JobPlan Replace(JobPlan plan, Moment now)
+    {
+        if (!HasDueOccurrence(plan, now))
+            return plan;
+
+        var latest = LatestDue(plan, now.Wall);
+        // An occurrence that is too late to start must not end a run that is exempt from the window.
+        var keepsCurrent = plan.Current is { WasRequested: true } && IsPastWindow(plan, latest, now.Wall);
+        if (!keepsCurrent)
+            plan = CloseWaitingRun(plan);
+
+        return MissOccurrencesBefore(plan, latest, now);
+    }
+
+    /// <summary>
+    /// Rule 3, pause: what comes due during a suspension is skipped. What was due before a pause continues afterwards,
+    /// unless a later occurrence has passed.
+    /// </summary>
+    private static JobPlan Suspend(JobPlan plan, Suspension suspension, Moment now)
+    {
+        var firstSkipped = FirstOccurrenceAfter(plan, suspension.From);
+        var hasPassed = suspension.Contains(firstSkipped, now.Wall);
+        if (hasPassed)
+            plan = CloseWaitingRun(plan);
+
+        if (hasPassed || suspension.HasEndedByEnabling)
+            plan = MissOccurrencesBefore(plan, firstSkipped, now);
+
+        if (suspension.Until is not { } resumedAt)
+            return plan;
+
+        if (plan.Current is { State: RunState.WaitingAfterFailure } failed && suspension.Drops(failed.RepeatAt?.Wall))
+            plan = CloseWaitingRun(plan);
+
+        if (hasPassed)
+            plan = MoveSchedule(plan, plan.Schedule.FirstRunFrom(firstSkipped!.Value, resumedAt), now);
+
+        return ExpectSuccessFrom(plan, resumedAt);
+    }
+
+    /// <summary>
+    /// Rule 4, cancel: it closes what its caller saw and named, and so never a later run. Waiting retries are canceled
+    /// when their turn comes, in <see cref="SelectRetry"/>.
+    /// </summary>
+    private static JobPlan Cancel(JobPlan plan, CancelCommand cancel, DueTime? seenPosition, Moment now)
+    {
+        plan = CancelCurrent(plan, cancel);
+        foreach (var request in plan.Requests.Waiting.Where(request => cancel.Covers(request.Run.Id)))
+            plan = CloseRequest(plan, request, RunState.Canceled);
+
+        if (HasDueOccurrence(plan, now) && seenPosition is { } seen && cancel.Covers(RunIds.OfDueTime(seen.Wall)))
+            plan = CancelDueOccurrences(plan, cancel.At ?? seen.Wall, now);
+
+        var endsReport = plan.Current is not { IsOpen: true } && cancel.Covers(RunIds.OfReport(plan.Current?.Id));
+        return endsReport ? plan with { Failures = FailureState.None } : plan;
+    }
+
+    /// <summary>
+    /// Rule 5, retry: it runs only an unfinished occurrence. The latest one continues as the current run, and an
+    /// earlier one runs apart from it, so that its outcome changes only its own entry.
+    /// </summary>
+    private static JobRun? FindRetriedRun(JobPlan plan, RunRequest retry, Moment now)
+    {
+        if (plan.Control.IsDisabled || plan.Schedule.Expression is null)
+            return null;
+
+        var id = RunIds.OfRetry(retry.Id);
+        var isReplaced = plan.Current is not { IsOpen: true } && HasDueOccurrence(plan, now);
+        if (plan.Current is { Cause: RunCause.Schedule } latest && latest.Time == retry.At && !isReplaced)
+            return latest with { Id = id, WasRequested = true };
+
+        return plan.Unfinished.FirstOrDefault(run => run.Time == retry.At) is { } listed
+            ? new JobRun(id, listed.Time, RunCause.Retry) { Attempts = listed.Attempts }
+            : null;
+    }
+
+    /// <summary>
+    /// Rule 6, run now: a request serves the latest occurrence if that is unfinished, or a run that waits for another
+    /// attempt. Otherwise it is an extra run. A start without a request finds its run in the same way.
+    /// </summary>
+    private static JobRun FindNextRun(JobPlan plan, Moment now)
+    {
+        if (plan.Schedule.Version is null && now.HasReached(plan.Scheduled))
+            return JobRun.Scheduled(LatestDue(plan, now.Wall));
+
+        if (plan.Current is { Cause: RunCause.Schedule } or { IsWaiting: true })
+            return plan.Current;
+
+        // Migrations start without a request or a due time.
+        return plan.Requests.Latest ?? new JobRun(RunIds.OfDueTime(now.Wall), now.Wall, RunCause.Request);
+    }
+}

@@ -1,0 +1,124 @@
+namespace AspireElection.Jobs;
+
+/// <summary>Converts between a <see cref="JobPlan"/> and its stored form, which earlier releases share.</summary>
+internal static class PlanConverter
+{
+    public static SavedPlan Save(JobPlan plan) => new()
+    {
+        Schedule = plan.Schedule.ToString(),
+        Version = plan.Schedule.Version,
+        Control = plan.Control,
+        Scheduled = plan.Scheduled?.Wall,
+        Current = plan.Current is { } run ? Save(run) : null,
+        RetryAt = plan.Current?.RepeatAt?.Wall,
+        StartedRequest = plan.Requests.Started,
+        KeyRequest = plan.Requests.StartedForKey,
+        ServedRetry = plan.Retries.Served,
+        RetryCrashes = plan.Retries.Crashes,
+        Retry = plan.Failures.Backoff,
+        FailedRuns = plan.Failures.FailedRuns,
+        HeldUntil = plan.Failures.HeldUntil?.Wall,
+        DueSince = plan.Failures.DueSince,
+        FirstAttemptUntil = plan.Failures.FirstAttemptUntil,
+        UnfinishedRuns = plan.Unfinished,
+        CanceledVersions = plan.CanceledVersions,
+    };
+
+    /// <summary>Returns the plan as it was stored, in which a run may still be running.</summary>
+    public static JobPlan Load(JobHistory past, JobSchedule schedule, JobRetry policy, Moment now)
+    {
+        var saved = past.Plan;
+        return new(schedule, saved.Control)
+        {
+            Scheduled = saved.Scheduled is { } scheduled ? new DueTime(scheduled) : null,
+            Current = LoadCurrent(past, schedule, policy, now),
+            Requests = new()
+            {
+                Known = Math.Max(saved.StartedRequest, saved.Control.RunRequest),
+                Started = saved.StartedRequest,
+                KnownForKey = saved.KeyRequest,
+                StartedForKey = saved.KeyRequest,
+            },
+            Retries = new()
+            {
+                Served = saved.ServedRetry,
+                Running = saved.RunningRetry is { } retry ? Load(retry) : null,
+                Crashes = saved.RetryCrashes,
+            },
+            Failures = new()
+            {
+                Backoff = saved.Retry,
+                FailedRuns = Math.Max(saved.FailedRuns, saved.Failures),
+                HeldUntil = now.At(saved.HeldUntil, policy.MaxDelay),
+                DueSince = saved.DueSince,
+                FirstAttemptUntil = saved.FirstAttemptUntil,
+            },
+            Unfinished = saved.UnfinishedRuns,
+            CanceledVersions = saved.CanceledVersions,
+            LastRun = past.LastRun,
+        };
+    }
+
+    private static SavedRun Save(JobRun run) => new(run.Id, run.Time)
+    {
+        Attempts = run.Attempts,
+        IsScheduled = run.Cause == RunCause.Schedule,
+        IsRequested = run.WasRequested,
+        Version = run.Version,
+        DroppedAs = run.State is RunState.Missed or RunState.Canceled ? run.Outcome : null,
+    };
+
+    private static JobRun Load(RunningRetry retry) =>
+        new(RunIds.OfRetry(retry.Id), retry.Attempt.ScheduledTime!.Value, RunCause.Retry)
+        {
+            State = RunState.Running,
+            Attempts = retry.Attempt.Attempts,
+        };
+
+    private static JobRun? LoadCurrent(JobHistory past, JobSchedule schedule, JobRetry policy, Moment now)
+    {
+        if ((past.Plan.Current ?? Infer(past, schedule, now)) is not { } run)
+            return null;
+
+        var state = GetState(run, past);
+        var loaded = new JobRun(run.Id, run.Time, run.IsScheduled ? RunCause.Schedule : RunCause.Request)
+        {
+            State = state,
+            Attempts = run.Attempts,
+            WasRequested = run.IsRequested,
+            Version = run.Version,
+        };
+        return loaded.IsWaiting ? loaded with { RepeatAt = now.At(past.Plan.RetryAt, policy.MaxDelay) } : loaded;
+    }
+
+    private static RunState GetState(SavedRun run, JobHistory past)
+    {
+        if (past.HasCrashed)
+            return RunState.Running;
+
+        if (run.DroppedAs is not null)
+            return run.DroppedAs == PastRun.Canceled ? RunState.Canceled : RunState.Missed;
+
+        if (past.Plan.RetryAt is not null)
+            return past.WasInterrupted ? RunState.WaitingAfterInterruption : RunState.WaitingAfterFailure;
+
+        // A run-once job that is due again has its time in the schedule position.
+        if (run.Version is not null && past.Plan.Scheduled is not null)
+            return past.WasInterrupted ? RunState.WaitingAfterInterruption : RunState.Due;
+
+        return past.WasInterrupted ? RunState.Interrupted : RunState.Failed;
+    }
+
+    /// <summary>Earlier releases record only since when a success is missing, and when the last run started.</summary>
+    private static SavedRun? Infer(JobHistory past, JobSchedule schedule, Moment now)
+    {
+        if (past is { Plan.DueSince: { } since, LastRun: { } last } && since <= last)
+        {
+            var due = schedule.Expression is null ? last : schedule.LatestDue(since, last);
+            return new(RunIds.OfDueTime(due), due) { IsScheduled = true, Attempts = Math.Max(past.Plan.Failures, 1) };
+        }
+
+        var isOpen = past.HasCrashed || past.Plan.RetryAt is not null;
+        return isOpen ? new(RunIds.OfDueTime(now.Wall), now.Wall) { IsRequested = true } : null;
+    }
+}

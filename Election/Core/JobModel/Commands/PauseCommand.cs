@@ -1,0 +1,47 @@
+using System.Text.Json.Serialization;
+
+namespace AspireElection.Jobs;
+
+/// <param name="IsPaused">True for a pause, false for a resume.</param>
+/// <param name="At">When the job was paused or resumed, by the wall clock of the node that stored the command.</param>
+/// <param name="Sequence">The <see cref="Order"/>. Earlier releases do not store one.</param>
+internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequence = null)
+{
+    /// <summary>A resume carries its own pause and the two before it.</summary>
+    private const int MaxEarlier = 5;
+
+    /// <summary>
+    /// Increases with each command for a job. It follows the clock, so it keeps increasing if the store loses data.
+    /// </summary>
+    [JsonIgnore]
+    public long Order => Sequence is < JobCommands.MaxOrder and { } sequence ? sequence : At.UtcTicks;
+
+    /// <summary>
+    /// The opposite command before this one. It tells a job that has not seen that command which occurrences were due
+    /// before a pause. Earlier releases do not store it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PauseCommand? Previous { get; init; }
+
+    public static PauseCommand? Later(PauseCommand? known, PauseCommand? other) =>
+        known is null || other?.Order > known.Order || (other?.Order == known.Order && other.IsPaused != known.IsPaused)
+            ? other
+            : known;
+
+    /// <summary>Returns the next command. One that changes nothing keeps the time of the last change.</summary>
+    public static PauseCommand After(PauseCommand? last, bool isPaused, DateTimeOffset now, long order) =>
+        last?.IsPaused == isPaused
+            ? last with { Sequence = order }
+            : new(isPaused, now, order) { Previous = last?.Limit(MaxEarlier) };
+
+    /// <summary>Returns the commands after a known one and before this one, oldest first.</summary>
+    public IEnumerable<PauseCommand> ListBetween(PauseCommand? known)
+    {
+        Stack<PauseCommand> unknown = [];
+        for (var command = Previous; command is not null && !(command.Order <= known?.Order); command = command.Previous)
+            unknown.Push(command);
+        return unknown;
+    }
+
+    private PauseCommand Limit(int count) => this with { Previous = count > 1 ? Previous?.Limit(count - 1) : null };
+}

@@ -1,0 +1,112 @@
+namespace AspireElection.Jobs;
+
+/// <summary>The record of one job or service as a term changes it, and the ledger entries that store it.</summary>
+/// <param name="Record">The record, whose state is not null.</param>
+/// <param name="Plan">The latest plan.</param>
+/// <param name="Node">The ID of the term's node.</param>
+/// <param name="Term">The term's fencing token.</param>
+internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node, long Term)
+{
+    public JobState State => Record.State!;
+
+    /// <summary>The state before the current attempt, to which a skipped one returns.</summary>
+    public JobState? BeforeRun { get; init; }
+
+    public RunningRetry? RunningRetry { get; init; }
+
+    /// <summary>The list that the store is known to have. The plan carries the difference to the current one.</summary>
+    public UnfinishedList Acknowledged { get; init; } = Record.StoredUnfinished;
+
+    /// <summary>A list that did not fit into the ledger. An empty one is stored instead, until it changes.</summary>
+    public UnfinishedList? Dropped { get; init; }
+
+    /// <summary>The list to store.</summary>
+    public UnfinishedList Unfinished => ReferenceEquals(Dropped, Record.Unfinished)
+        ? Record.Unfinished with { Runs = [] }
+        : Record.Unfinished;
+
+    public RecordDraft With(JobState state) => this with { Record = Record with { State = state } };
+
+    public RecordDraft Start(DateTimeOffset now, bool keepsError) => With(State with
+    {
+        Status = LeaderJobStatus.Running,
+        LastRun = now,
+        LastTerm = Term,
+        LastNode = Node,
+        LastError = keepsError ? State.LastError : null,
+        Progress = null,
+    });
+
+    public JobState Finish(JobResult result) => State.WithFinishedRun(result.Duration) with
+    {
+        Status = result.Outcome == RunOutcome.Failed ? LeaderJobStatus.Failed : LeaderJobStatus.Waiting,
+        LastError = ErrorText.Truncate(result.Text, JobState.MaxErrorLength),
+    };
+
+    /// <summary>Returns a history entry of this term that has no outcome yet.</summary>
+    public PastRun Describe(DateTimeOffset started) =>
+        new() { Started = started, Node = Node, Term = Term, Outcome = "" };
+
+    public PastRun Describe(DateTimeOffset started, JobResult result, string outcome) => Describe(started) with
+    {
+        Version = Plan.Version,
+        Outcome = outcome,
+        DurationMs = Math.Round(result.Duration.TotalMilliseconds, 3),
+        Error = ErrorText.Truncate(result.Text, PastRun.MaxErrorLength),
+        ErrorType = ErrorText.Truncate(result.ErrorType, PastRun.MaxErrorLength),
+        TraceId = result.TraceId,
+        ReturnedAfterCancellation = result.ReturnedAfterCancellation,
+    };
+
+    /// <summary>Returns the state with the plan, as it is stored.</summary>
+    public JobState Compose()
+    {
+        var state = State with
+        {
+            Schedule = Plan.Schedule ?? State.Schedule,
+            NextRun = Plan.NextRun ?? Plan.HeldUntil,
+            RunRequest = Plan.StartedRequest,
+            Plan = Plan with { RunningRetry = RunningRetry, UnfinishedChanges = FindUnacknowledgedChanges() },
+        };
+        if (state.Schedule == JobState.ServiceSchedule)
+            return state with { Interrupted = Plan.Crashes };
+
+        if (!Record.Versions.Contains(Plan.Version))
+            return state;
+
+        state = state with { DoneVersion = state.DoneVersion ?? Plan.Version };
+        return state.Status == LeaderJobStatus.Waiting ? state with { Status = LeaderJobStatus.Done } : state;
+    }
+
+    public IEnumerable<RecordEntry> GetEntries(bool isPartition)
+    {
+        // Earlier releases must see immediately that a run-once job has succeeded, and a partition has its own ledger.
+        var isFrequent = Plan.Version is null && !isPartition;
+        yield return new("", Compose().ToJson(), isFrequent);
+        if (Record.Runs.Count > 0)
+            yield return new(PastRun.KeySuffix, PastRun.ToJson(Record.Runs), isFrequent);
+
+        if (Record.Unfinished.Term > 0)
+        {
+            var list = Unfinished with { ServedRetry = Plan.ServedRetry };
+            yield return new(UnfinishedList.KeySuffix, list.ToJson(), isFrequent);
+        }
+
+        // The state has one succeeded version, so the list is needed only if there are more.
+        if (Plan.Version is not null && Record.Versions.Count > 1)
+            yield return new(JobRecord.VersionsSuffix, JobRecord.ToJson(Record.Versions));
+
+        if (Plan.CanceledVersions is { } canceled)
+            yield return new(CanceledVersion.KeySuffix, CanceledVersion.ToJson(canceled));
+
+        if (Plan.Control != JobControlRecord.None)
+            yield return new(JobControlRecord.KeySuffix, Plan.Control.ToJson());
+
+        // The copy waits for the end of the run, so that a crash cannot leave it without a state that repeats the run.
+        if (Plan.KeyRequest > 0 && State.Status != LeaderJobStatus.Running)
+            yield return new(JobRecord.KeyRequestSuffix, FormattableString.Invariant($"{Plan.KeyRequest}"));
+    }
+
+    private IReadOnlyList<UnfinishedRun>? FindUnacknowledgedChanges() =>
+        ReferenceEquals(Dropped, Record.Unfinished) ? null : Record.Unfinished.FindChangesSince(Acknowledged);
+}

@@ -1,0 +1,95 @@
+namespace AspireElection.Jobs;
+
+/// <summary>Brings the list of unfinished occurrences up to date with the other keys, which fail independently.</summary>
+internal static class UnfinishedReader
+{
+    /// <summary>Every valid cron expression has an occurrence within this time, or none at all.</summary>
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366 * 28);
+
+    /// <summary>Completes the changes that the plan carries, and removes the successes that the history shows.</summary>
+    public static UnfinishedList Complete(UnfinishedList stored, JobState? state, IReadOnlyList<PastRun> history)
+    {
+        var changes = state?.Plan?.UnfinishedChanges?.Where(change => change?.IsPlausible == true).ToList() ?? [];
+        if (changes.Count == 0 && stored.Runs.Count == 0)
+            return stored;
+
+        var times = RemoveSuccesses(changes.Aggregate(stored.ListTimes(), UnfinishedRun.Apply), history);
+        var origin = history.Count > 0 ? history[^1] : null;
+        return stored.With(times, history, new()
+        {
+            Started = origin?.Started ?? changes.Select(change => change.Time).DefaultIfEmpty().Max(),
+            Node = origin?.Node ?? "",
+            Term = Math.Max(origin?.Term ?? 0, 1),
+            Outcome = PastRun.Missed,
+        });
+    }
+
+    /// <summary>
+    /// Adds and removes the occurrences that an earlier release has run. Its history has no scheduled times, so each
+    /// run is attributed to the latest occurrence before its start.
+    /// </summary>
+    public static UnfinishedList Reconcile(JobRecord record, JobSchedule schedule)
+    {
+        var list = record.Unfinished;
+        var foreign = record.Runs.Where(run => run.ScheduledTime is null && run.Term > list.Term).ToList();
+        var isRelevant = list.Runs.Count > 0 || foreign.Exists(run => !run.HasSucceeded);
+        if (foreign.Count == 0 || !isRelevant || record.State?.Schedule != schedule.ToString())
+            return list;
+
+        var current = record.State.Plan?.Current;
+        var dated = foreign.Select(run => run with { ScheduledTime = Attribute(run, schedule, current) })
+            .Where(run => run.ScheduledTime is not null)
+            .ToList();
+        var times = list.ListTimes();
+        foreach (var attempts in dated.GroupBy(run => run.ScheduledTime!.Value))
+        {
+            var outcome = attempts.Any(run => run.HasSucceeded) ? PastRun.Done : attempts.Last().Outcome;
+            var count = attempts.Sum(run => run.Outcome == PastRun.Missed ? 0 : Math.Clamp(run.Retries, 0, 1000) + 1);
+            // The rules list the current run when they close it.
+            if (outcome == PastRun.Done || attempts.Key != current?.Time)
+                times = UnfinishedRun.Apply(times, new(attempts.Key, outcome, count));
+        }
+
+        // The term marks these runs as reconciled, also if they have changed nothing.
+        var reconciled = list.With(RemoveSuccesses(times, record.Runs), dated, foreign[^1]);
+        return reconciled with { Term = foreign.Max(run => run.Term) };
+    }
+
+    /// <summary>Returns the stored entries, with a run that has not succeeded and is still being attempted.</summary>
+    public static IReadOnlyList<PastRun> ForDisplay(JobRecord record)
+    {
+        IEnumerable<PastRun> runs = record.Unfinished.Runs;
+        if (record.State is { HasCronSchedule: true, Plan.Current: { IsScheduled: true } current } &&
+            record.Runs.LastOrDefault(run => run.ScheduledTime == current.Time) is { HasSucceeded: false } attempt)
+            runs = runs.Where(run => run.ScheduledTime != current.Time || run.Attempts >= attempt.Attempts)
+                .Append(attempt);
+
+        var distinct = runs.DistinctBy(run => run.ScheduledTime).OrderBy(run => run.ScheduledTime);
+        return [.. distinct.TakeLast(UnfinishedRun.Kept).Select(run => AddDetails(run, record.Runs))];
+    }
+
+    /// <summary>The history has the whole entry for as long as it keeps the run.</summary>
+    private static PastRun AddDetails(PastRun listed, IReadOnlyList<PastRun> history)
+    {
+        var whole = history.LastOrDefault(run => (run.ScheduledTime, run.Started) == (listed.ScheduledTime, listed.Started));
+        return (whole ?? listed) with { Outcome = listed.Outcome, Attempts = listed.Attempts, MissedCount = 0 };
+    }
+
+    /// <summary>Only the last entry for a time counts, because a corrected clock can repeat an occurrence.</summary>
+    private static IReadOnlyList<UnfinishedRun> RemoveSuccesses(
+        IReadOnlyList<UnfinishedRun> times, IReadOnlyList<PastRun> history) =>
+        [.. times.Where(run => history.LastOrDefault(entry => entry.ScheduledTime == run.Time)?.HasSucceeded != true)];
+
+    private static DateTimeOffset? Attribute(PastRun run, JobSchedule schedule, SavedRun? current)
+    {
+        if (JobState.NullIfImplausible(run.FirstStarted ?? run.Started) is not { } started)
+            return null;
+
+        if (started >= current?.Time && !run.HasSucceeded)
+            return current.IsScheduled ? current.Time : null;
+
+        return schedule.NextAfter(started - MaxInterval) is { } first && first <= started
+            ? schedule.LatestDue(first, started)
+            : null;
+    }
+}

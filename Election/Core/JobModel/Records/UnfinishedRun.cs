@@ -1,0 +1,28 @@
+using System.Text.Json.Serialization;
+
+namespace AspireElection.Jobs;
+
+/// <summary>A cron occurrence that was closed without a success.</summary>
+/// <param name="Time">See <see cref="JobContext.ScheduledTime"/>.</param>
+/// <param name="Outcome">As in <see cref="PastRun.Outcome"/>. In a change of the list, a success removes the time.</param>
+/// <param name="Attempts">The number of attempts that have started.</param>
+internal sealed record UnfinishedRun(DateTimeOffset Time, string Outcome, int Attempts)
+{
+    public const int Kept = 20;
+
+    [JsonIgnore]
+    public bool IsPlausible => Outcome is not null && JobState.NullIfImplausible(Time) is not null;
+
+    public static UnfinishedRun Of(PastRun entry) => new(entry.ScheduledTime!.Value, entry.Outcome, entry.Attempts);
+
+    /// <summary>Adds or replaces the entry for a time, and keeps the latest times.</summary>
+    public static IReadOnlyList<UnfinishedRun> Add(IReadOnlyList<UnfinishedRun> runs, UnfinishedRun added) =>
+        [.. Remove(runs, added.Time).Append(added).OrderBy(run => run.Time).TakeLast(Kept)];
+
+    /// <summary>Returns the same list if it lacks the time, so that a healthy job has nothing to record.</summary>
+    public static IReadOnlyList<UnfinishedRun> Remove(IReadOnlyList<UnfinishedRun> runs, DateTimeOffset time) =>
+        runs.Any(run => run.Time == time) ? [.. runs.Where(run => run.Time != time)] : runs;
+
+    public static IReadOnlyList<UnfinishedRun> Apply(IReadOnlyList<UnfinishedRun> runs, UnfinishedRun change) =>
+        change.Outcome == PastRun.Done ? Remove(runs, change.Time) : Add(runs, change);
+}

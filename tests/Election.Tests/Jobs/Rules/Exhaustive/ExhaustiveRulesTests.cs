@@ -1,0 +1,54 @@
+using AspireElection.Tests.Simulation;
+using AspireElection.Tests.Simulation.Histories;
+
+namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
+
+/// <summary>Checks the rules for runs against an independent oracle, for every short sequence of events.</summary>
+public sealed class ExhaustiveRulesTests(ITestOutputHelper output)
+{
+    public static MatrixTheoryData<string, bool> Scenarios => new(Scenario.Kinds, [true, false]);
+
+    [Theory]
+    [MemberData(nameof(Scenarios))]
+    public void Every_short_sequence_of_events_accounts_for_every_run(string kind, bool hasRetries) =>
+        Check(kind, hasRetries, (int)HistoriesTests.FromEnvironment("RULE_DEPTH", 3), output);
+
+    internal static void Check(string kind, bool hasRetries, int depth, ITestOutputHelper output)
+    {
+        var search = new Search(Scenario.Create(kind, hasRetries));
+
+        search.Run(depth);
+
+        output.WriteLine($"{search.States} states at depth {depth}");
+        Assert.True(!search.Violations.Any(), string.Join('\n', search.Violations));
+    }
+}
+
+/// <summary>Runs <see cref="ExhaustiveRulesTests"/> to a greater depth, and follows long random sequences.</summary>
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
+public sealed class LongExhaustiveRulesTests(ITestOutputHelper output)
+{
+    private const int Depth = 5;
+
+    public static TheoryData<string> Kinds => new(Scenario.Kinds);
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void Every_longer_sequence_of_events_accounts_for_every_run(string kind) => Parallel.Invoke(
+        () => ExhaustiveRulesTests.Check(kind, hasRetries: true, Depth, output),
+        () => ExhaustiveRulesTests.Check(kind, hasRetries: false, Depth, output));
+
+    [Fact]
+    public void Long_random_sequences_of_events_account_for_every_run()
+    {
+        for (var seed = 0; seed < (int)HistoriesTests.FromEnvironment("RULE_WALKS", 12_000); seed++)
+        {
+            var kind = Scenario.Kinds[seed / 2 % Scenario.Kinds.Count];
+            var search = new Search(Scenario.Create(kind, hasRetries: seed % 2 == 0));
+
+            search.Walk(new Random(seed), steps: 40);
+
+            Assert.True(!search.Violations.Any(), $"seed {seed}, {kind}: {search.Violations.FirstOrDefault()}");
+        }
+    }
+}

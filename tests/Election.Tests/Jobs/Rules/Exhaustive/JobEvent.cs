@@ -1,0 +1,25 @@
+namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
+
+/// <summary>What can happen to a job. The leader reacts to each event, unless it is busy or waits for a slot.</summary>
+internal enum JobEvent
+{
+    ShortTime,
+    NextOccurrence,
+    Success,
+    Failure,
+
+    /// <summary>The leader stops and records that. There is no leader until one of the next three events.</summary>
+    Handover,
+    Crash,
+    Lead,
+    LeadWithOtherSchedule,
+    LeadAfterEarlierRelease,
+    PauseOrResume,
+    Request,
+    RetryLatest,
+    RetryPrevious,
+    Cancel,
+
+    /// <summary>Other partitions take all slots of <c>MaxConcurrentRuns</c>, or free them again.</summary>
+    FillOrFreeSlots,
+}
