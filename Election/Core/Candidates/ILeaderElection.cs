@@ -256,7 +256,7 @@ public interface ILeaderElection
     /// <exception cref="ArgumentException">
     /// The job is unknown or has no cron schedule, or the time is in the future.
     /// </exception>
-    /// <exception cref="InvalidOperationException">The job is disabled, or 100 other retries have not ended.</exception>
+    /// <exception cref="InvalidOperationException">The job is disabled, or 100 other retries wait.</exception>
     /// <exception cref="StoreUnavailableException">
     /// The store is unavailable. The command may still have been stored.
     /// </exception>

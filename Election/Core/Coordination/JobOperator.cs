@@ -135,7 +135,8 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         if (runs.Length > 0)
             await WriteAsync("cancel", job, Create, cancellationToken);
 
-        var foreign = observed.Find(each => each.State is { Status: LeaderJobStatus.Running, Position.HasActiveRun: false });
+        var foreign = observed.Find(each =>
+            each.State is { Status: LeaderJobStatus.Running, Position.HasActiveRun: false });
         return foreign?.State is { } running
             ? throw new InvalidOperationException($"The job {refusal} on {running.LastNode}, whose release is too old.")
             : runs.Length > 0;
@@ -166,9 +167,10 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         if (!observed.Exists(each => OpenRuns.MayBeUnfinished(each, schedule, scheduledTime, now)))
             return false;
 
-        var served = earlier.RetriesOf(job).Requests.Where(retry => !observed.Exists(each => OpenRuns.Awaits(each, retry, now)));
+        var served = earlier.RetriesOf(job).Requests
+            .Where(retry => !observed.Exists(each => OpenRuns.Awaits(each, retry, now)));
         RunRequest? request = null;
-        await WriteAsync("retry", job, Add, cancellationToken);
+        await WriteAsync(FormattableString.Invariant($"retry {scheduledTime:u} of"), job, Add, cancellationToken);
         return true;
 
         List<(string Key, string Value)> Add(Term term, JobCommands commands)

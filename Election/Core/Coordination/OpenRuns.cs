@@ -14,7 +14,7 @@ internal sealed record ObservedJob(JobState? State, Commands Commands)
 /// <summary>Finds in the stored states what a cancel or a retry would affect. It has no I/O, clock or lock.</summary>
 internal static class OpenRuns
 {
-    /// <summary>Returns the <see cref="RunIds"/> of all that is open or, if nothing is, of the reported failures.</summary>
+    /// <summary>Returns the <see cref="RunIds"/> of all that is open or, if nothing is, of the failures.</summary>
     public static List<string> FindCancelable(IReadOnlyList<ObservedJob> jobs, DateTimeOffset now)
     {
         var open = jobs.SelectMany(job => FindOpen(job, now)).Distinct().ToList();
@@ -45,7 +45,8 @@ internal static class OpenRuns
         if (!(job.Position.Scheduled <= time) || CameDueInPause(job, time))
             return false;
 
-        var isClosed = schedule?.NextAfter(time) <= now || now - time > schedule?.StartWindow;
+        var isPastWindow = now - time > schedule?.StartWindow && !job.Commands.IsPaused;
+        var isClosed = schedule?.NextAfter(time) <= now || isPastWindow;
         return schedule is null || (isClosed && schedule.HasOccurrenceAt(time));
     }
 
@@ -64,7 +65,12 @@ internal static class OpenRuns
 
         var isEnabled = job.State?.Status != LeaderJobStatus.Disabled;
         if (isEnabled && position.Scheduled is { } due && due <= now && !CameDueInPause(job, due))
+        {
             yield return RunIds.OfDueTime(due);
+            // The job may start its latest occurrence before it reads the command.
+            if (JobSchedule.ParseCron(job.State!.Schedule) is { } schedule)
+                yield return RunIds.OfDueTime(schedule.LatestDue(due, now));
+        }
 
         if (FindWaitingRequest(job) is { } request)
             yield return request;

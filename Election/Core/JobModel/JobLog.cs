@@ -100,7 +100,7 @@ internal static partial class JobLog
 
     [LoggerMessage(MissedRunsId, LogLevel.Warning,
         "Election '{Election}': job '{Job}' missed {Count} of its runs, the latest for {Time:u}. A cron job lists " +
-        "them in UnfinishedRuns, and RetryJobAsync runs one again")]
+        "them in UnfinishedRuns. Further misses within a minute, also of other partitions, are not logged")]
     public static partial void MissedRuns(ILogger logger, string election, string job, int count, DateTimeOffset time);
 
     [LoggerMessage(CanceledId, LogLevel.Warning,

@@ -20,6 +20,7 @@ internal static class WorkMutants
     private const string Retry = "Core/JobModel/Schedules/RetryState.cs";
     private const string Known = "Core/JobModel/Commands/KnownCommands.cs";
     private const string Commands = "Core/JobModel/Commands/Commands.cs";
+    private const string Pause = "Core/JobModel/Commands/PauseCommand.cs";
     private const string Instance = "Core/Execution/Services/ServiceInstance.cs";
     private const string Runner = "Core/Execution/WorkRunner.cs";
 
@@ -32,7 +33,7 @@ internal static class WorkMutants
                 "if (!policy.Allows(backoff.Failures) || " +
                 "(plan.Schedule.Expression is not null && duration.TotalMinutes > 1))")),
         InRules("a missed occurrence is dropped", "a job that was due without a leader does not run",
-            new Edit(Converter, "saved.Scheduled is { } scheduled ?", "saved.Scheduled is { } scheduled && scheduled > now.Wall ?")),
+            new Edit(Converter, "is { } scheduled ?", "is { } scheduled && scheduled > now.Wall ?")),
         InRules("a resume catches up", "runs that were due during the pause start",
             new Edit(Rules, "plan.Schedule.FirstRunFrom(firstSkipped!.Value, resumedAt)", "firstSkipped")),
         InRules("a retry shifts the schedule", "a periodic job drifts with its failures",
@@ -80,7 +81,7 @@ internal static class WorkMutants
                 "Core/Coordination/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
-                new Edit("Core/JobModel/Commands/PauseCommand.cs", "other?.Order > known.Order ||", "other is not null ||")),
+                new Edit(Pause, "other?.Order > known.Order ||", "other is not null ||")),
             typeof(PauseOrderTests),
             nameof(PauseOrderTests.A_command_replaces_only_an_older_one)),
         InHistories("a pause does not hold the schedule", "a paused job keeps running",

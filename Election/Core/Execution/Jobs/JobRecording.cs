@@ -1,6 +1,6 @@
 namespace AspireElection.Jobs;
 
-/// <summary>Applies the events of a job to its record. Like <see cref="JobRules"/>, it has no I/O, clock or lock.</summary>
+/// <summary>Applies the events of a job to its record. It has no I/O, clock or lock.</summary>
 internal static class JobRecording
 {
     /// <summary>Records a plan, with the runs that it has closed.</summary>
@@ -15,13 +15,15 @@ internal static class JobRecording
             record = record with { Unfinished = list };
         }
 
-        draft = draft with { Record = record, Plan = plan };
-        var isCanceled = plan.Current?.DroppedAs == PastRun.Canceled && draft.State.Interrupted > 0;
-        var isDismissed = plan.FailedRuns == 0 && draft.State is
-            { Status: LeaderJobStatus.Failed } or { Status: LeaderJobStatus.Waiting, LastError: not null };
-        return isCanceled || isDismissed
-            ? draft.With(draft.State with { Status = LeaderJobStatus.Waiting, LastError = null, Interrupted = 0 })
-            : draft;
+        var state = draft.State;
+        if (plan.Current?.DroppedAs == PastRun.Canceled)
+            state = state with { Interrupted = 0 };
+
+        // A cancel ends the report of a failure.
+        if (plan.FailedRuns == 0 && state.Status is LeaderJobStatus.Failed or LeaderJobStatus.Waiting)
+            state = state with { Status = LeaderJobStatus.Waiting, LastError = null };
+
+        return draft with { Record = record with { State = state }, Plan = plan };
     }
 
     /// <summary>

@@ -185,8 +185,11 @@ internal sealed class ScheduledJob : ActiveWork
         Plan = Plan with { Closed = [] };
         _journal.Update(AddHealth(PlanConverter.Save(Plan), now), closed, now);
         _reporter.Report(closed, now);
-        if (closed.LastOrDefault(run => run.NeedsEntry) is { } last)
-            ReportEnd(last.Run.Outcome, request: Math.Max(Plan.Requests.Started, Plan.Control.RunRequest));
+        var request = Plan.Requests.Known;
+        var unstarted = closed.Where(run => run.NeedsEntry)
+            .Select(each => (each.Run.Outcome, IsRequest: each.Run.Id == RunIds.OfRequest(request)));
+        foreach (var (outcome, isRequest) in unstarted.Distinct())
+            ReportEnd(outcome, request: isRequest ? request : 0);
     }
 
     /// <summary>Adds what readers need to judge the job's health without its configuration.</summary>

@@ -38,7 +38,8 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
     public IEnumerable<PauseCommand> ListBetween(PauseCommand? known)
     {
         Stack<PauseCommand> unknown = [];
-        for (var command = Previous; command is not null && !(command.Order <= known?.Order); command = command.Previous)
+        var knownOrder = known?.Order ?? long.MinValue;
+        for (var command = Previous; command?.Order > knownOrder; command = command.Previous)
             unknown.Push(command);
         return unknown;
     }

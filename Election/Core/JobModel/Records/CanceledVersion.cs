@@ -20,7 +20,7 @@ internal sealed record CanceledVersion(string Version, long Request)
         [.. (versions ?? []).Where(other => other.Version != added.Version).Append(added).TakeLast(Kept)];
 
     /// <summary>Returns the versions that are still canceled, or null if none ever was.</summary>
-    /// <param name="state">The job's state, whose copy is the newer one unless an earlier release has dropped it.</param>
+    /// <param name="state">The job's state, whose copy applies unless an earlier release has dropped it.</param>
     /// <param name="json">The value of the separate key, or null.</param>
     public static IReadOnlyList<CanceledVersion>? Read(JobState? state, string? json)
     {

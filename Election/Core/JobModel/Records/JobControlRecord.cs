@@ -57,11 +57,11 @@ internal sealed record JobControlRecord
     /// <summary>Returns the suspension that continues or that ended last, or null if there was none.</summary>
     public Suspension? GetLastSuspension(DateTimeOffset now)
     {
-        var from = SuspendedAt ?? DateTimeOffset.MinValue;
+        // Both times are limited, because they may come from a clock that was ahead.
+        var from = Earlier(SuspendedAt ?? DateTimeOffset.MinValue, now);
         if (IsSuspended)
             return new(from, null, WasDisabled);
 
-        // The time of a resume is limited, because it may come from a clock that was ahead.
         return ResumedAt is { } resumedAt ? new(from, Earlier(resumedAt, now), WasDisabled) : null;
     }
 

@@ -89,7 +89,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         var succeeded = attempt.HasSucceeded ? attempt.Version : null;
         return this with
         {
-            Runs = [.. runs.TakeLast(PastRun.Kept)],
+            Runs = Limit([.. runs]),
             Versions = succeeded is null ? Versions : Recent([.. Versions, succeeded]),
         };
     }
@@ -98,13 +98,14 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     public JobRecord WithUnstartedRun(PastRun run)
     {
         if (run.MissedCount == 0 || Runs is not [.., { MissedCount: > 0 } earlier])
-            return this with { Runs = [.. Runs.Append(run).TakeLast(PastRun.Kept)] };
+            return this with { Runs = Limit([.. Runs, run]) };
 
         // A term whose state was not written has recorded the same miss.
         if (run.ScheduledTime <= earlier.ScheduledTime && run.Term != earlier.Term)
             return this;
 
-        return this with { Runs = [.. Runs.SkipLast(1), run with { MissedCount = earlier.MissedCount + run.MissedCount }] };
+        var merged = run with { MissedCount = earlier.MissedCount + run.MissedCount };
+        return this with { Runs = [.. Runs.SkipLast(1), merged] };
     }
 
     /// <summary>The newest <see cref="MaxVersions"/> distinct job versions, oldest first.</summary>
@@ -116,6 +117,15 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
     public static string ToJson(IReadOnlyList<string> versions) =>
         JsonSerializer.Serialize(versions, VersionsJson.Default.IReadOnlyListString);
+
+    /// <summary>Retries and misses must not push out the job's last result, on which a wait depends.</summary>
+    private static List<PastRun> Limit(List<PastRun> runs)
+    {
+        if (runs.Count > PastRun.Kept)
+            runs.RemoveAt(ReferenceEquals(runs[0], PastRun.LastResultOf(runs)) ? 1 : 0);
+
+        return runs;
+    }
 }
 
 [JsonSerializable(typeof(IReadOnlyList<string>))]

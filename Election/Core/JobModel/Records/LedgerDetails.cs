@@ -1,6 +1,6 @@
 namespace AspireElection.Jobs;
 
-/// <summary>The details that the jobs of one term keep in their ledger, and give up if it is full. Thread-safe.</summary>
+/// <summary>The details that the jobs of one term drop from their ledger if it is full. Thread-safe.</summary>
 internal sealed class LedgerDetails
 {
     private readonly List<Func<Task<bool>>> _owners = [];

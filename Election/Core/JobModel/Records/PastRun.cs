@@ -106,7 +106,7 @@ public sealed record PastRun
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal int Attempts { get; init; }
 
-    /// <summary>Whether an operator has retried an earlier occurrence, which says nothing about the job's health.</summary>
+    /// <summary>Whether it is the retry of an earlier occurrence, which does not affect the job's health.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsRetry { get; init; }

@@ -135,19 +135,20 @@ internal static class RecordReader
     private static SavedPlan ToPlan(JobRecord repaired, JobRecord stored)
     {
         var plan = stored.State is null ? new() : ToPlan(stored, stored.State);
-        var retry = stored.RunningRetry;
-        // The history shows a success whose other writes were lost.
-        var isRetryDone = retry is not null &&
-            stored.Runs.Any(run => run.HasSucceeded && run.ScheduledTime == retry.Attempt.ScheduledTime);
         return plan with
         {
             Control = stored.Control,
             KeyRequest = stored.KeyRequest,
             ServedRetry = stored.ServedRetry,
-            RunningRetry = isRetryDone ? null : retry,
+            RunningRetry = IsRetried(stored.RunningRetry?.Attempt.ScheduledTime) ? null : stored.RunningRetry,
+            Current = IsRetried(plan.Current?.Time) ? null : plan.Current,
             UnfinishedRuns = repaired.Unfinished.ListTimes(),
             CanceledVersions = stored.CanceledVersions,
         };
+
+        // The history may show the success of a retry whose state was not written.
+        bool IsRetried(DateTimeOffset? time) =>
+            stored.Runs.LastOrDefault(run => run.ScheduledTime == time) is { HasSucceeded: true, IsRetry: true };
     }
 
     private static SavedPlan ToPlan(JobRecord record, JobState state)

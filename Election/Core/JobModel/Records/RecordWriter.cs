@@ -49,13 +49,14 @@ internal sealed class RecordWriter(
     }
 
     /// <summary>Writes what has changed, once. Returns an exception, or null if all writes succeeded.</summary>
-    public async Task<Exception?> WriteChangesAsync()
+    /// <param name="suffix">Selects one entry, or all if it is null.</param>
+    public async Task<Exception?> WriteChangesAsync(string? suffix = null)
     {
         List<Task<Exception?>> writes = [];
         // The writes start under the lock, so that they apply in the order of the changes. Some stores batch them.
         lock (gate)
         {
-            foreach (var entry in getEntries())
+            foreach (var entry in getEntries().Where(entry => suffix is null || entry.Suffix == suffix))
             {
                 var key = JobState.KeyPrefix + job + entry.Suffix;
                 if (entry.Value == _sent.GetValueOrDefault(key, stored?.GetValueOrDefault(key)))

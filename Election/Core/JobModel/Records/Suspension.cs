@@ -12,6 +12,6 @@ internal sealed record Suspension(DateTimeOffset From, DateTimeOffset? Until, bo
     public bool Contains(DateTimeOffset? time, DateTimeOffset now) =>
         time > From && (Until is null ? time <= now : time < Until);
 
-    /// <summary>Whether its end drops a retry that was due at a time. Enabling a job also drops an earlier one.</summary>
+    /// <summary>Whether its end drops an attempt that was due at a time. Enabling drops any past one.</summary>
     public bool Drops(DateTimeOffset? time) => time < Until && (WasDisabled || time > From);
 }

@@ -62,7 +62,8 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
     /// <summary>Returns an empty list if the stored one is missing or corrupt.</summary>
     public static UnfinishedList FromJson(string? json)
     {
-        if (json is null || UntrustedJson.Parse(json, RunRecordsJson.Default.UnfinishedList) is not { Runs: not null } list)
+        var list = json is null ? null : UntrustedJson.Parse(json, RunRecordsJson.Default.UnfinishedList);
+        if (list?.Runs is null)
             return None;
 
         var runs = PastRun.Sanitize(list.Runs).Where(run => run.ScheduledTime is not null);
@@ -102,5 +103,6 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
     }
 
     /// <summary>The JSON is ASCII, and has a comma after each entry.</summary>
-    private static int SizeOf(PastRun entry) => JsonSerializer.Serialize(entry, RunRecordsJson.Default.PastRun).Length + 1;
+    private static int SizeOf(PastRun entry) =>
+        JsonSerializer.Serialize(entry, RunRecordsJson.Default.PastRun).Length + 1;
 }

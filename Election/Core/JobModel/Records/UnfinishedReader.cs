@@ -1,12 +1,12 @@
 namespace AspireElection.Jobs;
 
-/// <summary>Brings the list of unfinished occurrences up to date with the other keys, which fail independently.</summary>
+/// <summary>Updates the list of unfinished occurrences from the other keys, which fail independently.</summary>
 internal static class UnfinishedReader
 {
     /// <summary>Every valid cron expression has an occurrence within this time, or none at all.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366 * 28);
 
-    /// <summary>Completes the changes that the plan carries, and removes the successes that the history shows.</summary>
+    /// <summary>Completes the changes that the plan carries, and removes the successes in the history.</summary>
     public static UnfinishedList Complete(UnfinishedList stored, JobState? state, IReadOnlyList<PastRun> history)
     {
         var changes = state?.Plan?.UnfinishedChanges?.Where(change => change?.IsPlausible == true).ToList() ?? [];
@@ -71,7 +71,8 @@ internal static class UnfinishedReader
     /// <summary>The history has the whole entry for as long as it keeps the run.</summary>
     private static PastRun AddDetails(PastRun listed, IReadOnlyList<PastRun> history)
     {
-        var whole = history.LastOrDefault(run => (run.ScheduledTime, run.Started) == (listed.ScheduledTime, listed.Started));
+        var whole = history.LastOrDefault(run =>
+            run.ScheduledTime == listed.ScheduledTime && run.Started == listed.Started);
         return (whole ?? listed) with { Outcome = listed.Outcome, Attempts = listed.Attempts, MissedCount = 0 };
     }
 

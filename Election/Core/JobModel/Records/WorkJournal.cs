@@ -80,7 +80,8 @@ internal abstract class WorkJournal
             Draft = Draft with { Dropped = Draft.Record.Unfinished };
         }
 
-        await Writer.WriteChangesAsync();
+        // The other entries may still lack this term's plan.
+        await Writer.WriteChangesAsync(UnfinishedList.KeySuffix);
         return true;
     }
 }

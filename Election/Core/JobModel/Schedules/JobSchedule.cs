@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security;
 using Cronos;
 
 namespace AspireElection.Jobs;
@@ -130,9 +131,9 @@ public sealed record JobSchedule
             $"The schedule '{this}' holds back no other work. {nameof(InBackground)} applies only to {nameof(Once)}.");
 
     /// <summary>
-    /// Returns a <see cref="Cron"/> schedule on which no catch-up, retry or repeat starts later than the window after
-    /// its occurrence. The run is then recorded as <c>missed</c>, and the job is overdue. A requested run is exempt,
-    /// and a run in progress continues. By default, there is no limit.
+    /// Returns a <see cref="Cron"/> schedule on which no attempt starts later than the window after its occurrence.
+    /// The run is then recorded as <c>missed</c>, and the job is overdue. A run that an operator requests or retries is
+    /// exempt, and a run in progress continues. By default, there is no limit.
     /// </summary>
     /// <param name="window">The length of the window. The setting <c>Jobs:{name}:StartWithin</c> overrides it.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="window"/> is zero or negative.</exception>
@@ -179,7 +180,7 @@ public sealed record JobSchedule
             {
                 return Cron(string.Join(' ', fields[..count]), string.Join(' ', fields[count..]));
             }
-            catch (ArgumentException)
+            catch (Exception exception) when (exception is ArgumentException or SecurityException)
             {
                 // The expression may have fewer fields.
             }

@@ -16,7 +16,7 @@ internal sealed record FailureState
     /// <summary>Before this time, a job that keeps crashing its nodes runs only on request.</summary>
     public DueTime? HeldUntil { get; init; }
 
-    /// <summary>The earliest scheduled time that no success has followed, once the schedule has moved past it.</summary>
+    /// <summary>The earliest time before the schedule position that no success has followed.</summary>
     public DateTimeOffset? DueSince { get; init; }
 
     /// <summary>Until when a running attempt excuses the missing success, or null once an attempt has failed.</summary>

@@ -5,7 +5,7 @@ namespace AspireElection.Jobs;
 /// <param name="Control">The applied commands, with the last run request that needs no further run.</param>
 internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
 {
-    /// <summary>The schedule position: the first occurrence that has neither started nor been closed, or null.</summary>
+    /// <summary>The schedule position: the first occurrence that has neither started nor been closed.</summary>
     public DueTime? Scheduled { get; init; }
 
     /// <summary>The latest run, unless it is done. It stays when it is closed, because a request reopens it.</summary>

@@ -9,14 +9,21 @@ internal static partial class JobRules
     /// <summary>A canceled run is missing on purpose, so the job is then neither failing nor overdue.</summary>
     private static JobPlan CloseCurrent(JobPlan plan, RunState outcome)
     {
-        plan = Close(plan, plan.Current!, outcome);
+        var run = plan.Current!;
+        plan = Close(plan, run, outcome);
         return plan with
         {
-            Current = outcome == RunState.Done ? null : plan.Closed[^1].Run,
+            Current = outcome == RunState.Done ? FindMissedAfter(plan, run) : plan.Closed[^1].Run,
             Requests = plan.Requests with { IsInterrupted = false },
             Failures = outcome is RunState.Done or RunState.Canceled ? FailureState.None : plan.Failures,
         };
     }
+
+    /// <summary>An occurrence that missed its window while a requested run was open is still the latest one.</summary>
+    private static JobRun? FindMissedAfter(JobPlan plan, JobRun run) =>
+        run.WasRequested && plan.Unfinished is [.., { Outcome: PastRun.Missed } latest] && latest.Time > run.Time
+            ? JobRun.Scheduled(latest.Time) with { State = RunState.Missed }
+            : null;
 
     /// <summary>Closes the current run if it waits, unless a request demands that it is repeated.</summary>
     private static JobPlan CloseWaitingRun(JobPlan plan)

@@ -39,7 +39,7 @@ internal static partial class JobRules
             : plan;
     }
 
-    /// <summary>No success is missing from before a resume, but one is expected of an occurrence that continues.</summary>
+    /// <summary>No success is missing from before a resume, but one is expected of a run that continues.</summary>
     private static JobPlan ExpectSuccessFrom(JobPlan plan, DateTimeOffset resumedAt)
     {
         var failures = plan.Failures;
@@ -91,7 +91,7 @@ internal static partial class JobRules
         return plan with { Requests = plan.Requests with { IsInterrupted = false } };
     }
 
-    /// <summary>A request lifts the cancellation of every version, because an older build may be the one to serve it.</summary>
+    /// <summary>A request lifts the cancellation of every version, because an older build may serve it.</summary>
     private static JobPlan ServeRequests(JobPlan plan) => plan with
     {
         Requests = plan.Requests.AfterStart(),

@@ -138,12 +138,15 @@ internal static partial class JobRules
         if (outcome != RunOutcome.Stopped || !repeatsInterruption)
             retries = retries.ServeThrough(RunIds.ParseRetry(run.Id));
 
-        return Close(plan with { Retries = retries }, run, outcome switch
+        var state = outcome switch
         {
             RunOutcome.Failed => RunState.Failed,
             RunOutcome.Stopped => RunState.Interrupted,
             RunOutcome.Canceled => RunState.Canceled,
             _ => RunState.Done,
-        });
+        };
+        // The occurrence stays the current run until the one that has replaced it starts.
+        var isCurrentDone = state == RunState.Done && plan.Current?.Time == run.Time;
+        return Close(plan with { Retries = retries, Current = isCurrentDone ? null : plan.Current }, run, state);
     }
 }

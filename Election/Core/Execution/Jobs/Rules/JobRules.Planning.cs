@@ -34,7 +34,7 @@ internal static partial class JobRules
         return Update(Plan(plan, past.Versions, now), commands, storedPosition, now);
     }
 
-    /// <summary>Changes the schedule of a plan to which <see cref="Update(JobPlan, Commands, Moment)"/> was applied.</summary>
+    /// <summary>Changes the schedule of a plan that has just been updated under the previous one.</summary>
     public static JobPlan OnScheduleChanged(
         JobPlan plan, JobSchedule schedule, IReadOnlyList<string> succeededVersions, Moment now)
     {
@@ -88,7 +88,15 @@ internal static partial class JobRules
         if (hadOccurrences && HasDueOccurrence(plan, now) && plan.Scheduled!.Value.Wall != catchUp)
             plan = CloseOccurrence(plan, plan.Scheduled.Value.Wall, RunState.Missed);
 
-        return plan with { Schedule = schedule, Scheduled = catchUp is { } time ? new DueTime(time) : null };
+        // A run-once job cannot continue the run of a recurring one.
+        if (schedule.Version is not null && plan.Current is { Version: null })
+            plan = CloseWaitingRun(plan with { Requests = plan.Requests with { IsInterrupted = false } });
+
+        plan = plan with { Schedule = schedule, Scheduled = null };
+        // A time that an earlier edit has closed is open again, so no retry may run it as well.
+        return catchUp is { } time
+            ? plan with { Scheduled = new DueTime(time), Unfinished = UnfinishedRun.Remove(plan.Unfinished, time) }
+            : plan;
     }
 
     /// <summary>
@@ -132,7 +140,7 @@ internal static partial class JobRules
     private static JobPlan ApplyEndedSuspension(JobPlan plan, Moment now) =>
         plan.Control.IsSuspended ? plan : ApplyLastSuspension(plan, now);
 
-    /// <summary>A run-once job is due in every term until it has succeeded or is canceled, whatever its policy.</summary>
+    /// <summary>Whatever its policy, a run-once job is due in each term until it is done or canceled.</summary>
     private static JobPlan PlanOnce(JobPlan plan, string version, IReadOnlyList<string> succeeded, Moment now)
     {
         if (succeeded.Contains(version))

@@ -23,7 +23,7 @@ internal static partial class JobRules
         return outcome == RunState.Overtaken ? plan : ListAsUnfinished(plan, closed);
     }
 
-    /// <summary>Rule 2, replacement: the latest due occurrence closes everything before it that is not running.</summary>
+    /// <summary>Rule 2, replacement: the latest due occurrence closes everything that waits before it.</summary>
     private static JobPlan Replace(JobPlan plan, Moment now)
     {
         if (!HasDueOccurrence(plan, now))

@@ -112,7 +112,8 @@ internal static class PlanConverter
     /// <summary>Earlier releases record only since when a success is missing, and when the last run started.</summary>
     private static SavedRun? Infer(JobHistory past, JobSchedule schedule, Moment now)
     {
-        if (past is { Plan.DueSince: { } since, LastRun: { } last } && since <= last)
+        // Every release that stores its current run also stores whether the job is failing.
+        if (past is { Plan: { IsFailing: null, DueSince: { } since }, LastRun: { } last } && since <= last)
         {
             var due = schedule.Expression is null ? last : schedule.LatestDue(since, last);
             return new(RunIds.OfDueTime(due), due) { IsScheduled = true, Attempts = Math.Max(past.Plan.Failures, 1) };

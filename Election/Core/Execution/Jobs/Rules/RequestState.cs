@@ -20,7 +20,7 @@ internal sealed record RequestState
     /// <summary>At most one each for the job, for this partition, and from within this process.</summary>
     public IReadOnlyList<WaitingRequest> Waiting { get; init; } = [];
 
-    /// <summary>Whether the current run was requested and interrupted, so that it is repeated even in a pause.</summary>
+    /// <summary>Whether a requested run was interrupted, so that it is repeated even in a pause.</summary>
     public bool IsInterrupted { get; init; }
 
     public bool IsPending => Waiting.Count > 0 || IsInterrupted;

@@ -41,14 +41,18 @@ public sealed class LongExhaustiveRulesTests(ITestOutputHelper output)
     [Fact]
     public void Long_random_sequences_of_events_account_for_every_run()
     {
-        for (var seed = 0; seed < (int)HistoriesTests.FromEnvironment("RULE_WALKS", 12_000); seed++)
-        {
-            var kind = Scenario.Kinds[seed / 2 % Scenario.Kinds.Count];
-            var search = new Search(Scenario.Create(kind, hasRetries: seed % 2 == 0));
+        var seeds = Enumerable.Range(0, (int)HistoriesTests.FromEnvironment("RULE_WALKS", 12_000));
 
-            search.Walk(new Random(seed), steps: 40);
+        var violations = seeds.SelectMany(Walk).Take(10).ToList();
 
-            Assert.True(!search.Violations.Any(), $"seed {seed}, {kind}: {search.Violations.FirstOrDefault()}");
-        }
+        Assert.True(violations.Count == 0, string.Join('\n', violations));
+    }
+
+    private static IEnumerable<string> Walk(int seed)
+    {
+        var kind = Scenario.Kinds[seed / 2 % Scenario.Kinds.Count];
+        var search = new Search(Scenario.Create(kind, hasRetries: seed % 2 == 0));
+        search.Walk(new Random(seed), steps: 40);
+        return search.Violations.Select(violation => $"seed {seed}, {kind}: {violation}");
     }
 }

@@ -16,6 +16,9 @@ internal sealed record JobTerm(JobPlan Plan, RecordDraft Draft, JobRetry Policy)
     /// <summary>Whether the last update must be saved even if the next run waits for a slot.</summary>
     public bool HasMoved { get; private init; }
 
+    /// <summary>Whether the store has everything, so that nothing needs to be converted to text.</summary>
+    public bool IsSaved { get; private init; }
+
     /// <summary>The part of the term that the store may lack. The rest is compared as stored text.</summary>
     private object Identity => (
         Plan.Scheduled,
@@ -44,7 +47,7 @@ internal sealed record JobTerm(JobPlan Plan, RecordDraft Draft, JobRetry Policy)
     public JobTerm Start(RunReason reason, Moment now)
     {
         var started = With(JobRules.Start(Plan, reason, now), Draft, now);
-        return started with { Draft = started.Draft.WithStart(started.Attempt!, reason, now.Wall) };
+        return started with { Draft = started.Draft.WithStart(started.Attempt!, reason, now.Wall), IsSaved = false };
     }
 
     public JobTerm End(RunOutcome outcome, Commands commands, Moment now)
@@ -57,7 +60,7 @@ internal sealed record JobTerm(JobPlan Plan, RecordDraft Draft, JobRetry Policy)
     public IEnumerable<KeyValuePair<string, string>> GetEntries() => Draft.GetEntries(isPartition: true)
         .Select(entry => KeyValuePair.Create(StoredJob.StateKey + entry.Suffix, entry.Value));
 
-    public JobTerm OnSaved() => this with { Draft = Draft with { Acknowledged = Draft.Unfinished } };
+    public JobTerm OnSaved() => this with { Draft = Draft with { Acknowledged = Draft.Unfinished }, IsSaved = true };
 
     public bool Equals(JobTerm? other) => Identity.Equals(other?.Identity);
 
@@ -68,6 +71,7 @@ internal sealed record JobTerm(JobPlan Plan, RecordDraft Draft, JobRetry Policy)
         var saved = PlanConverter.Save(plan) with { IsFailing = plan.Failures.IsFailing(Policy) };
         return new(plan with { Closed = [] }, draft.WithPlan(saved, plan.Closed, now.Wall), Policy)
         {
+            IsSaved = IsSaved && ReferenceEquals(draft, Draft) && plan.Closed.Count == 0 && saved == Draft.Plan,
             HasMoved = plan.HasMovedSince(draft.Plan),
         };
     }

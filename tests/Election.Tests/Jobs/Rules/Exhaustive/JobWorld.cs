@@ -65,7 +65,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         _ => null,
     };
 
-    /// <summary>Resumes the job, lets all attempts succeed, and checks that nothing is left open or unrecorded.</summary>
+    /// <summary>Resumes the job, lets all attempts succeed, and checks that nothing is open or unrecorded.</summary>
     public void Settle()
     {
         var world = Oracle.IsPaused ? SetPaused(false) : this;
@@ -173,7 +173,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
     /// <summary>Writes what has changed, and adds a crash for each incomplete subset of those writes.</summary>
     private JobWorld Save(JobTerm leader, List<JobWorld>? crashes, Func<List<string>, RunOracle> afterCrash)
     {
-        if (IsSettling)
+        if (IsSettling || leader.IsSaved)
             return this with { Leader = leader };
 
         var changes = Stored.FindChanges(leader.GetEntries());
@@ -217,7 +217,8 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         var retry = new RunRequest(LastId + 1, null) { At = time };
         var earlier = Commands.Retries?.Requests.Where(other => OpenRuns.Awaits(Observed, other, Time)) ?? [];
         var queue = new ValueList<RunRequest>(earlier.Where(other => other.At != time).Append(retry));
-        return this with { LastId = retry.Id, Commands = Commands with { Retries = new(retry.Id, queue) }, Oracle = oracle };
+        var commands = Commands with { Retries = new(retry.Id, queue) };
+        return this with { LastId = retry.Id, Commands = commands, Oracle = oracle };
     }
 
     private JobWorld Cancel(List<JobWorld>? crashes)

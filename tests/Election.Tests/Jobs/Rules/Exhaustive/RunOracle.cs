@@ -9,6 +9,9 @@ namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 /// </summary>
 internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
 {
+    /// <summary>The number of pauses that a resume carries.</summary>
+    private const int KnownPauses = 3;
+
     public ValueList<RunFacts> Runs { get; private init; } = ValueList<RunFacts>.Empty;
 
     public bool IsPaused { get; private init; }
@@ -128,7 +131,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         };
     }
 
-    public RunOracle OnWritesLost() => this with { HasLostWrites = true };
+    public RunOracle OnWritesLost() => this with { HasLostWrites = true, MustRunVersion = false };
 
     public RunOracle OnStarted(DateTimeOffset time, int attempt, DateTimeOffset now)
     {
@@ -143,7 +146,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         Require(run is not null || isAsked || !(time < CanceledAt), "the canceled run of {0:T} started", time);
         var next = run is null ? this with { Runs = Runs.Add(run = new(time, IsOccurrence: false)) } : this;
         Require(!run.IsSuccessRecorded, "{0:T} started again after its success", time);
-        Require(HasLostWrites || attempt == run.Attempts + 1, "an attempt has the wrong number {0}", attempt);
+        var isCounted = !HasLostWrites && !run.MayBeUnknown;
+        Require(!isCounted || attempt == run.Attempts + 1, "an attempt has the wrong number {0}", attempt);
         var isReplaced = IsReplaced(run);
         Require(isRetry || !isReplaced, "{0:T} started without a retry, although it was replaced", time);
         if (!isAsked)
@@ -225,7 +229,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
             var isAccounted = run.HasSucceeded || isListed || mayBeOpen;
             Require(!run.NeedsAccount || isAccounted, "{0:T} is neither done nor listed", run.Time);
             Require(!(run.IsSuccessRecorded && isListed), "{0:T} is listed after its success", run.Time);
-            Require(!(run.IsSkipped && isListed) || HasLostWrites, "{0:T} is listed, although it was paused", run.Time);
+            var isPauseKnown = !HasLostWrites && Pauses <= KnownPauses;
+            Require(!(run.IsSkipped && isListed && isPauseKnown), "{0:T} is listed, although it was paused", run.Time);
         }
     }
 
@@ -233,12 +238,12 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     private bool IsReplaced(RunFacts run) =>
         run.IsOccurrence && ListLater(run).Any(later => later.NeedsAccount);
 
-    /// <summary>An occurrence that misses its window does not replace a run that an operator has started.</summary>
+    /// <summary>An occurrence that misses its window or a resume does not replace a requested run.</summary>
     private IEnumerable<RunFacts> ListLater(RunFacts run)
     {
-        var isExempt = run.WasAsked && Schedule.StartWindow is not null;
+        var isExempt = run.WasAsked && (Schedule.StartWindow is not null || Pauses > 0);
         var later = Runs.Where(other => other is { IsOccurrence: true, MayBeUnknown: false } && other.Time > run.Time);
-        return run.MayBeUnknown ? [] : later.Where(other => !isExempt || other.Attempts > 0);
+        return run.MayBeUnknown ? [] : later.Where(other => !isExempt || other is { Attempts: > 0, WasAsked: false });
     }
 
     private bool IsLatest(RunFacts run) => !Runs.Any(later => later.IsOccurrence && later.Time > run.Time);
@@ -246,15 +251,16 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     private void CheckAutomaticStart(RunFacts run, DateTimeOffset now)
     {
         var time = run.Time;
-        var isPassed = ListLater(run).Any();
+        var isPassed = ListLater(run).Any(later => later.NeedsAccount || !run.WasAsked);
         // The record has only the last pause, so an incomplete save can lose the effect of the one before it.
-        if (run.IsSkipped && HasLostWrites && Pauses > 1)
+        if (run.IsSkipped && Pauses > (HasLostWrites ? 1 : KnownPauses))
             return;
 
         Require(!run.IsCanceled, "the canceled run of {0:T} started unasked", time);
         Require(!run.IsSkipped, "{0:T} started, although it came due during a pause", time);
         Require(!isPassed, "{0:T} started unasked after a later occurrence", time);
-        Require(Repeats || run.Attempts == 0 || HasLostWrites, "{0:T} was repeated without retries", time);
+        var isFirst = run.Attempts == 0 || HasLostWrites || run.MayBeUnknown;
+        Require(Repeats || isFirst, "{0:T} was repeated without retries", time);
         Require(run.WasAsked || !(now - time > Schedule.StartWindow), "{0:T} started after its window", time);
     }
 

@@ -20,6 +20,11 @@ internal sealed record Scenario(JobSchedule Schedule, JobSchedule? Other, JobRet
 
     public bool Repeats => Policy.MaxRetries != 0;
 
+    /// <summary>All states of a search have the same scenario.</summary>
+    public bool Equals(Scenario? other) => ReferenceEquals(this, other);
+
+    public override int GetHashCode() => 0;
+
     public static Scenario Create(string kind, bool hasRetries)
     {
         var policy = hasRetries ? Retries : JobRetry.Never;

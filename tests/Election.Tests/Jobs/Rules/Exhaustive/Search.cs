@@ -3,16 +3,18 @@ namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 /// <summary>Applies every sequence of events up to a depth, breadth first, and merges equal states.</summary>
 internal sealed class Search(Scenario scenario)
 {
-    /// <summary>The search also begins after each of these sequences, so that it reaches the second night.</summary>
+    /// <summary>The sequences after which the search begins.</summary>
+    private static readonly JobEvent[][] Starts = [[], [JobEvent.NextOccurrence]];
+
+    /// <summary>Each of these counts as a single first event, so that the search reaches the second night.</summary>
     private static readonly JobEvent[][] Openings =
     [
-        [],
-        [JobEvent.Failure],
-        [JobEvent.Request],
-        [JobEvent.NextOccurrence],
-        [JobEvent.NextOccurrence, JobEvent.Failure],
         [JobEvent.FillOrFreeSlots, JobEvent.NextOccurrence, JobEvent.PauseOrResume],
         [JobEvent.NextOccurrence, JobEvent.Failure, JobEvent.NextOccurrence, JobEvent.Success, JobEvent.RetryPrevious],
+        [
+            JobEvent.NextOccurrence, JobEvent.Failure, JobEvent.Handover, JobEvent.NextOccurrence,
+            JobEvent.PauseOrResume, JobEvent.Lead, JobEvent.RetryPrevious,
+        ],
         [JobEvent.Cancel, JobEvent.Handover, JobEvent.LeadWithOtherSchedule],
     ];
 
@@ -28,23 +30,10 @@ internal sealed class Search(Scenario scenario)
 
     public void Run(int depth)
     {
-        List<Path> level = [];
-        foreach (var opening in Openings)
-        {
-            Path? path = new(JobWorld.Create(scenario), null, "start");
-            foreach (var happening in opening)
-                path = path is null ? null : Follow(path, happening, includesCrashes: false).FirstOrDefault();
-            if (path is not null && _seen.Add(path.World))
-                level.Add(path);
-        }
-
-        for (; depth > 0; depth--)
-        {
-            // A crash during a save is a further event, which the last level has no room for.
-            var includesCrashes = depth > 1;
-            var successors = level.SelectMany(path => Events.SelectMany(e => Follow(path, e, includesCrashes)));
-            level = [.. successors.Where(path => _seen.Add(path.World) && Settles(path))];
-        }
+        List<Path> level = [.. Expand(Begin(Starts), includesCrashes: true), .. Begin(Openings)];
+        // A crash during a save is a further event, which the last level has no room for.
+        for (var remaining = depth - 1; remaining > 0; remaining--)
+            level = Expand(level, includesCrashes: remaining > 1);
     }
 
     /// <summary>Follows one random sequence, which is much longer than those that can be enumerated.</summary>
@@ -60,6 +49,27 @@ internal sealed class Search(Scenario scenario)
             path = successors[random.Next(successors.Count)];
             Settles(path);
         }
+    }
+
+    private List<Path> Begin(JobEvent[][] sequences)
+    {
+        List<Path> paths = [];
+        foreach (var sequence in sequences)
+        {
+            Path? path = new(JobWorld.Create(scenario), null, "start");
+            foreach (var happening in sequence)
+                path = path is null ? null : Follow(path, happening, includesCrashes: false).FirstOrDefault();
+            if (path is not null && _seen.Add(path.World))
+                paths.Add(path);
+        }
+
+        return paths;
+    }
+
+    private List<Path> Expand(List<Path> level, bool includesCrashes)
+    {
+        var successors = level.SelectMany(path => Events.SelectMany(each => Follow(path, each, includesCrashes)));
+        return [.. successors.Where(path => _seen.Add(path.World) && Settles(path))];
     }
 
     private List<Path> Follow(Path path, JobEvent happening, bool includesCrashes)

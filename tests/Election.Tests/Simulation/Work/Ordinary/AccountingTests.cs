@@ -29,7 +29,9 @@ public sealed class AccountingTests
             Assert.Equal([(Nights.LeaderKey, job[25])], job.Bills);
             Assert.Equal("24 missed, 25 done", job.Describe(state.LastRuns));
             Assert.Equal((25, 25), (state.LastRuns[0].MissedCount, missed));
-            Assert.Equal(Enumerable.Range(5, 20).Select(i => job[i]), state.UnfinishedRuns.Select(r => r.ScheduledTime!.Value));
+            Assert.Equal(
+                Enumerable.Range(5, 20).Select(index => job[index]),
+                state.UnfinishedRuns.Select(run => run.ScheduledTime!.Value));
             Assert.Single(replica.Log, line => line.Contains("missed 25 of its runs"));
             await cluster.AssertHealthyAsync();
         });

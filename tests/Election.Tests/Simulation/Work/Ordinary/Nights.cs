@@ -49,8 +49,9 @@ internal sealed class Nights(Deployment cluster, params string[] tenants)
         return (await map.GetJobStateAsync(map.Find(key)!))!;
     }
 
-    /// <summary>Describes the unfinished runs by the index of their occurrence, as in <c>0 failed, 1 missed</c>.</summary>
-    public async Task<string> UnfinishedAsync(string key = LeaderKey) => Describe((await StateAsync(key)).UnfinishedRuns);
+    /// <summary>Describes the unfinished runs by their index, as in <c>0 failed, 1 missed</c>.</summary>
+    public async Task<string> UnfinishedAsync(string key = LeaderKey) =>
+        Describe((await StateAsync(key)).UnfinishedRuns);
 
     public string Describe(IEnumerable<PastRun> runs) =>
         string.Join(", ", runs.Select(run => $"{(run.ScheduledTime!.Value - _first).TotalHours:0} {run.Outcome}"));

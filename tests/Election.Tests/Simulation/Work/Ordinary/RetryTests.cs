@@ -52,6 +52,23 @@ public sealed class RetryTests
             await cluster.Replicas[0].WaitForAsync(Nights.Name);
         });
 
+    [Fact]
+    public void Twenty_retries_do_not_make_a_wait_forget_the_last_success() => Deployment.Run(async cluster =>
+    {
+        var job = new Nights(cluster);
+        await cluster.StopAsync(await cluster.StartAsync(job.Add));
+        await job.UntilAsync(21, 60);
+        var admin = await StartAsync(cluster, job);
+        await cluster.DelayAsync(30);
+
+        foreach (var run in (await job.StateAsync()).UnfinishedRuns)
+            await admin.RetryJobAsync(Nights.Name, run.ScheduledTime!.Value);
+        await cluster.DelayAsync(300);
+
+        Assert.Equal((21, ""), (job.Bills.Count, await job.UnfinishedAsync()));
+        await cluster.Replicas[0].WaitForAsync(Nights.Name);
+    });
+
     [Theory]
     [InlineData(0, false)]
     [InlineData(1, true)]

@@ -35,7 +35,7 @@ public sealed class WaitingReplicaTests
     });
 
     [Fact]
-    public void A_replica_whose_job_is_paused_leaves_the_leadership_to_the_old_build() => Deployment.Run(async cluster =>
+    public void A_replica_whose_job_is_paused_yields_to_the_old_build() => Deployment.Run(async cluster =>
     {
         var old = await cluster.StartAsync(election => AddOld(election, hasJob: true));
         await old.Node.PauseJobAsync("index");
@@ -77,7 +77,8 @@ public sealed class WaitingReplicaTests
         List<Task> started = [];
         for (var replicas = random.Next(1, 4); replicas > 0; replicas--)
         {
-            started.Add(cluster.StartWaiting(election => AddNew(cluster, election), random.Pick("index", "warm")).Started);
+            var awaited = random.Pick("index", "warm");
+            started.Add(cluster.StartWaiting(election => AddNew(cluster, election), awaited).Started);
             await cluster.DelayAsync(random.Between(0, 20));
         }
 
