@@ -17,9 +17,11 @@ internal static class OpenRuns
     /// <summary>Returns the <see cref="RunIds"/> of all that is open or, if nothing is, of the failures.</summary>
     public static List<string> FindCancelable(IReadOnlyList<ObservedJob> jobs, DateTimeOffset now)
     {
-        var open = jobs.SelectMany(job => FindOpen(job, now)).Distinct().ToList();
+        var open = jobs.SelectMany(job => FindOpen(job, now)).ToList();
+        // A retry that seems to have nothing to run may still find something.
+        var retries = jobs.Take(1).SelectMany(job => job.Commands.Retries?.Requests ?? []);
         if (open.Count > 0)
-            return open;
+            return [.. open.Union(retries.Select(retry => RunIds.OfRetry(retry.Id)))];
 
         var failed = jobs.Where(job => job.Position.HasFailure);
         return [.. failed.Select(job => RunIds.OfReport(job.Position.Current?.Id)).Distinct()];

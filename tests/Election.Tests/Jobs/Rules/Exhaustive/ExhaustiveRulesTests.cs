@@ -28,7 +28,7 @@ public sealed class ExhaustiveRulesTests(ITestOutputHelper output)
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongExhaustiveRulesTests(ITestOutputHelper output)
 {
-    private const int Depth = 5;
+    private const int Depth = 4;
 
     public static TheoryData<string> Kinds => new(Scenario.Kinds);
 

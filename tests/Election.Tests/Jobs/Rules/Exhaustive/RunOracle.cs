@@ -77,8 +77,10 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         if (!isAccepted)
             return this;
 
-        var demand = isListed ? Demand.MustRun : Demand.MayRun;
-        return Change(time, run => run with { Retry = run.HasSucceeded ? Demand.MayRun : demand });
+        return Change(time, run => run with
+        {
+            Retry = isListed && !run.HasSucceeded ? Demand.MustRun : Demand.MayRunAgain,
+        });
     }
 
     public RunOracle OnCanceled(DateTimeOffset now, bool isAccepted, JobState stored)
@@ -183,7 +185,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
             IsSuccessRecorded = hasSucceeded && isRecorded,
             HasFailed = outcome == RunOutcome.Failed,
             MayBeUnknown = run.MayBeUnknown || (run.CameDueInPause && !isRecorded),
-            MustRun = runsAgain && IsLatest(run) && Schedule is { StartWindow: null, Period: null },
+            MustRun = runsAgain && !run.HasSucceeded && IsLatest(run) && Schedule is { StartWindow: null, Period: null },
             Retry = hasSucceeded && run.Retry == Demand.MustRun ? Demand.MayRun : After(run.Retry),
         });
         var isVersionDone = Version is not null && hasSucceeded && isRecorded;
