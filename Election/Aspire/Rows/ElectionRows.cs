@@ -103,8 +103,7 @@ internal sealed partial class ElectionRows(
 
     private Task ShowJobAsync(string name, Row row, JobReport? job, List<ReplicaReport> replicas)
     {
-        var problem = replicas.Select(replica => replica.Work?.Problems.GetValueOrDefault(name)).Min() ??
-            (job?.Status switch { "Failed" => job.Error ?? "It has failed.", "Removed" => job.Detail, _ => null });
+        var problem = WorkReport.FindProblem(name, replicas.Select(replica => replica.Work));
         if (job is { Status: "Waiting", Name: not "migrations" } && problem is null && election.Obstacle is { } reason)
             job = job with { Status = Row.Blocked, Detail = reason, Node = null };
         var own = replicas.FindAll(replica => replica.Project == _projects[name]);

@@ -11,16 +11,15 @@ internal static class JobDisplay
     /// <summary>Aspire reserves "Waiting" for a resource whose dependencies have not started.</summary>
     public static string State(JobReport job, string? problem) => job.Status switch
     {
-        "Waiting" when problem is not null => "Stalled",
+        "Waiting" or "Done" when problem is not null => "Stalled",
         "Waiting" => job.NextRun is null ? "Idle" : "Scheduled",
-        "Done" when problem is not null => "Failed",
         var status => status,
     };
 
     /// <summary>The column is narrow, so what needs attention comes first.</summary>
     public static string Summary(JobReport job, string? problem, DateTimeOffset now)
     {
-        var text = job.Error ?? problem;
+        var text = problem is null || job.Status == "Failed" ? job.Error ?? problem : problem;
         var next = Time(job.NextRun, job.NextRun - now < TimeSpan.FromDays(1) ? "HH:mm:ss" : "MMM d, HH:mm");
         string?[] parts =
         [

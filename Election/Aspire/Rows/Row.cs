@@ -17,10 +17,13 @@ internal sealed class Row(string name) : Resource(name)
     public static CustomResourceSnapshot Show(
         CustomResourceSnapshot row, string state, string summary, string? problem, ResourcePropertySnapshot[] details)
     {
-        var style = problem is not null ? KnownResourceStateStyles.Error
-            : state is NoLeader or Blocked ? KnownResourceStateStyles.Warn
-            : state is "Paused" or "Disabled" or "Skipped" or Unknown ? KnownResourceStateStyles.Info
-            : KnownResourceStateStyles.Success;
+        var style = state switch
+        {
+            _ when problem is not null => KnownResourceStateStyles.Error,
+            NoLeader or Blocked or "Failed" => KnownResourceStateStyles.Warn,
+            "Paused" or "Disabled" or "Skipped" or "Removed" or Unknown => KnownResourceStateStyles.Info,
+            _ => KnownResourceStateStyles.Success,
+        };
         return row.WithHealthReports(problem is null ? [] : [new("work", HealthStatus.Unhealthy, problem, null)]) with
         {
             State = new(DashboardLayout.IsCompact && problem is not null ? KnownResourceStates.Running : state, style),

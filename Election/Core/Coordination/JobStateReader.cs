@@ -36,11 +36,9 @@ internal static class JobStateReader
         if (catalog is not null && states.TrueForAll(state => state.LastTerm <= catalog.Term))
         {
             // No run is expected of a job that only a later build has.
-            initial = [.. initial.Select(state => state with { IsInitial = catalog.Jobs.ContainsKey(state.Job) })];
+            initial = [.. initial.Select(state => Listed(state) ?? state with { IsInitial = false })];
             states = states.ConvertAll(state =>
-                catalog.Jobs.ContainsKey(state.Job)
-                    ? state
-                    : state with { State = JobState.Removed, NextRun = null, Deadline = null, IsFailing = false });
+                Listed(state) ?? state with { State = JobState.Removed, NextRun = null, Deadline = null });
         }
 
         // A read makes quorum peers create a Raft group, which an election without work does not need.
@@ -60,6 +58,9 @@ internal static class JobStateReader
                 .OrderBy(state => state.Job, StringComparer.Ordinal),
         ];
         return new(jobs, catalog, commands);
+
+        JobState? Listed(JobState state) =>
+            catalog.Jobs.ContainsKey(state.Job) ? state with { ListedInTerm = catalog.Term } : null;
     }
 
     private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
@@ -67,6 +68,8 @@ internal static class JobStateReader
         var pause = PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job));
         // No leader may have applied the resume yet.
         var deadline = pause == applied.Pause ? state.Deadline : state.Deadline?.NotBefore(pause?.At);
-        return (state with { Deadline = deadline }).WithControl(pause?.IsPaused == true, applied.IsDisabled);
+        DateTimeOffset?[] resumes = [applied.ResumedAt, pause is { IsPaused: false } ? pause.At : null];
+        return (state with { Deadline = deadline, ResumedAt = resumes.Max() })
+            .WithControl(pause?.IsPaused == true, applied.IsDisabled);
     }
 }

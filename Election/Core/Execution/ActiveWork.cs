@@ -18,8 +18,7 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
     /// <summary>Whether a job's plan is recorded, or a service has started, failed or is suspended.</summary>
     public abstract bool HasBegun { get; }
 
-    /// <summary>Whether the work keeps failing. It stays true during the next attempt.</summary>
-    public abstract bool IsFailing { get; }
+    public abstract Outcomes Outcomes { get; }
 
     /// <summary>Whether the work may be what keeps crashing its nodes.</summary>
     public bool IsSuspect { get; private set; }
@@ -28,6 +27,9 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
     public string? Error { get; protected set; }
 
     public TermContext Term => term;
+
+    /// <summary>Whether the last run failed in an earlier term, which says nothing about this node.</summary>
+    public bool HasFailedEarlier { get; protected set; }
 
     protected string? Key => term.Partition?.Key;
 

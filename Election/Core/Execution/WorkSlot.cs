@@ -8,10 +8,9 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class WorkSlot(WorkDefinition definition)
 {
-    private TaskCompletionSource? _run;
+    private ActiveCall? _call;
     private int _isRequested;
     private int _isYielding;
-    private long _timeLimitAt = long.MaxValue;
     private long _firstTerm = -1;
     private int _hasLostRecord;
 
@@ -21,7 +20,10 @@ internal sealed class WorkSlot(WorkDefinition definition)
     public WorkDefinition Definition => definition;
 
     /// <summary>Whether the application's code is running, possibly past the end of its term.</summary>
-    public bool IsBusy => Volatile.Read(ref _run) is not null;
+    public bool IsBusy => Volatile.Read(ref _call) is not null;
+
+    /// <summary>What has told the running code to stop.</summary>
+    public StopSignals Signals => Volatile.Read(ref _call)?.Signals ?? default;
 
     /// <summary>The number of runs that have started.</summary>
     public int StartedRuns { get; private set; }
@@ -51,8 +53,15 @@ internal sealed class WorkSlot(WorkDefinition definition)
         RunRecorded?.Invoke(number, journal.State);
     }
 
-    /// <summary>Whether a run is still active although its time limit had passed at the timestamp.</summary>
-    public bool HasOverrun(long timestamp) => Volatile.Read(ref _timeLimitAt) < timestamp;
+    /// <summary>Notes that the running code has the drain limit to stop, although its term continues.</summary>
+    public void OnStopping() => Volatile.Read(ref _call)?.OnStopping();
+
+    /// <summary>Notes that an operator has canceled the running code.</summary>
+    public void OnCanceled() => Volatile.Read(ref _call)?.OnCanceled();
+
+    /// <summary>Returns <see cref="Current"/> if it belongs to a term, and otherwise null.</summary>
+    public ActiveWork? FindWorkOf(Leadership? leadership) =>
+        Current is { } work && work.Term.Leadership == leadership ? work : null;
 
     /// <summary>Notes the <see cref="SavedPlan.FirstTerm"/> of the stored record. A later one shows a loss.</summary>
     public void ObserveRecord(long firstTerm)
@@ -65,20 +74,20 @@ internal sealed class WorkSlot(WorkDefinition definition)
     public bool TakeRecordLoss() => Interlocked.Exchange(ref _hasLostRecord, 0) == 1;
 
     /// <summary>Completes when no run is active, or when the term's work must stop.</summary>
-    public Task WhenIdleAsync(TermContext term) => (Volatile.Read(ref _run)?.Task ?? Task.CompletedTask)
+    public Task WhenIdleAsync(TermContext term) => (Volatile.Read(ref _call)?.Ended.Task ?? Task.CompletedTask)
         .CompletesWithinAsync(Timeout.InfiniteTimeSpan, term.Election.Clock, term.Stopping);
 
     /// <summary>Blocks other runs until the result is disposed. Returns null if the term ends first.</summary>
     public async Task<IDisposable?> EnterAsync(TermContext term, TimeSpan? timeLimit = null)
     {
-        var run = new TaskCompletionSource();
         while (!term.Stopping.IsCancellationRequested)
         {
-            if (Interlocked.CompareExchange(ref _run, run, null) is null)
+            var call = new ActiveCall(term, timeLimit);
+            if (Interlocked.CompareExchange(ref _call, call, null) is null)
             {
                 StartedRuns++;
-                Volatile.Write(ref _timeLimitAt, timeLimit is { } limit ? term.Clock.After(limit) : long.MaxValue);
-                return new Undo(Exit);
+                var whenStopping = term.Stopping.UnsafeRegister(_ => call.OnStopping(), null);
+                return new Undo(() => Exit(whenStopping));
             }
 
             await WhenIdleAsync(term);
@@ -87,9 +96,9 @@ internal sealed class WorkSlot(WorkDefinition definition)
         return null;
     }
 
-    private void Exit()
+    private void Exit(CancellationTokenRegistration whenStopping)
     {
-        Volatile.Write(ref _timeLimitAt, long.MaxValue);
-        Interlocked.Exchange(ref _run, null)!.SetResult();
+        whenStopping.Unregister();
+        Interlocked.Exchange(ref _call, null)!.Ended.SetResult();
     }
 }

@@ -11,6 +11,7 @@ internal static partial class JobLog
     public const int MissedId = 84;
     public const int CanceledId = 85;
     public const int MissedRunsId = 87;
+    public const int ServiceLoopEndedId = 88;
 
     [LoggerMessage(
         29,
@@ -102,6 +103,11 @@ internal static partial class JobLog
         "Election '{Election}': job '{Job}' missed {Count} of its runs, the latest for {Time:u}. A cron job lists " +
         "them in UnfinishedRuns. Further misses within a minute, also of other partitions, are not logged")]
     public static partial void MissedRuns(ILogger logger, string election, string job, int count, DateTimeOffset time);
+
+    [LoggerMessage(ServiceLoopEndedId, LogLevel.Warning,
+        "Election '{Election}': service '{Job}' returned from ExecuteAsync after {Seconds:0} s, although it was not " +
+        "stopped, and is not restarted. If its loop has ended by mistake, pause and resume it")]
+    public static partial void ServiceLoopEnded(ILogger logger, string election, string job, double seconds);
 
     [LoggerMessage(CanceledId, LogLevel.Warning,
         "Election '{Election}': the run of job '{Job}' for {Time:u} was canceled by {User}")]

@@ -23,7 +23,7 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     {
         RunOutcome.Done => PastRun.Done,
         RunOutcome.Skipped => "skipped",
-        RunOutcome.Stopped => "stopped",
+        RunOutcome.Stopped => PastRun.Stopped,
         RunOutcome.Canceled => PastRun.Canceled,
         _ => PastRun.Failed,
     };

@@ -126,7 +126,7 @@ internal static class WorkMutants
             nameof(ServiceTokenTests.A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure)),
         new(
             new("a failed service is not reported", "the leader is healthy while the service runs nowhere",
-                new Edit("Core/Execution/Services/SupervisedService.cs", "= (error, null);", "= (null, null);")),
+                new Edit("Core/Execution/Services/SupervisedService.cs", "Error = error;", "Error = null;")),
             typeof(ServiceRestartTests),
             nameof(ServiceRestartTests.The_leader_is_degraded_while_a_service_cannot_start)),
     ];

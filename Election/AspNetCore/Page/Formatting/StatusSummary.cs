@@ -135,13 +135,15 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
 
     private static string DescribeWarnings(MonitorSnapshot snapshot, DateTimeOffset now)
     {
-        var failed = snapshot.Jobs.Where(j => j.IsFailing).Select(j => j.Job).ToList();
-        var overdue = snapshot.Jobs.Where(j => snapshot.GetOverdue(j, now) > TimeSpan.Zero).Select(j => j.Job).ToList();
+        var problems = snapshot.FindProblems(now);
+        var jobs = problems.FindAll(work => !work.IsPartitioned);
+        var failed = NamesOf(jobs.Where(job => job.Has(ProblemReason.Failed) || job.Has(ProblemReason.Failing)));
+        var overdue = NamesOf(jobs.Where(job => job.Has(ProblemReason.Overdue)));
         var unresponsive = snapshot.Members.Where(m => snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)
             // A restarted node is responsive even if its previous incarnation is still listed.
             .Except(snapshot.Members.Where(m => !snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)).ToList();
-        var partitioned = snapshot.Partitioned.Where(s => s.NeedsAttention).Select(s => s.Name).ToList();
-        var reported = GetReports(snapshot, now).Select(r => r.Job)
+        var partitioned = NamesOf(problems.Where(work => work.IsPartitioned));
+        var reported = GetReports(snapshot, now).Select(r => r.Job).Concat(NamesOf(jobs))
             .Except([.. failed, .. overdue, .. partitioned]).ToList();
         string?[] warnings =
         [
@@ -157,6 +159,8 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
     /// <summary>Returns the problems that live nodes report about their work.</summary>
     internal static IEnumerable<ProblemReport> GetReports(MonitorSnapshot snapshot, DateTimeOffset now) =>
         snapshot.Reports.Where(r => snapshot.Members.Any(m => r.IsFrom(m.Id) && !snapshot.IsUnresponsive(m, now)));
+
+    private static List<string> NamesOf(IEnumerable<JobStanding> standings) => [.. standings.Select(work => work.Job)];
 
     private static string FormatNames(List<string> names) => names.Count switch
     {

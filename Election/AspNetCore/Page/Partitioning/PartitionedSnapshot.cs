@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using AspireElection.Jobs;
 using AspireElection.Partitions;
 
 namespace AspireElection.Dashboard.Partitioning;
@@ -23,8 +24,11 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     /// <summary>Whether no node reports for the service, usually because the current build does not have it.</summary>
     public bool IsRetired => Map is { Nodes.Count: 0 };
 
-    public bool NeedsAttention =>
-        Error is null && !IsRetired && (Failures.Count > 0 || Map is { Problems.Count: > 0 });
+    public bool NeedsAttention => Standing is { Problems.Count: > 0 };
+
+    /// <summary>The verdict on the stored map, or null if that is outdated or retired.</summary>
+    internal JobStanding? Standing =>
+        Error is null && !IsRetired && Map is not null ? WorkHealth.Assess(StoredFacts.Of(Map, IsService)) : null;
 }
 
 /// <summary>A failed partition and its error, which is null if it was not recorded or could not be read.</summary>

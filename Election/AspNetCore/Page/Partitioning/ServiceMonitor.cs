@@ -60,7 +60,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
                     continue;
                 var partition = failures[i].Partition;
                 var state = await _reads.ReadAsync(timeout => map.GetJobStateAsync(partition, timeout), stopping);
-                failures[i] = failures[i] with { Error = state?.LastError };
+                failures[i] = failures[i] with { Error = state?.Outcomes.Error };
             }
         }
         catch (Exception)

@@ -90,9 +90,16 @@ public sealed record MonitorSnapshot(string Election, string Store)
     /// <summary>The problems that nodes have reported, including nodes that have ended since.</summary>
     internal IReadOnlyList<ProblemReport> Reports { get; init; } = [];
 
-    /// <summary>Returns for how long a job's success has been missing beyond its grace period, or zero.</summary>
-    internal TimeSpan GetOverdue(JobState job, DateTimeOffset now) =>
-        job.Deadline?.GetOverdue(now, Leader?.Term) ?? TimeSpan.Zero;
+    /// <summary>Judges one job or service by its stored facts.</summary>
+    internal JobStanding Assess(JobState job, DateTimeOffset now) =>
+        WorkHealth.Assess(StoredFacts.Of(job, Leader, now));
+
+    /// <summary>Returns the standings of all work that has a problem according to the stored facts.</summary>
+    internal List<JobStanding> FindProblems(DateTimeOffset now)
+    {
+        var standings = Jobs.Select(job => Assess(job, now)).Concat(Partitioned.Select(service => service.Standing));
+        return [.. standings.OfType<JobStanding>().Where(standing => standing.Problems.Count > 0)];
+    }
 
     /// <summary>Whether a job or partitioned service has this name, so that it can receive job commands.</summary>
     public bool HasJob(string? name) => Jobs.Any(j => j.Job == name) || Partitioned.Any(s => s.Name == name);

@@ -30,7 +30,7 @@ internal sealed class JobMonitor(
     /// <summary>How long after the start of a read its callers may still wait for it.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
-    private readonly WorkHealth _health = new(candidate, controller, context, missing);
+    private readonly NodeFacts _facts = new(candidate, controller, context, missing);
     private readonly Lock _gate = new();
     private Task _reading = Task.CompletedTask;
     private (long Timestamp, DateTimeOffset Time, Inputs Inputs)? _attempt;
@@ -73,7 +73,7 @@ internal sealed class JobMonitor(
         }
     }
 
-    public List<JobStanding> GetStandings() => _health.Assess(_last);
+    public List<JobStanding> GetStandings() => [.. _facts.Collect(_last).Select(WorkHealth.Assess)];
 
     private async Task ReadAsync(DateTimeOffset startedAt)
     {

@@ -30,6 +30,9 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     /// <summary>Whether an operator's command has used up the token, even if it came too late.</summary>
     public bool WasSignaled { get; private set; }
 
+    /// <summary>Called when an operator's command cancels the token.</summary>
+    public required Action OnCanceled { get; init; }
+
     /// <summary>Must be called in the execution context of the code that stops the host.</summary>
     public static void OnHostStopping() => Current.Value?._hasStoppedHost = true;
 
@@ -54,7 +57,11 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
             var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
             IsCanceled = WasSignaled = await WaitForCancelAsync(call);
             if (WasSignaled)
+            {
+                OnCanceled();
                 term.Election.Threads.Cancel(linked ?? shared);
+            }
+
             await call;
             IsCanceled &= outcome is null || ReturnedAfterCancellation;
             return ReturnedAfterCancellation && !IsCanceled ? Doubt(outcome) : outcome;

@@ -42,15 +42,16 @@ internal sealed class ScheduledJob : ActiveWork
 
     public override bool HasBegun => _hasBegun;
 
-    public override bool IsFailing => Plan.Failures.IsFailing(_job.Retry);
+    public override Outcomes Outcomes => Plan.Failures.ToOutcomes(_job.Retry) with
+    {
+        IsDown = !IsRunning && (Error is not null || HasFailedEarlier),
+        Error = Error ?? (Plan.Failures.FailedRuns > 0 ? State.Outcomes.Error : null),
+    };
 
     /// <summary>The run that the next term has to repeat, because it was interrupted or has not ended.</summary>
     public JobRun? InterruptedRun { get; private set; }
 
     public JobState State => _journal.State;
-
-    /// <summary>Whether the last run failed in an earlier term.</summary>
-    public bool HasFailedEarlier { get; private set; }
 
     public JobPlan Plan { get; private set; }
 
@@ -129,7 +130,7 @@ internal sealed class ScheduledJob : ActiveWork
         if (_stopping is null || _attempt!.WasSignaled)
             _stopping = CancellationTokenSource.CreateLinkedTokenSource(Term.Stopping);
 
-        var attempt = _attempt = new JobAttempt(_job, Term, run, report);
+        var attempt = _attempt = new JobAttempt(_job, Term, run, report) { OnCanceled = Slot.OnCanceled };
         using var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Key);
         span?.SetTag("election.job.scheduled_time", WorkLogScope.Format(attempt.ScheduledTime));
         span?.SetTag("election.job.attempt", run.Attempts);
@@ -199,12 +200,15 @@ internal sealed class ScheduledJob : ActiveWork
         var isLimited = Plan.LastRun >= saved.DueSince && saved.FirstAttemptUntil - Plan.LastRun > timeLimit;
         var hasMissedWindow = Plan is { Schedule.StartWindow: not null, Current.State: RunState.Missed } &&
             saved is { DueSince: not null, FirstAttemptUntil: null };
+        var outcomes = Plan.Failures.ToOutcomes(_job.Retry) with
+        {
+            AreTolerated = _job.Override.GracePeriod is not null && !Plan.Schedule.IsManual,
+        };
         return saved with
         {
             FirstAttemptUntil = isLimited ? Plan.LastRun + timeLimit : saved.FirstAttemptUntil,
             FirstTerm = _firstTerm,
-            // A configured grace period says for how long the failures of a scheduled job are tolerated.
-            IsFailing = IsFailing && (_job.Override.GracePeriod is null || Plan.Schedule.IsManual),
+            IsFailing = WorkHealth.KeepsFailing(outcomes),
             // No retry follows a missed window, so there is nothing to wait for.
             GracePeriod = hasMissedWindow
                 ? _job.Override.GracePeriod ?? TimeSpan.Zero

@@ -30,6 +30,9 @@ internal enum ServicePhase
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and other threads cancel it.")]
 internal sealed class ServiceInstance(ServiceDefinition definition, TermContext term)
 {
+    /// <summary>A service that only subscribes to something has returned within this time.</summary>
+    private static readonly TimeSpan SubscriptionTime = TimeSpan.FromSeconds(2);
+
     private readonly TaskCompletionSource[] _allowed = PerPhase(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource[] _completed = PerPhase(TaskCreationOptions.None);
     private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -43,8 +46,14 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     /// <summary>Whether the start may last for the whole term, or waits for the instance of an earlier term.</summary>
     public bool MayStall { get; init; }
 
+    /// <summary>Called when <see cref="ReturnedAt"/> has been set.</summary>
+    public Action? OnReturned { get; init; }
+
     /// <summary>Whether a start phase of the application's service was called.</summary>
     public bool WasCalled { get; private set; }
+
+    /// <summary>When <c>ExecuteAsync</c> returned by itself and left the instance alive, or null.</summary>
+    public DateTimeOffset? ReturnedAt { get; private set; }
 
     private bool IsStopping => _stopRequested.Task.IsCompleted || term.IsEnding;
 
@@ -129,8 +138,11 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         await CallAsync(ServicePhase.Starting, Lifecycle is null ? null : () => Lifecycle.StartingAsync(token));
         await CallAsync(ServicePhase.Start, async () =>
         {
+            var age = new ElapsedTime(term);
             await _service!.StartAsync(token);
             _needsStop = true;
+            if (!definition.RestartsAfterReturn && ExecuteTask is { } work)
+                _ = ReportReturnAsync(work, age);
         });
         await CallAsync(ServicePhase.Started, Lifecycle is null ? null : () => Lifecycle.StartedAsync(token));
         // As in the host, StopAsync ends a service that has started. One from AddLeaderService may instead run its
@@ -152,6 +164,20 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
             if (phase != ServicePhase.Started)
                 _completed[(int)phase].TrySetResult();
         }
+    }
+
+    /// <summary>Only its age distinguishes a loop that has ended from a service that has subscribed.</summary>
+    private async Task ReportReturnAsync(Task work, ElapsedTime age)
+    {
+        await Task.WhenAny(work);
+        if (!work.IsCompletedSuccessfully || IsStopping || _start.IsCancellationRequested)
+            return;
+
+        ReturnedAt = term.Clock.GetUtcNow();
+        OnReturned?.Invoke();
+        var lasted = age.Value;
+        if (lasted > SubscriptionTime)
+            JobLog.ServiceLoopEnded(term.Logger, term.Context.Main.Election, definition.Name, lasted.TotalSeconds);
     }
 
     /// <summary>Waits until the service is to stop, or needs a restart.</summary>

@@ -27,11 +27,13 @@ internal sealed class ServiceJournal : WorkJournal
         }
     }
 
-    public Task RecordStartAsync(DateTimeOffset now)
+    /// <summary>Retries in the background, because readers would otherwise report the service as blocked.</summary>
+    public async Task RecordStartAsync(DateTimeOffset now)
     {
         lock (Gate)
             Draft = Draft.Start(now, keepsError: false);
-        return _wasRead ? Writer.TryWriteAsync() : Task.CompletedTask;
+        if (_wasRead && !await Writer.TryWriteAsync() && !IsPartition)
+            _ = Writer.WriteAsync(nextRunAt: long.MaxValue);
     }
 
     public void RecordEnd(JobResult result)

@@ -15,7 +15,12 @@ internal sealed class SupervisedService : ActiveWork
     private volatile bool _hasStarted;
     private volatile bool _wasUpdated;
     private volatile FailureStreak _streak = FailureStreak.None;
+    private volatile string? _lastError;
     private long _startedAt;
+    private long _idleSince;
+
+    // Set while an instance whose start is expected to complete is starting.
+    private long? _startingSince;
     private Task<JobResult?>? _run;
     private Task _saving = Task.CompletedTask;
 
@@ -27,7 +32,9 @@ internal sealed class SupervisedService : ActiveWork
     public SupervisedService(WorkSlot slot, TermContext term, ServiceJournal journal, int position, Action? onChanged)
         : base(slot, term)
     {
-        (_journal, _onChanged) = (journal, onChanged);
+        _journal = journal;
+        _onChanged = onChanged;
+        _idleSince = term.StartedAt;
         var commands = term.ExchangeCommands(Definition, journal.History.Plan.Control);
         _plan = ServicePlan.Restore(journal.History, commands, Definition.Retry, position, Moment.Of(term.Clock));
     }
@@ -36,16 +43,31 @@ internal sealed class SupervisedService : ActiveWork
 
     public override bool IsRunning => _hasStarted;
 
-    public override bool HasBegun => _wasUpdated && StartingSince is null;
+    public override bool HasBegun => _wasUpdated && _startingSince is null;
 
-    public override bool IsFailing =>
-        _streak.IsFailing(Slot.IsBusy ? Term.Clock.GetElapsedTime(Volatile.Read(ref _startedAt)) : default);
+    public override Outcomes Outcomes => new()
+    {
+        IsDown = Error is not null,
+        Error = Error ?? _lastError,
+        EarlyFailures = _streak.Durations,
+        Uptime = Slot.IsBusy ? Term.Clock.GetElapsedTime(Volatile.Read(ref _startedAt)) : default,
+    };
 
-    /// <summary>The error of the last instance, also while the next one runs.</summary>
-    public string? LastError { get; private set; }
+    /// <summary>For how long the service should have been running and has not, or null.</summary>
+    public TimeSpan? WaitingFor
+    {
+        get
+        {
+            // A service that is restarted after a return may run its whole loop in StartAsync.
+            var isExecuting = _hasStarted || (Definition.RestartsAfterReturn && Instance is { WasCalled: true });
+            if (isExecuting || (_wasUpdated && !_plan.MayStart))
+                return null;
 
-    /// <summary>Since when an instance whose start is expected to complete has been starting, or null.</summary>
-    public long? StartingSince { get; private set; }
+            return _startingSince is { } since && !Term.IsEnding
+                ? Term.Election.Clock.GetElapsedTime(since)
+                : Term.Clock.GetElapsedTime(Volatile.Read(ref _idleSince));
+        }
+    }
 
     public ServiceInstance? Instance { get; private set; }
 
@@ -55,11 +77,15 @@ internal sealed class SupervisedService : ActiveWork
     /// <summary>Applies what has happened since the last call. Returns a new instance if one is to start.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="isAdmitted">Whether the service may start.</param>
-    /// <param name="wake">Set when the new instance has ended.</param>
+    /// <param name="wake">Set when the new instance has returned or ended.</param>
     public ServiceInstance? Update(Moment now, bool isAdmitted, WakeSignal wake)
     {
         if (_run is { IsCompleted: true })
             OnEnded(_run.GetAwaiter().GetResult(), now);
+        // The service is not missing before its backoff or suspension has ended.
+        if (!_plan.MayStart)
+            Volatile.Write(ref _idleSince, Term.Clock.GetTimestamp());
+
         _plan = _plan.OnCommands(Term.ExchangeCommands(Definition, _plan.Control), now).OnTime(now);
         if (Slot.TakeRunRequest())
             _plan = _plan.WithoutBackoff();
@@ -67,6 +93,7 @@ internal sealed class SupervisedService : ActiveWork
         if (_plan.Control.IsSuspended)
         {
             (Error, _streak) = (null, FailureStreak.None);
+            Slot.OnStopping();
             _ = Instance?.AdvanceAsync(ServicePhase.Dispose);
         }
 
@@ -79,8 +106,12 @@ internal sealed class SupervisedService : ActiveWork
 
         _plan = _plan.OnStarted(Definition.Retry, now);
         _journal.Update(_plan.Save());
-        Instance = new(Definition, Term) { MayStall = Definition.RestartsAfterReturn || Slot.IsBusy };
-        StartingSince = Definition.RestartsAfterReturn ? null : Term.Election.Clock.GetTimestamp();
+        Instance = new(Definition, Term)
+        {
+            MayStall = Definition.RestartsAfterReturn || Slot.IsBusy,
+            OnReturned = wake.Set,
+        };
+        _startingSince = Definition.RestartsAfterReturn ? null : Term.Election.Clock.GetTimestamp();
         Volatile.Write(ref _startedAt, Term.Clock.GetTimestamp());
         _wasUpdated = true;
         _run = RunAsync(Instance);
@@ -116,7 +147,12 @@ internal sealed class SupervisedService : ActiveWork
     {
         // Stopping an instance at the end of its term must neither clear a failure nor count as one.
         if (!Term.IsEnding)
-            (Error, StartingSince) = (error, null);
+        {
+            Error = error;
+            _startingSince = null;
+        }
+
+        Volatile.Write(ref _idleSince, Term.Clock.GetTimestamp());
         _hasStarted = hasStarted;
         _onChanged?.Invoke();
     }
@@ -127,7 +163,8 @@ internal sealed class SupervisedService : ActiveWork
         if (result is not { } end)
             return;
         _plan = _plan.OnEnded(end, Definition.Retry, now);
-        (LastError, _streak) = (end.Text, _streak.After(end));
+        _lastError = end.Text;
+        _streak = _streak.After(end);
         _journal.RecordEnd(end);
         ReportEnd(end.OutcomeName, end);
         if (_plan.IsExhausted)
@@ -145,7 +182,9 @@ internal sealed class SupervisedService : ActiveWork
     /// <summary>Writes in the background, so that a slow store delays no other service.</summary>
     private void Save(Moment now)
     {
-        _journal.Update(_plan.Save());
+        // A partition records only its failures.
+        var returnedAt = Term.Partition is null ? Instance?.ReturnedAt : null;
+        _journal.Update(_plan.Save() with { ReturnedAt = returnedAt });
         if (_journal.SaveAsync(now.ToTimestamp(_plan.RestartAt, Term.Clock)) is { IsCompleted: false } saving)
             _saving = _saving.IsCompleted ? saving : Task.WhenAll(_saving, saving);
     }

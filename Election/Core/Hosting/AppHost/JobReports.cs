@@ -6,6 +6,11 @@ using static System.FormattableString;
 
 namespace AspireElection.Hosting;
 
+/// <summary>The rows of an election's work.</summary>
+/// <param name="Jobs">One report for each row.</param>
+/// <param name="Foreign">The standings of the work that the replica's build lacks, from the stored facts.</param>
+internal sealed record JobRows(List<JobReport> Jobs, List<JobStanding> Foreign);
+
 /// <summary>Reads the work of an election, and describes it for the rows of the Aspire dashboard.</summary>
 internal static class JobReports
 {
@@ -14,29 +19,34 @@ internal static class JobReports
     public static string? Line(string? text) => UntrustedText.Line(text, MaxTextLength);
 
     /// <summary>Only an observer lists work that its build lacks, which may otherwise have been removed.</summary>
-    public static async Task<List<JobReport>> ReadAsync(
+    public static async Task<JobRows> ReadAsync(
         Candidate node, Workload work, CancellationToken cancellationToken)
     {
         var isObserver = node.Context.Node.IsObserver;
         var stored = await JobStateReader.ReadAsync(node.Store, node.Election, work.InitialStates, cancellationToken);
-        var reports = stored.Jobs
+        var jobs = stored.Jobs
             .Where(job => work.Find(job.Job) is not null || (isObserver && job.Status != LeaderJobStatus.Removed))
-            .Select(Describe)
             .ToList();
+        var now = (work.Context?.Clock ?? node.Context.Clock).GetUtcNow();
+        var foreign = jobs.Where(job => work.Find(job.Job) is null)
+            .Select(job => WorkHealth.Assess(StoredFacts.Of(job, node.Leader, now)))
+            .ToList();
+        var reports = jobs.ConvertAll(Describe);
         foreach (var definition in work.Partitions?.Definitions ?? [])
         {
             var map = await node.GetPartitionsAsync(definition.Name, cancellationToken);
             var shown = map.Partitions.MaxBy(partition => partition.Status == PartitionStatus.Failed);
             var state = shown is null ? null : await map.GetJobStateAsync(shown, cancellationToken);
+            var error = state?.Outcomes.Error;
             reports.Add(Describe(definition.Work, map, stored.Commands) with
             {
                 LastRun = state?.LastRun,
                 NextRun = definition.Work.IsService ? null : state?.NextRun,
-                Error = shown?.Status == PartitionStatus.Failed ? Line($"'{shown.Key}':  {state?.LastError}") : null,
+                Error = shown?.Status == PartitionStatus.Failed ? Line($"'{shown.Key}':  {error}") : null,
             });
         }
 
-        return [.. reports.Take(WorkReport.MaxRows)];
+        return new([.. reports.Take(WorkReport.MaxRows)], foreign);
     }
 
     private static JobReport Describe(JobState job)
@@ -54,6 +64,7 @@ internal static class JobReports
             Detail = job switch
             {
                 { Status: LeaderJobStatus.Skipped or LeaderJobStatus.Removed } => job.State.Split(": ", 2)[^1],
+                { ReturnedAt: { } returnedAt } => Invariant($"ExecuteAsync returned at {returnedAt:u}"),
                 { Status: LeaderJobStatus.Running } => job.Progress is { } part ? Invariant($"{part:P0}") : null,
                 { LastRuns: [.., { Outcome: PastRun.Canceled or PastRun.Missed } last] } => $"last run {last.Outcome}",
                 _ => null,

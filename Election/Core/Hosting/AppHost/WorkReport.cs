@@ -7,7 +7,7 @@ namespace AspireElection.Hosting;
 /// What a replica reports to its AppHost about the work of one election. Each text is one bounded line. The
 /// AspireElection.Aspire package compiles this file too.
 /// </summary>
-/// <param name="Problems">What this replica's health check reports, by job.</param>
+/// <param name="Problems">What this replica knows to be wrong, by job.</param>
 /// <param name="Runs">The runs that have ended on this replica since its last report.</param>
 internal sealed record WorkReport(IReadOnlyDictionary<string, string> Problems, IReadOnlyList<RunReport> Runs)
 {
@@ -25,6 +25,10 @@ internal sealed record WorkReport(IReadOnlyDictionary<string, string> Problems, 
 
     /// <summary>The path of the replica's election page, or null.</summary>
     public string? PagePath { get; init; }
+
+    /// <summary>Returns the problem that a job's row shows, or null. The row adds no rule of its own.</summary>
+    public static string? FindProblem(string job, IEnumerable<WorkReport?> replicas) =>
+        replicas.Select(replica => replica?.Problems.GetValueOrDefault(job)).Min();
 }
 
 /// <summary>One job, service or set of partitions.</summary>

@@ -16,7 +16,7 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
     private Task _migrationsRead = Task.CompletedTask;
     private long _readAt = long.MinValue;
     private bool _hasMigrated;
-    private volatile List<JobReport>? _jobs;
+    private volatile JobRows? _rows;
     private volatile string? _error;
 
     private TimeProvider Clock => node.Context.Clock;
@@ -49,18 +49,20 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
     {
         var ended = runs.Take();
         if (!withRows || !controller.IsPrepared)
-            (_jobs, _error, _readAt) = (null, null, long.MinValue);
+            (_rows, _error, _readAt) = (null, null, long.MinValue);
         else if (_reading.IsCompleted && (ended.Count > 0 || Clock.GetTimestamp() >= _readAt))
             await (_reading = ReadAsync()).CompletesWithinAsync(MaxWait, Clock);
         // Only the replica that reports the rows keeps reading the store.
+        var rows = _rows;
+        var own = controller.Workload.Monitor?.GetStandings() ?? [];
         var problems =
-            from job in controller.Workload.Monitor?.GetStandings() ?? []
+            from job in own.UnionBy(rows?.Foreign ?? [], standing => standing.Job)
             let text = string.Join(' ', job.Problems.Where(p => withRows || !p.IsInStore).Select(p => p.Text))
             where text.Length > 0
             select (job.Job, JobReports.Line(text)!);
         return new(problems.Take(WorkReport.MaxRows).ToDictionary(), ended)
         {
-            Jobs = _jobs,
+            Jobs = rows?.Jobs,
             StoreError =
                 node.Context.Health.IsStarved ? StoreHealth.StarvedPool : JobReports.Line(node.StoreError ?? _error),
             IsObserver = node.Context.Node.IsObserver,
@@ -75,13 +77,14 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
         try
         {
             var standings = controller.Workload.Monitor?.RefreshAsync() ?? Task.CompletedTask;
-            _jobs = await JobReports.ReadAsync(node, controller.Workload, limit.Token).AbandonOn(limit.Token);
+            _rows = await JobReports.ReadAsync(node, controller.Workload, limit.Token).AbandonOn(limit.Token);
             _error = null;
             await standings;
         }
         catch (Exception exception)
         {
-            (_jobs, _error) = (null, node.Context.Health.Describe(exception));
+            _rows = null;
+            _error = node.Context.Health.Describe(exception);
         }
     }
 }

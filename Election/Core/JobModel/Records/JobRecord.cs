@@ -58,8 +58,8 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             LastRuns = Runs,
             UnfinishedRuns = UnfinishedReader.ForDisplay(this),
             Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
-            IsFailing = State.Status != LeaderJobStatus.Done &&
-                (State.Plan?.IsFailing ?? State.Status == LeaderJobStatus.Failed),
+            Outcomes = GetOutcomes(State),
+            ReturnedAt = State.Status == LeaderJobStatus.Running ? State.Plan?.ReturnedAt : null,
             FirstTerm = State.Plan?.FirstTerm ?? 0,
             SucceededVersions = Versions,
             Position = RunPosition.Of(this, State),
@@ -117,6 +117,26 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
     public static string ToJson(IReadOnlyList<string> versions) =>
         JsonSerializer.Serialize(versions, VersionsJson.Default.IReadOnlyListString);
+
+    private Outcomes GetOutcomes(JobState state)
+    {
+        // A rollback returns to a version that has succeeded, whatever the plan says about a later one.
+        if (state.Status == LeaderJobStatus.Done)
+            return Outcomes.None;
+
+        var isDown = state.Status == LeaderJobStatus.Failed;
+        var hasFailed = isDown || state.Plan?.FailedRuns > 0;
+        // A scheduled start clears the last error, and an interrupted attempt keeps only the first error of its run.
+        var failure = Runs.LastOrDefault(run => !run.IsRetry && (run.HasFailed || run.FirstError is not null));
+        return new()
+        {
+            IsDown = isDown,
+            Error = hasFailed ? state.LastError ?? failure?.Error ?? failure?.FirstError : null,
+            IsHeld = state.Plan?.HeldUntil is not null,
+            // Services and earlier releases store no verdict.
+            StoredVerdict = state.Plan?.IsFailing ?? isDown,
+        };
+    }
 
     /// <summary>Retries and misses must not push out the job's last result, on which a wait depends.</summary>
     private static List<PastRun> Limit(List<PastRun> runs)

@@ -146,8 +146,21 @@ public sealed record JobState
     /// <summary>When the next success is expected, or null if none is.</summary>
     internal JobDeadline? Deadline { get; init; }
 
-    /// <summary>Whether the job keeps failing, and is neither suspended nor removed.</summary>
-    internal bool IsFailing { get; init; }
+    internal Outcomes Outcomes { get; init; } = Outcomes.None;
+
+    internal bool IsDisabled { get; init; }
+
+    /// <summary>Whether the job is paused, disabled, or not in the leader's build.</summary>
+    internal bool IsSuspended => IsPaused || IsDisabled || Status == LeaderJobStatus.Removed;
+
+    /// <summary>When the job was last resumed or enabled, or null.</summary>
+    internal DateTimeOffset? ResumedAt { get; init; }
+
+    /// <summary>The term whose leader has last listed the job as part of its build, or null.</summary>
+    internal long? ListedInTerm { get; init; }
+
+    /// <inheritdoc cref="SavedPlan.ReturnedAt"/>
+    internal DateTimeOffset? ReturnedAt { get; init; }
 
     /// <summary>See <see cref="SavedPlan.FirstTerm"/>. Null if the job has no record.</summary>
     internal long? FirstTerm { get; init; }
@@ -157,7 +170,7 @@ public sealed record JobState
     internal RunPosition Position { get; init; } = RunPosition.None;
 
     /// <summary>Whether the job has a run in progress or planned, or a failure, that a cancel would end.</summary>
-    internal bool IsCancelable => Position.HasActiveRun || IsFailing;
+    internal bool IsCancelable => Schedule != ServiceSchedule && (Position.HasActiveRun || Position.HasFailure);
 
     internal bool HasCronSchedule => JobSchedule.IsCronText(Schedule);
 
@@ -198,7 +211,7 @@ public sealed record JobState
         IsPaused = isPaused,
         NextRun = null,
         Deadline = null,
-        IsFailing = false,
+        IsDisabled = isDisabled,
         State = Status is LeaderJobStatus.Running or LeaderJobStatus.Removed ? State
             : isDisabled ? "disabled" : "paused",
     };

@@ -24,7 +24,7 @@ public sealed record PastRun
     /// <summary>Appended to the ledger key of the job's state to form the key of its runs.</summary>
     internal const string KeySuffix = "/runs";
 
-    internal const string Done = "done", Failed = "failed";
+    internal const string Done = "done", Failed = "failed", Stopped = "stopped";
     internal const string Interrupted = "interrupted", Canceled = "canceled", Missed = "missed";
 
     private const int MaxCount = 1_000_000;

@@ -26,10 +26,14 @@ internal sealed class RecordWriter(
 
     private Leadership Leadership => term.Leadership;
 
-    public async Task TryWriteAsync()
+    /// <summary>Writes what has changed, without retrying, and returns whether that has succeeded.</summary>
+    public async Task<bool> TryWriteAsync()
     {
-        if (await WriteOrMakeRoomAsync() is { } error)
+        var error = await WriteOrMakeRoomAsync();
+        if (error is not null)
             LogFailure(error, isFirst: true);
+
+        return error is null;
     }
 
     /// <summary>Writes what has changed, and retries for as long as the term lasts.</summary>

@@ -33,9 +33,13 @@ internal sealed record SavedPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long FirstTerm { get; init; }
 
-    /// <summary>Whether the job is to be reported as failing. Null for a service, and in earlier releases.</summary>
+    /// <summary>See <see cref="Outcomes.StoredVerdict"/>. Null for a service, and in earlier releases.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsFailing { get; init; }
+
+    /// <summary>When the <c>ExecuteAsync</c> of a service that is still running has returned, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ReturnedAt { get; init => field = JobState.NullIfImplausible(value); }
 
     /// <inheritdoc cref="JobPlan.Current"/>
     [JsonPropertyName("unfinished")]

@@ -29,7 +29,7 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
         var isSpecific =
             eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId
                 or JobLog.RetriesExhaustedId or JobLog.ReturnedAfterCancellationId or JobLog.MissedId
-                or JobLog.MissedRunsId or JobLog.CanceledId ||
+                or JobLog.MissedRunsId or JobLog.CanceledId or JobLog.ServiceLoopEndedId ||
             (logLevel >= LogLevel.Error && exception is not null);
         if (!isSpecific)
             return;

@@ -113,16 +113,20 @@ internal sealed class PartitionLease
 
     private bool IsClosed => Intent == LeaseIntent.Close && _closing.IsCompleted;
 
-    private SlotState WorkState =>
-        !Runner.IsPlanned && !Slot.IsBusy ? SlotState.Owned
-        : Slot.Current switch
+    private SlotState WorkState
+    {
+        get
         {
-            { IsRunning: true, IsFailing: false } => SlotState.Running,
-            { IsRunning: false } when _service.IsPaused => SlotState.Owned,
-            { Error: not null } or SupervisedService { IsFailing: true } => SlotState.Failed,
-            ScheduledJob { HasFailedEarlier: true } or { IsFailing: true } => SlotState.FailedEarlier,
-            _ => SlotState.Owned,
-        };
+            var isIdle = !Runner.IsPlanned && !Slot.IsBusy;
+            if (isIdle || Slot.Current is not { } work || (!work.IsRunning && _service.IsPaused))
+                return SlotState.Owned;
+
+            if (!WorkHealth.HasPartitionFailed(work.Outcomes))
+                return work.IsRunning ? SlotState.Running : SlotState.Owned;
+
+            return work is ScheduledJob { Error: null } ? SlotState.FailedEarlier : SlotState.Failed;
+        }
+    }
 
     /// <summary>Whether the work of a term that has ended is still running.</summary>
     private bool IsOverrunning => Slot.IsBusy && _admitted?.IsTrusted == false;

@@ -19,12 +19,11 @@ internal sealed record FailureState
     /// <summary>The earliest time before the schedule position that no success has followed.</summary>
     public DateTimeOffset? DueSince { get; init; }
 
-    /// <summary>Until when a running attempt excuses the missing success, or null once an attempt has failed.</summary>
+    /// <summary>Until when a running attempt excuses the missing success, or null if it does not.</summary>
     public DateTimeOffset? FirstAttemptUntil { get; init; }
 
-    /// <summary>Whether a job has failed several times in a row, has no retry left, or keeps crashing.</summary>
-    public bool IsFailing(JobRetry policy) =>
-        FailedRuns >= RetryState.FailuresToReport || !policy.Allows(FailedRuns) || HeldUntil is not null;
+    public Outcomes ToOutcomes(JobRetry policy) =>
+        new() { Failures = FailedRuns, IsExhausted = !policy.Allows(FailedRuns), IsHeld = HeldUntil is not null };
 
     /// <summary>Expects a success from the given time on, unless an earlier one is already missing.</summary>
     public FailureState Expect(DateTimeOffset since) =>
@@ -38,6 +37,11 @@ internal sealed record FailureState
             ? expecting with { FirstAttemptUntil = next ?? Unlimited }
             : expecting;
     }
+
+    /// <summary>One failure may be transient, so the next attempt of its run may last as long as the first.</summary>
+    /// <param name="until">When an attempt that starts now has lasted that long, or null if there is no limit.</param>
+    public FailureState AfterRestart(DateTimeOffset? until) =>
+        FailedRuns == 1 && FirstAttemptUntil is null ? this with { FirstAttemptUntil = until ?? Unlimited } : this;
 
     public FailureState AfterFailure(TimeSpan duration, JobRetry policy) => this with
     {

@@ -97,12 +97,17 @@ internal static partial class JobRules
 
     private static JobPlan StartCurrent(JobPlan plan, JobRun run, RunReason reason, Moment now)
     {
-        var backoff = plan.Failures.Backoff;
+        var failures = plan.Failures;
+        var followsFailure = run.State is RunState.WaitingAfterFailure or RunState.Failed || run.Version is not null;
+        if (followsFailure && run.Cause == RunCause.Schedule)
+            failures = failures.AfterRestart(now.Wall + (plan.Scheduled?.Wall - run.Time));
+
+        var backoff = failures.Backoff;
         return plan with
         {
             Current = run.Started() with { Version = plan.Schedule.Version },
             LastRun = now.Wall,
-            Failures = plan.Failures with
+            Failures = failures with
             {
                 Backoff = reason == RunReason.Repeat ? backoff : backoff.WithoutFailures(),
                 HeldUntil = null,

@@ -68,7 +68,8 @@ internal sealed record JobTerm(JobPlan Plan, RecordDraft Draft, JobRetry Policy)
 
     private JobTerm With(JobPlan plan, RecordDraft draft, Moment now)
     {
-        var saved = PlanConverter.Save(plan) with { IsFailing = plan.Failures.IsFailing(Policy) };
+        var isFailing = WorkHealth.KeepsFailing(plan.Failures.ToOutcomes(Policy));
+        var saved = PlanConverter.Save(plan) with { IsFailing = isFailing };
         return new(plan with { Closed = [] }, draft.WithPlan(saved, plan.Closed, now.Wall), Policy)
         {
             IsSaved = IsSaved && ReferenceEquals(draft, Draft) && plan.Closed.Count == 0 && saved == Draft.Plan,

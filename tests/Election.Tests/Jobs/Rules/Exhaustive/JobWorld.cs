@@ -165,8 +165,8 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         {
             var (before, after) = (Leader.State, ended.Leader!.State);
             Require(
-                (before.IsFailing, before.LastSuccess, before.LastError) ==
-                (after.IsFailing, after.LastSuccess, after.LastError),
+                (before.Outcomes.StoredVerdict, before.LastSuccess, before.LastError) ==
+                (after.Outcomes.StoredVerdict, after.LastSuccess, after.LastError),
                 "the retry of an earlier occurrence has changed the job's health");
         }
 

@@ -185,7 +185,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
             IsSuccessRecorded = hasSucceeded && isRecorded,
             HasFailed = outcome == RunOutcome.Failed,
             MayBeUnknown = run.MayBeUnknown || (run.CameDueInPause && !isRecorded),
-            MustRun = runsAgain && !run.HasSucceeded && IsLatest(run) && Schedule is { StartWindow: null, Period: null },
+            MustRun = runsAgain && !run.HasSucceeded && IsLatest(run) &&
+                Schedule is { StartWindow: null, Period: null },
             Retry = hasSucceeded && run.Retry == Demand.MustRun ? Demand.MayRun : After(run.Retry),
         });
         var isVersionDone = Version is not null && hasSucceeded && isRecorded;

@@ -1,21 +1,21 @@
 namespace AspireElection.Jobs;
 
-/// <summary>Whether one job or service is being done. For partitioned work, it covers this node's partitions.</summary>
-/// <param name="Work">The job or service.</param>
+/// <summary>Whether one job or service is being done. For partitioned work, it covers the known partitions.</summary>
+/// <param name="Job">The name of the job or service.</param>
 /// <param name="Problems">Empty if it runs as scheduled or is suspended on purpose.</param>
-internal sealed record JobStanding(WorkDefinition Work, IReadOnlyList<WorkProblem> Problems)
+internal sealed record JobStanding(string Job, IReadOnlyList<WorkProblem> Problems)
 {
-    public string Job => Work.Name;
-
     public bool IsPartitioned { get; init; }
 
     /// <summary>The last success, or the oldest one among the partitions.</summary>
     public DateTimeOffset? LastSuccess { get; init; }
 
-    /// <summary>See <see cref="JobDeadline.GetOverdue"/>. Null for a service, and until the state is known.</summary>
+    /// <summary>See <see cref="JobDeadline.GetOverdue"/>. Null for a service and for migrations.</summary>
     public TimeSpan? Overdue { get; init; }
 
     public int? OverduePartitions { get; init; }
+
+    public bool Has(ProblemReason reason) => Problems.Any(problem => problem.Reason == reason);
 }
 
 /// <summary>Why work is not being done.</summary>

@@ -1,0 +1,186 @@
+using AspireElection.Migrations;
+using AspireElection.Partitions;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Fills in the <see cref="WorkFacts"/> of this node's work, from its memory and from the store.</summary>
+internal sealed class NodeFacts(Candidate node, WorkloadController controller, WorkContext context, MissingWork missing)
+{
+    private const string SlowStart =
+        "its start has taken more than a minute, or waits for another service or an earlier instance";
+
+    private readonly DateTimeOffset _startedAt = context.Clock.GetUtcNow();
+
+    private Workload Workload => controller.Workload;
+
+    /// <param name="reading">The latest read of the store, or null.</param>
+    public IEnumerable<WorkFacts> Collect(WorkReading? reading)
+    {
+        if (Workload.Migrator is { } migrator)
+            yield return OfMigrations(migrator);
+
+        foreach (var slot in Workload.Leader?.Slots ?? [])
+            yield return OfLeaderWork(slot, reading);
+
+        foreach (var partitions in Workload.Partitions?.Nodes ?? [])
+            yield return OfPartitions(partitions);
+    }
+
+    private static WorkKind KindOf(WorkDefinition work) => work.Schedule switch
+    {
+        null => WorkKind.Service,
+        { IsManual: true } => WorkKind.ManualJob,
+        _ => WorkKind.ScheduledJob,
+    };
+
+    private static WorkFacts OfMigrations(Migrator migrator)
+    {
+        var error = migrator.Succeeded.IsCompleted ? null : migrator.LastError;
+        var lease = new LeaseFacts
+        {
+            Signals = migrator.Slot.Signals,
+            Outcomes = new() { IsDown = error is not null, Error = error },
+        };
+        return new(MigrationJob.JobName, WorkKind.Migrations, [lease]);
+    }
+
+    private WorkFacts OfLeaderWork(WorkSlot slot, WorkReading? reading)
+    {
+        var work = slot.Definition;
+        var state = reading?.Find(work.Name);
+        var leadership = node.Leadership;
+        var isPaused = leadership is null ? state?.IsPaused == true : context.Commands.For(work).IsPaused;
+        var lease = work is JobDefinition job
+            ? OfLeaderJob(slot, job, leadership, reading)
+            : OfLeaderService(slot, leadership, reading);
+        lease = lease with { Signals = slot.Signals, LastSuccess = state?.LastSuccess };
+        return new(work.Name, KindOf(work), [lease])
+        {
+            IsSuspended = work.Override.IsDisabled || isPaused,
+            IsStateUnknown = state is null,
+            Missing = missing.GetTime(work, reading) is { } time ? new(time, missing.Explain(reading!)) : null,
+            WaitingRuns = state?.NextRun <= context.Clock.GetUtcNow() ? 1 : 0,
+        };
+    }
+
+    private LeaseFacts OfLeaderJob(WorkSlot slot, JobDefinition job, Leadership? leadership, WorkReading? reading)
+    {
+        var state = reading?.Find(job.Name);
+        return new()
+        {
+            Waiting = leadership is { StopReason: null } ? FindJobWait(slot, leadership) : null,
+            Outcomes = state is { IsSuspended: false } ? state.Outcomes : Outcomes.None,
+            Expectation = state is null ? null : FindExpectation(job, state, reading!),
+        };
+    }
+
+    /// <summary>Only the leader reports that a service fails, but a follower also sees that it runs nowhere.</summary>
+    private LeaseFacts OfLeaderService(WorkSlot slot, Leadership? leadership, WorkReading? reading)
+    {
+        if (leadership is not null)
+        {
+            var service = slot.FindWorkOf(leadership) as SupervisedService;
+            var wait = service is null ? leadership.Age : service.WaitingFor;
+            return new()
+            {
+                Waiting = wait is { } duration ? new(duration, ExplainWait(slot, leadership)) : null,
+                Outcomes = service?.Outcomes ?? Outcomes.None,
+            };
+        }
+
+        var leader = reading is { IsOutdated: false } && reading.Term == node.Leader?.Term ? node.Leader : null;
+        if (leader is null || reading!.Find(slot.Definition.Name) is not { IsSuspended: false } state)
+            return new();
+
+        return new() { Waiting = StoredFacts.Of(state, leader, reading.At).Leases[0].Waiting };
+    }
+
+    /// <summary>A job that has begun its term waits only for its schedule, which the deadline covers.</summary>
+    private Delay? FindJobWait(WorkSlot slot, Leadership leadership)
+    {
+        var current = Workload.Leader!.IsPlanned ? slot.Current : null;
+        var hasNothingToDo = current is ScheduledJob { Plan.HasWork: false } &&
+            !context.Commands.For(slot.Definition).RequestApplies;
+        if (current is { HasBegun: true } || hasNothingToDo)
+            return null;
+
+        var waited = current is null ? leadership.Age : context.Clock.GetElapsedTime(current.Term.StartedAt);
+        return new(waited, ExplainWait(slot, leadership) ?? "a job's state cannot be written");
+    }
+
+    private string? ExplainWait(WorkSlot slot, Leadership leadership) => Workload switch
+    {
+        _ when leadership.StopReason is not null => "its leader is stopping, and waits for " +
+            ((ICandidateWorkload)controller).DescribeRunningWork(),
+        { Migrator.Recorded.IsCompleted: false } => "the migrations have not succeeded",
+        { Leader.IsPlanned: false } => "the job states cannot be read",
+        _ when slot.Current is SupervisedService { Instance: not null } => SlowStart,
+        _ when slot.IsBusy => "a run of an earlier term ignores its cancellation token",
+        { Leader.RunningFirst: { } first } => $"the Once job '{first.Definition.Name}' is running. If nothing " +
+            $"depends on that job, add {nameof(JobSchedule.InBackground)}() to its schedule",
+        _ when !context.Admission.Current(slot.Definition.Name) => "the host has not started",
+        _ => null,
+    };
+
+    private Expectation? FindExpectation(JobDefinition job, JobState state, WorkReading reading)
+    {
+        var term = controller.LeaderTerm;
+        // A node that does not campaign expects nothing of a leader that lacks the job.
+        var isExcused = state.IsPaused || (state.IsInitial && term is not null && context.Main.Node.IsPassive);
+        if (isExcused || (state.IsInitial ? job.GetFirstDeadline(_startedAt) : state.Deadline) is not { } deadline)
+            return null;
+
+        if (job.Override.GracePeriod is { } grace)
+            deadline = deadline with { GracePeriod = grace };
+
+        // A job may have succeeded since the read, so its state says nothing about a later time while a node leads.
+        var isCurrent = term is not null && !reading.IsOutdated && context.Main.Health.Error is null;
+        return isCurrent ? new(deadline, reading.At, reading.Term) : new(deadline, context.Clock.GetUtcNow(), term);
+    }
+
+    /// <summary>Each owner knows its partitions, and reading all of them would take a request for each.</summary>
+    private WorkFacts OfPartitions(PartitionNode partitions)
+    {
+        var work = partitions.Service.Definition.Work;
+        var now = context.Clock.GetUtcNow();
+        return new(work.Name, KindOf(work), partitions.Local.GetLeases().ConvertAll(lease => OfPartition(lease, now)))
+        {
+            IsSuspended = partitions.Service.IsPaused || work.Override.IsDisabled,
+            WaitingRuns = (work as JobDefinition)?.RunLimit?.CountWaiting() ?? 0,
+            Placement = work.Override.IsDisabled ? new() : new()
+            {
+                IsStoreUnavailable =
+                    !partitions.IsCurrent && context.Main.Health is { Error: not null, IsStarved: false },
+                AcquireError = partitions.Error,
+                PlanProblems = partitions.Map?.Problems ?? [],
+                HasKeyError = partitions.Map?.HasKeyError == true,
+            },
+        };
+    }
+
+    private static LeaseFacts OfPartition(PartitionLease lease, DateTimeOffset now)
+    {
+        var leadership = lease.Candidate.Leadership;
+        var current = lease.Slot.FindWorkOf(leadership);
+        var state = lease.Intent == LeaseIntent.Close ? null : (lease.LatestWork as ScheduledJob)?.State;
+        return new()
+        {
+            Key = lease.Key,
+            Waiting = lease.Slot.Definition.IsService ? FindPartitionWait(lease, current as SupervisedService) : null,
+            Signals = lease.Slot.Signals,
+            Outcomes = current?.Outcomes ?? Outcomes.None,
+            Expectation = state?.Deadline is { } deadline ? new(deadline, now, leadership?.Token) : null,
+            LastSuccess = state?.LastSuccess,
+        };
+    }
+
+    private static Delay? FindPartitionWait(PartitionLease lease, SupervisedService? service)
+    {
+        if (service is not null)
+            return service.WaitingFor is { } waited ? new(waited, SlowStart) : null;
+
+        return lease.Candidate.Leadership is { } held && !lease.IsLeaving
+            ? new(held.Age, "its state or its keys cannot be read")
+            : null;
+    }
+}

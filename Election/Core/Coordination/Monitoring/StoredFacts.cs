@@ -1,0 +1,63 @@
+using AspireElection.Migrations;
+using AspireElection.Partitions;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Fills in the <see cref="WorkFacts"/> that any reader of the store has.</summary>
+internal static class StoredFacts
+{
+    /// <param name="state">The stored state of a job or service that is not partitioned.</param>
+    /// <param name="leader">The current leader, or null.</param>
+    /// <param name="now">A time at which the state was current.</param>
+    public static WorkFacts Of(JobState state, Leader? leader, DateTimeOffset now)
+    {
+        var kind = KindOf(state);
+        var lease = new LeaseFacts
+        {
+            Waiting = kind == WorkKind.Service && leader is not null ? FindServiceWait(state, leader, now) : null,
+            Outcomes = state.Outcomes,
+            Expectation = state.Deadline is { } deadline ? new(deadline, now, leader?.Term) : null,
+            LastSuccess = state.LastSuccess,
+        };
+        return new(state.Job, kind, [lease]) { IsSuspended = state.IsSuspended };
+    }
+
+    /// <summary>The map shows which partitions have failed. Only their owners know more.</summary>
+    /// <param name="map">The stored map.</param>
+    /// <param name="isService">Whether the work is a service. The map does not have a job's schedule.</param>
+    public static WorkFacts Of(PartitionMap map, bool isService)
+    {
+        var failed = map.Partitions.Where(partition => partition.Status == PartitionStatus.Failed)
+            .Select(partition => new LeaseFacts { Key = partition.Key, Outcomes = new() { IsDown = true } });
+        return new(map.Service, isService ? WorkKind.Service : WorkKind.ScheduledJob, [.. failed])
+        {
+            IsSuspended = map.IsPaused,
+            Placement = new() { PlanProblems = map.Problems, HasKeyError = map.HasKeyError },
+        };
+    }
+
+    private static WorkKind KindOf(JobState state)
+    {
+        if (state.Job == MigrationJob.JobName)
+            return WorkKind.Migrations;
+
+        if (state.Schedule == JobState.ServiceSchedule)
+            return WorkKind.Service;
+
+        return state.Schedule == JobSchedule.Manual.ToString() ? WorkKind.ManualJob : WorkKind.ScheduledJob;
+    }
+
+    /// <summary>Returns for how long a service that the leader has should have been running, or null.</summary>
+    private static Delay? FindServiceWait(JobState state, Leader leader, DateTimeOffset now)
+    {
+        var hasStarted = state.LastTerm >= leader.Term;
+        var hasEnded = hasStarted && state.Status != LeaderJobStatus.Running;
+        var stopped = hasEnded ? PastRun.LastResultOf(state.LastRuns) : null;
+        // An instance that has ended by itself waits for its backoff.
+        if (state.ListedInTerm != leader.Term || (hasStarted && stopped?.Outcome != PastRun.Stopped))
+            return null;
+
+        DateTimeOffset?[] since = [leader.Since, stopped?.Ended, state.NextRun, state.ResumedAt];
+        return new(now - since.Max()!.Value, Cause: null, IsInStore: true);
+    }
+}
