@@ -11,6 +11,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         : schedule.IsManual ? null
         : start;
     private DateTimeOffset? _retryAt;
+    private DateTimeOffset? _missedDuringRequest;
     private (DateTimeOffset Earliest, DateTimeOffset Latest) _hold;
     private DateTimeOffset _retryBy;
     private DateTimeOffset _pausedAt;
@@ -38,6 +39,8 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
             _occurrence = schedule.NextAfter(now);
             if (!hasRetry || !_isExempt)
                 (_open, _retryAt, _isExempt) = ((missed, 0, true), null, false);
+            else
+                _missedDuringRequest = missed;
         }
     }
 
@@ -120,7 +123,8 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         _hasFailed = outcome == RunOutcome.Failed;
         if (outcome == RunOutcome.Done)
         {
-            (_failures, _crashes, _open) = (0, 0, null);
+            (_failures, _crashes) = (0, 0);
+            _open = _missedDuringRequest > _open!.Value.Time ? (_missedDuringRequest.Value, 0, true) : null;
         }
         else if (outcome == RunOutcome.Canceled)
         {

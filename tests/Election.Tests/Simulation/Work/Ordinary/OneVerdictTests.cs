@@ -50,6 +50,7 @@ public sealed class OneVerdictTests
         {
             var old = await cluster.StartAsync(Add);
             var next = await cluster.StartAsync(Add);
+            await cluster.DelayAsync(2);
             var stopping = old.Host.StopAsync();
 
             await cluster.DelayAsync(55);
@@ -218,6 +219,7 @@ public sealed class OneVerdictTests
         {
             Leader = node.Leader,
             LeaseEndsAt = long.MaxValue / 2,
+            LeaseDuration = new ElectionOptions().LeaseDuration,
             Members = await cluster.Store.ListAsync(node.Election, default),
             Jobs = work.Jobs,
             Partitioned = partitioned,
