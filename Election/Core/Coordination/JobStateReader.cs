@@ -60,7 +60,7 @@ internal static class JobStateReader
         return new(jobs, catalog, commands);
 
         JobState? Listed(JobState state) =>
-            catalog.Jobs.ContainsKey(state.Job) ? state with { ListedInTerm = catalog.Term } : null;
+            catalog.Jobs.ContainsKey(state.Job) ? state with { Listed = (catalog.Term, catalog.At) } : null;
     }
 
     private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)

@@ -59,6 +59,9 @@ internal sealed class WorkSlot(WorkDefinition definition)
     /// <summary>Notes that an operator has canceled the running code.</summary>
     public void OnCanceled() => Volatile.Read(ref _call)?.OnCanceled();
 
+    /// <inheritdoc cref="ActiveCall.OnReturned"/>
+    public void OnReturned() => Volatile.Read(ref _call)?.OnReturned();
+
     /// <summary>Returns <see cref="Current"/> if it belongs to a term, and otherwise null.</summary>
     public ActiveWork? FindWorkOf(Leadership? leadership) =>
         Current is { } work && work.Term.Leadership == leadership ? work : null;

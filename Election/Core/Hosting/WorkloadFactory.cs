@@ -101,8 +101,9 @@ internal static class WorkloadFactory
             };
         candidate.AddWork(recorder.StartAsync);
         var listed = migrator is null ? work : [migrator.Slot.Definition, .. work];
-        candidate.AddWork(
-            new JobCatalogWriter(listed, store, throttle, election.Times.RetryPeriod, election.Clock).StartAsync);
+        var catalogWriter =
+            new JobCatalogWriter(listed, store, throttle, election.Times.RetryPeriod, election.Clock, context.Clock);
+        candidate.AddWork(catalogWriter.StartAsync);
         if (migrator is not null)
             candidate.AddWork(new LeaderMigrations(candidate, migrator).StartAsync);
         if (work.Count == 0)

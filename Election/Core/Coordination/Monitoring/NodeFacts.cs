@@ -81,6 +81,10 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         {
             var service = slot.FindWorkOf(leadership) as SupervisedService;
             var wait = service is null ? leadership.Age : service.WaitingFor;
+            var sinceResume = context.Clock.GetUtcNow() - reading?.Find(slot.Definition.Name)?.ResumedAt;
+            if (sinceResume < wait)
+                wait = sinceResume;
+
             return new()
             {
                 Waiting = wait is { } duration ? new(duration, ExplainWait(slot, leadership)) : null,

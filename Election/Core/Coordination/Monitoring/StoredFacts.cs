@@ -50,14 +50,18 @@ internal static class StoredFacts
     /// <summary>Returns for how long a service that the leader has should have been running, or null.</summary>
     private static Delay? FindServiceWait(JobState state, Leader leader, DateTimeOffset now)
     {
-        var hasStarted = state.LastTerm >= leader.Term;
-        var hasEnded = hasStarted && state.Status != LeaderJobStatus.Running;
-        var stopped = hasEnded ? PastRun.LastResultOf(state.LastRuns) : null;
-        // An instance that has ended by itself waits for its backoff.
-        if (state.ListedInTerm != leader.Term || (hasStarted && stopped?.Outcome != PastRun.Stopped))
+        // The catalog's time stands for the start of the term, because Leader.Since has another clock.
+        if (state.Listed is not { At: { } listedAt } listed || listed.Term != leader.Term)
             return null;
 
-        DateTimeOffset?[] since = [leader.Since, stopped?.Ended, state.NextRun, state.ResumedAt];
+        var hasStarted = state.LastTerm >= leader.Term;
+        var hasEnded = hasStarted && state.Status != LeaderJobStatus.Running;
+        var last = hasEnded ? PastRun.LastResultOf(state.LastRuns) : null;
+        var isRestartExpected = hasEnded && (last?.Outcome == PastRun.Stopped || state.NextRun is not null);
+        if (hasStarted && !isRestartExpected)
+            return null;
+
+        DateTimeOffset?[] since = [listedAt, last?.Ended, state.NextRun, state.ResumedAt];
         return new(now - since.Max()!.Value, Cause: null, IsInStore: true);
     }
 }

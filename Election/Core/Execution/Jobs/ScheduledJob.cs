@@ -13,6 +13,7 @@ internal sealed class ScheduledJob : ActiveWork
     private readonly bool _takesCommands;
     private volatile bool _hasBegun;
     private JobAttempt? _attempt;
+    private string? _lastError;
     private CancellationTokenSource? _stopping;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
@@ -28,7 +29,9 @@ internal sealed class ScheduledJob : ActiveWork
         _reporter = new(_job, term);
         _takesCommands = existed is not null;
         _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
-        HasFailedEarlier = journal.State.Status == LeaderJobStatus.Failed;
+        var stored = journal.State;
+        HasFailedEarlier = stored.Status == LeaderJobStatus.Failed;
+        _lastError = stored.Outcomes.Error;
 
         var now = Moment.Of(term.Clock);
         var control = journal.History.Plan.Control;
@@ -45,7 +48,7 @@ internal sealed class ScheduledJob : ActiveWork
     public override Outcomes Outcomes => Plan.Failures.ToOutcomes(_job.Retry) with
     {
         IsDown = !IsRunning && (Error is not null || HasFailedEarlier),
-        Error = Error ?? (Plan.Failures.FailedRuns > 0 ? State.Outcomes.Error : null),
+        Error = Error ?? (Plan.Failures.FailedRuns > 0 ? _lastError : null),
     };
 
     /// <summary>The run that the next term has to repeat, because it was interrupted or has not ended.</summary>
@@ -121,6 +124,7 @@ internal sealed class ScheduledJob : ActiveWork
         var report = await _journal.RecordStartAsync(run, reason, now.Wall);
         OnRecorded();
         var result = await AttemptAsync(run, reason, report);
+        Slot.OnReturned();
         await RecordEndAsync(run, result);
         return result;
     }
@@ -164,6 +168,7 @@ internal sealed class ScheduledJob : ActiveWork
     private void ReportResult(JobResult result)
     {
         Error = result.Outcome == RunOutcome.Failed ? result.Text : null;
+        _lastError = Error ?? _lastError;
         HasFailedEarlier = false;
         if (Plan is { Current.State: RunState.Failed, Failures.Backoff.Failures: > 1 and var attempts })
             JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, attempts);

@@ -138,11 +138,10 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         await CallAsync(ServicePhase.Starting, Lifecycle is null ? null : () => Lifecycle.StartingAsync(token));
         await CallAsync(ServicePhase.Start, async () =>
         {
-            var age = new ElapsedTime(term);
             await _service!.StartAsync(token);
             _needsStop = true;
             if (!definition.RestartsAfterReturn && ExecuteTask is { } work)
-                _ = ReportReturnAsync(work, age);
+                _ = ReportReturnAsync(work);
         });
         await CallAsync(ServicePhase.Started, Lifecycle is null ? null : () => Lifecycle.StartedAsync(token));
         // As in the host, StopAsync ends a service that has started. One from AddLeaderService may instead run its
@@ -167,8 +166,9 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     }
 
     /// <summary>Only its age distinguishes a loop that has ended from a service that has subscribed.</summary>
-    private async Task ReportReturnAsync(Task work, ElapsedTime age)
+    private async Task ReportReturnAsync(Task work)
     {
+        var age = new ElapsedTime(term);
         await Task.WhenAny(work);
         if (!work.IsCompletedSuccessfully || IsStopping || _start.IsCancellationRequested)
             return;

@@ -60,7 +60,9 @@ internal sealed class SupervisedService : ActiveWork
         {
             // A service that is restarted after a return may run its whole loop in StartAsync.
             var isExecuting = _hasStarted || (Definition.RestartsAfterReturn && Instance is { WasCalled: true });
-            if (isExecuting || (_wasUpdated && !_plan.MayStart))
+            // No backoff ends in a term that is ending.
+            var isExcused = Term.IsEnding ? _plan.Control.IsSuspended || _plan.IsExhausted : !_plan.MayStart;
+            if (isExecuting || (_wasUpdated && isExcused))
                 return null;
 
             return _startingSince is { } since && !Term.IsEnding

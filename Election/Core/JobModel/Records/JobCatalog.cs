@@ -12,6 +12,9 @@ internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?
     /// <summary>The ledger key of the job catalog. No job has this key, because a job's name is never empty.</summary>
     public const string Key = JobState.KeyPrefix + "/catalog";
 
+    /// <summary>When the leader wrote the catalog, by the clock of the jobs. Earlier releases omit it.</summary>
+    public DateTimeOffset? At { get; init; }
+
     public static JobCatalog? From(IReadOnlyDictionary<string, string> entries) =>
         entries.TryGetValue(Key, out var json) &&
             UntrustedJson.Parse(json, JobCatalogJson.Default.JobCatalog) is { Jobs: not null } catalog

@@ -8,12 +8,14 @@ namespace AspireElection.Jobs;
 /// <param name="throttle">Limits concurrent requests when a process wins many elections together.</param>
 /// <param name="retryPeriod">The delay before a failed write of the job catalog is retried.</param>
 /// <param name="clock">The election's clock.</param>
+/// <param name="jobClock">The clock of the jobs.</param>
 internal sealed class JobCatalogWriter(
     IReadOnlyList<WorkDefinition> jobs,
     ILedger ledger,
     SemaphoreSlim throttle,
     TimeSpan retryPeriod,
-    TimeProvider clock)
+    TimeProvider clock,
+    TimeProvider jobClock)
 {
     /// <summary>Delays writing the job catalog, so that the jobs of a new term start first.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
@@ -43,8 +45,8 @@ internal sealed class JobCatalogWriter(
             if (jobs.Count > 0 ||
                 (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, leadership.Resigning)).Count > 0)
             {
-                var catalog = new JobCatalog(
-                    leadership.Token, jobs.ToDictionary(job => job.Name, job => job.Schedule?.Version));
+                var versions = jobs.ToDictionary(job => job.Name, job => job.Schedule?.Version);
+                var catalog = new JobCatalog(leadership.Token, versions) { At = jobClock.GetUtcNow() };
                 await ledger.WriteAsync(leadership.Term, JobCatalog.Key, catalog.ToJson(), leadership.Resigning);
             }
 

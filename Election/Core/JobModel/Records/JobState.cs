@@ -156,8 +156,8 @@ public sealed record JobState
     /// <summary>When the job was last resumed or enabled, or null.</summary>
     internal DateTimeOffset? ResumedAt { get; init; }
 
-    /// <summary>The term whose leader has last listed the job as part of its build, or null.</summary>
-    internal long? ListedInTerm { get; init; }
+    /// <summary>In which term and when a leader has last listed the job as part of its build, or null.</summary>
+    internal (long Term, DateTimeOffset? At)? Listed { get; init; }
 
     /// <inheritdoc cref="SavedPlan.ReturnedAt"/>
     internal DateTimeOffset? ReturnedAt { get; init; }
@@ -170,7 +170,8 @@ public sealed record JobState
     internal RunPosition Position { get; init; } = RunPosition.None;
 
     /// <summary>Whether the job has a run in progress or planned, or a failure, that a cancel would end.</summary>
-    internal bool IsCancelable => Schedule != ServiceSchedule && (Position.HasActiveRun || Position.HasFailure);
+    internal bool IsCancelable => Schedule != ServiceSchedule &&
+        (Position.HasActiveRun || (Position.HasFailure && !IsDisabled && Status != LeaderJobStatus.Removed));
 
     internal bool HasCronSchedule => JobSchedule.IsCronText(Schedule);
 

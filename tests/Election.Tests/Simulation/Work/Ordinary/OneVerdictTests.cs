@@ -44,8 +44,10 @@ public sealed class OneVerdictTests
         released.SetResult();
     });
 
-    [Fact]
-    public void A_service_that_runs_nowhere_while_a_job_finishes_is_blocked_for_every_observer() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_service_that_runs_nowhere_while_a_job_finishes_is_blocked_for_every_observer(bool failsToStop) =>
         Deployment.Run(async cluster =>
         {
             var old = await cluster.StartAsync(Add);
@@ -58,6 +60,7 @@ public sealed class OneVerdictTests
             await cluster.DelayAsync(20);
 
             await cluster.AssertReportedAsync(old, "'QueueReader' has not started, because its leader is stopping");
+            Assert.Contains(old.Log, line => line.Contains("because its leader is stopping"));
             Assert.Contains("'QueueReader' has not been running", await Deployment.HealthOfAsync(next));
             Assert.Contains(Name, (await ReadBannerAsync(cluster)).Headline);
             await stopping;
@@ -71,10 +74,34 @@ public sealed class OneVerdictTests
                     host.ShutdownTimeout = Timeout.InfiniteTimeSpan);
                 election.Services.PostConfigureAll<ElectionOptions>(o => o.DrainLimit = TimeSpan.FromMinutes(30));
                 var finishes = new JobRetry { FinishOnHandover = true };
-                election.AddHostedService(_ => new QueueReader(token => cluster.DelayAsync(9999, token)))
+                election.AddHostedService(_ => new QueueReader(ReadAsync))
                     .AddLeaderJob("export", Daily, (_, token) => cluster.DelayAsync(120, token), finishes);
             }
+
+            async Task ReadAsync(CancellationToken token)
+            {
+                await Task.WhenAny(cluster.DelayAsync(9999, token));
+                if (failsToStop)
+                    throw new IOException("The connection is closed.");
+            }
         });
+
+    [Fact]
+    public void A_service_that_is_resumed_behind_a_once_job_gets_its_minute() => Deployment.Run(async cluster =>
+    {
+        var replica = await cluster.StartAsync(election => election
+            .AddHostedService(_ => new QueueReader(token => cluster.DelayAsync(9999, token)))
+            .AddLeaderJob("backfill", JobSchedule.Once("v1"), (_, token) => cluster.DelayAsync(999, token)));
+        await replica.Node.PauseJobAsync(Name);
+        await cluster.DelayAsync(300);
+
+        await replica.Node.ResumeJobAsync(Name);
+        await cluster.DelayAsync(50);
+        await cluster.AssertHealthyAsync();
+        await cluster.DelayAsync(20);
+
+        await cluster.AssertReportedAsync(replica, "'QueueReader' has not started");
+    });
 
     [Theory]
     [InlineData("cancel", 25, "after it was canceled")]
