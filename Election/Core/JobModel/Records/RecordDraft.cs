@@ -92,8 +92,7 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
             yield return new(UnfinishedList.KeySuffix, list.ToJson(), isFrequent);
         }
 
-        // The state has one succeeded version, so the list is needed only if there are more.
-        if (Plan.Version is not null && Record.Versions.Count > 1)
+        if (Plan.Version is not null && NeedsVersionList())
             yield return new(JobRecord.VersionsSuffix, JobRecord.ToJson(Record.Versions));
 
         if (Plan.CanceledVersions is { } canceled)
@@ -106,6 +105,14 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
         if (Plan.KeyRequest > 0 && State.Status != LeaderJobStatus.Running)
             yield return new(JobRecord.KeyRequestSuffix, FormattableString.Invariant($"{Plan.KeyRequest}"));
     }
+
+    /// <summary>
+    /// The state has one succeeded version, so the list is needed if there are more. After a crash, only the state may
+    /// have an earlier version, which the success of the plan's version would overwrite.
+    /// </summary>
+    private bool NeedsVersionList() => Record.Versions is [var only]
+        ? only != Plan.Version && !Record.Runs.Any(run => run.HasSucceeded && run.Version == only)
+        : Record.Versions.Count > 1;
 
     private IReadOnlyList<UnfinishedRun>? FindUnacknowledgedChanges() =>
         ReferenceEquals(Dropped, Record.Unfinished) ? null : Record.Unfinished.FindChangesSince(Acknowledged);
