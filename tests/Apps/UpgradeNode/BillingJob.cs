@@ -10,7 +10,7 @@ internal sealed class BillingJob : ILeaderJob
 
     private static readonly TimeSpan LongerThanTest = TimeSpan.FromHours(1);
 
-    public static JobSchedule CurrentSchedule { get; set; } = JobSchedule.Manual;
+    public static JobSchedule CurrentSchedule { get; private set; } = JobSchedule.Manual;
 
     public static string? Behavior { get; set; }
 
@@ -19,6 +19,9 @@ internal sealed class BillingJob : ILeaderJob
     public JobSchedule Schedule => CurrentSchedule;
 
     public JobRetry Retry { get; } = new() { InitialDelay = LongerThanTest, MaxDelay = LongerThanTest };
+
+    /// <param name="seconds">The seconds of each minute, separated by commas.</param>
+    public static void ScheduleAt(string seconds) => CurrentSchedule = JobSchedule.Cron($"{seconds} * * * * *");
 
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {

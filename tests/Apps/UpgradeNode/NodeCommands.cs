@@ -67,7 +67,7 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
                 await (Task)((dynamic)election).RetryJobAsync(job, scheduledTime);
                 return null;
             case ["schedule", var seconds]:
-                BillingJob.CurrentSchedule = JobSchedule.Cron($"{seconds} * * * * *");
+                BillingJob.ScheduleAt(seconds);
                 return null;
             case ["behave", var behavior]:
                 BillingJob.Behavior = behavior;

@@ -34,10 +34,10 @@ internal sealed class MixedCluster(string store) : IAsyncDisposable
             Start(build);
     }
 
-    public UpgradeNodeProcess Start(NodeBuild build)
+    public UpgradeNodeProcess Start(NodeBuild build, params string[] arguments)
     {
         var node = new UpgradeNodeProcess(
-            $"{build.Name}-{_started.Count + 1}", build, store, _server.ConnectionString, Journal);
+            $"{build.Name}-{_started.Count + 1}", build, [store, .. arguments], _server.ConnectionString, Journal);
         _started.Add(node);
         _running.Add(node);
         return node;

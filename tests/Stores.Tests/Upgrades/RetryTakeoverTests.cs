@@ -35,10 +35,8 @@ public sealed class RetryTakeoverTests
         await cluster.KillAsync(leader);
         await cluster.UntilAsync("the earlier release has scheduled its jobs", () =>
             cluster.Journal.RunsOf(Workload.TickJob).Count(run => run.Node == old.Id) >= TicksToProveIdle);
-        var successor = cluster.Start(NodeBuild.Current);
-        await successor.SendAsync("standby true");
-        await successor.SendAsync(schedule);
-        await successor.SendAsync("standby false");
+        // A node notices a changed schedule only after two seconds, and a manual job has nothing to retry.
+        cluster.Start(NodeBuild.Current, string.Join(',', seconds));
         await cluster.StopAsync(old);
         await cluster.UntilAsync("the retry is repeated", () => Runs().Count(run => run.Value == failed) == 3);
         await cluster.StopAsync();

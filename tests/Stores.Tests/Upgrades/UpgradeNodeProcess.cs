@@ -14,10 +14,11 @@ internal sealed class UpgradeNodeProcess : IAsyncDisposable
     private readonly Process _process;
     private readonly Task _reading;
 
-    public UpgradeNodeProcess(string id, NodeBuild build, string store, string connectionString, UpdateJournal journal)
+    public UpgradeNodeProcess(
+        string id, NodeBuild build, string[] arguments, string connectionString, UpdateJournal journal)
     {
         Id = id;
-        _process = Process.Start(new ProcessStartInfo("dotnet", [build.Assembly, id, store])
+        _process = Process.Start(new ProcessStartInfo("dotnet", [build.Assembly, id, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -4,29 +4,29 @@ using AspireElection.Tests.Simulation.Histories;
 namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 
 /// <summary>Checks the rules for runs against an independent oracle, for every short sequence of events.</summary>
-public sealed class ExhaustiveRulesTests(ITestOutputHelper output)
+public sealed class ExhaustiveRulesTests
 {
     public static MatrixTheoryData<string, bool> Scenarios => new(Scenario.Kinds, [true, false]);
 
     [Theory]
     [MemberData(nameof(Scenarios))]
     public void Every_short_sequence_of_events_accounts_for_every_run(string kind, bool hasRetries) =>
-        Check(kind, hasRetries, (int)HistoriesTests.FromEnvironment("RULE_DEPTH", 3), output);
+        Check(kind, hasRetries, (int)HistoriesTests.FromEnvironment("RULE_DEPTH", 3));
 
-    internal static void Check(string kind, bool hasRetries, int depth, ITestOutputHelper output)
+    internal static void Check(string kind, bool hasRetries, int depth)
     {
         var search = new Search(Scenario.Create(kind, hasRetries));
 
         search.Run(depth);
 
-        output.WriteLine($"{search.States} states at depth {depth}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"{search.States} states at depth {depth}");
         Assert.True(!search.Violations.Any(), string.Join('\n', search.Violations));
     }
 }
 
 /// <summary>Runs <see cref="ExhaustiveRulesTests"/> to a greater depth, and follows long random sequences.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
-public sealed class LongExhaustiveRulesTests(ITestOutputHelper output)
+public sealed class LongExhaustiveRulesTests
 {
     private const int Depth = 4;
 
@@ -35,8 +35,8 @@ public sealed class LongExhaustiveRulesTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Kinds))]
     public void Every_longer_sequence_of_events_accounts_for_every_run(string kind) => Parallel.Invoke(
-        () => ExhaustiveRulesTests.Check(kind, hasRetries: true, Depth, output),
-        () => ExhaustiveRulesTests.Check(kind, hasRetries: false, Depth, output));
+        () => ExhaustiveRulesTests.Check(kind, hasRetries: true, Depth),
+        () => ExhaustiveRulesTests.Check(kind, hasRetries: false, Depth));
 
     [Fact]
     public void Long_random_sequences_of_events_account_for_every_run()
