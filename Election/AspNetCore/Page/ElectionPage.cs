@@ -43,9 +43,8 @@ internal sealed class ElectionPage : IAsyncDisposable
             .BuildServiceProvider();
         lifetime.ApplicationStarted.Register(() =>
             Task.WhenAll(BackgroundServices().Select(l => l.StartAsync(CancellationToken.None))));
-        lifetime.ApplicationStopped.Register(() => _services.DisposeAsync().AsTask());
-        lifetime.ApplicationStopping.Register(() =>
-            Task.WhenAll(BackgroundServices().Select(l => l.StopAsync(CancellationToken.None))));
+        // The server responds for as long as a stopping leader finishes its work, so the page must stay current.
+        lifetime.ApplicationStopped.Register(() => _ = StopAsync());
     }
 
     public T Get<T>()
@@ -65,6 +64,12 @@ internal sealed class ElectionPage : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
+
+    private async Task StopAsync()
+    {
+        await Task.WhenAll(BackgroundServices().Select(service => service.StopAsync(CancellationToken.None)));
+        await DisposeAsync();
+    }
 
     private IEnumerable<BackgroundService> BackgroundServices() =>
         [Get<ElectionMonitors>(), Get<WorkerDetailsPoller>(), Get<LeaderProbes>(), .. Get<LiveBoards>().All];

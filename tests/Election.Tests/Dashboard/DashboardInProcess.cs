@@ -46,6 +46,9 @@ internal sealed class DashboardInProcess : IAsyncDisposable
         return page;
     }
 
+    /// <summary>Signals the shutdown. The server keeps responding, as it does while a leader drains.</summary>
+    public void BeginShutdown() => _app.Lifetime.StopApplication();
+
     public async ValueTask DisposeAsync()
     {
         Http.Dispose();

@@ -17,12 +17,12 @@ internal static class ProblemText
             StopSignal.DrainLimit => "beyond the drain limit",
             _ => "after it was canceled",
         };
-        var waiting = work.Kind == WorkKind.Service ? ""
+        var waiting = work.Kind == WorkKind.Service || work.WaitingRuns == 0 ? ""
             : Invariant($", and {work.WaitingRuns} {(work.WaitingRuns == 1 ? "run waits" : "runs wait")} for it");
         return new(
             ProblemReason.Hung,
             $"{Subject(work)} hangs {limit}{KeysOf(hung)}{waiting}. " +
-            "Restart this node, and pass the token to every call.");
+            "Restart this node, and pass the cancellation token to every call.");
     }
 
     public static WorkProblem Missing(WorkFacts work) =>
@@ -87,8 +87,14 @@ internal static class ProblemText
     private static string Subject(WorkFacts work) =>
         work.Kind == WorkKind.Service ? $"The service '{work.Name}'" : $"The job '{work.Name}'";
 
-    private static string ErrorOf(Outcomes outcomes) => UntrustedText.Line(outcomes.Error) ??
-        (outcomes.IsHeld ? "several nodes in a row failed while running it." : "its error was not recorded.");
+    /// <summary>Returns a whole sentence, because another problem may follow it.</summary>
+    private static string ErrorOf(Outcomes outcomes) => UntrustedText.Line(outcomes.Error) switch
+    {
+        null when outcomes.IsHeld => "several nodes in a row failed while running it.",
+        null => "its error was not recorded.",
+        [.., '.' or '!' or '?'] and var sentence => sentence,
+        var error => $"{error}.",
+    };
 
     private static string KeysOf(List<LeaseFacts> leases)
     {
