@@ -14,29 +14,49 @@ internal sealed class WaitStatement(
     PostgresObservation observation,
     TimeProvider clock)
 {
-    /// <summary>
-    /// The maximum duration of one wait for the lease, because a blocked statement holds back vacuum.
-    /// </summary>
+    /// <summary>The maximum duration of one wait for the lease, after which the follower checks it again.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(10);
 
     private const string Expired = "wait expired";
 
-    // A DO block has neither parameters nor a result, so a setting of its transaction carries both.
+    // A DO block has neither parameters nor a result, so settings of the session carry both across its commits.
     private const string Begin = """
-        SELECT set_config('lock_timeout', $3, true), set_config('aspire_election.wait', CASE
-            WHEN cardinality($2::text[]) = (SELECT count(*) FROM election_terms
-                WHERE election = ANY ($2) AND lock_key = $1 AND token <> released_token)
-            THEN $1::text ELSE '' END, true)
+        SELECT set_config('lock_timeout', $3, true), set_config('aspire_election.wait_ms', $3, false),
+            set_config('aspire_election.wait', CASE
+                WHEN cardinality($2::text[]) = (SELECT count(*) FROM election_terms
+                    WHERE election = ANY ($2) AND lock_key = $1 AND token <> released_token)
+                THEN $1::text ELSE '' END, false)
         """;
 
-    // The lock is shared, so that all waiters wake together. It ends with the transaction, so it needs no release.
-    private const string Lock =
-        "pg_advisory_xact_lock_shared(nullif(current_setting('aspire_election.wait'), '')::bigint)";
+    // Null unless Begin has just stored a key.
+    private const string Holder = "substring(current_setting('aspire_election.wait', true) FROM '^-?[0-9]+$')::bigint";
 
-    // The server would log an unhandled timeout as an error.
-    private const string QuietLock = $"""
-        DO $$ BEGIN PERFORM {Lock};
-        EXCEPTION WHEN lock_not_available THEN PERFORM set_config('aspire_election.wait', '{Expired}', true); END $$
+    // The lock is shared, so that all waiters wake together. It ends with the transaction, so it needs no release.
+    private const string UnslicedLock = $"SELECT pg_advisory_xact_lock_shared({Holder})::text";
+
+    // CREATE INDEX CONCURRENTLY and vacuum wait for every older snapshot, so each slice of 400 ms has its own
+    // transaction. The block also catches the timeouts, which the server would log as errors.
+    private const string SlicedLock = $"""
+        DO $$
+        DECLARE
+            holder bigint := {Holder};
+            remaining int := current_setting('aspire_election.wait_ms', true);
+            slice int;
+        BEGIN
+            PERFORM set_config('aspire_election.wait', '', false);
+            WHILE remaining > 0 LOOP
+                slice := least(remaining, 400);
+                BEGIN
+                    PERFORM set_config('lock_timeout', slice::text, true);
+                    PERFORM pg_advisory_xact_lock_shared(holder);
+                    RETURN;
+                EXCEPTION WHEN lock_not_available THEN
+                    remaining := remaining - slice;
+                END;
+                COMMIT;
+            END LOOP;
+            PERFORM set_config('aspire_election.wait', '{Expired}', false);
+        END $$
         """;
 
     private const string End = "SELECT current_setting('aspire_election.wait')";
@@ -53,11 +73,12 @@ internal sealed class WaitStatement(
         NpgsqlBatchCommand[] wait =
         [
             Sql.Command(Begin, holder, waiting.Column(c => c.Election), Sql.Milliseconds(limit)),
-            new(_mayUsePlpgsql ? QuietLock : $"SELECT {Lock}::text"),
+            new(_mayUsePlpgsql ? SlicedLock : UnslicedLock),
             new(End),
         ];
-        wait[0].AppendErrorBarrier = false;
-        wait[1].AppendErrorBarrier = false;
+        // A block can commit only if it is alone in its transaction. The unsliced wait needs the timeout of Begin.
+        wait[0].AppendErrorBarrier = _mayUsePlpgsql;
+        wait[1].AppendErrorBarrier = _mayUsePlpgsql;
         var self = GetPendingHeartbeat(waiting);
         _piggybackFailed = false;
         var commands = self is null

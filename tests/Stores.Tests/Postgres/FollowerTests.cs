@@ -100,15 +100,14 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
     [Fact]
     public async Task An_advisory_lock_wait_that_times_out_is_restarted_in_the_same_session()
     {
-        const string Waiting =
-            "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower' " +
-            "AND wait_event = 'advisory'";
+        const string Session = "SELECT pid FROM pg_stat_activity WHERE application_name = 'AspireElection 0 follower'";
+        const string Waiting = $"{Session} AND wait_event = 'advisory'";
         await Acquire(CreateStore(), CreateCandidacy("leader"));
         _ = Acquire(CreateStore(), CreateCandidacy("follower"));
         await Until(
             async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1,
             "the follower is waiting");
-        var (session, since) = (await QueryScalarAsync<int>(Waiting), Clock.GetTimestamp());
+        var (session, since) = (await QueryScalarAsync<int>(Session), Clock.GetTimestamp());
         var waits = new HashSet<DateTime>();
         while ((waits.Count < 3 || Since(since) < WaitStatement.MaxDuration * 2) &&
             Since(since) < WaitStatement.MaxDuration * 3)
@@ -124,7 +123,27 @@ public sealed class FollowerTests(PostgresServer server, ITestOutputHelper outpu
         await Until(
             async () => await QueryScalarAsync<long>($"SELECT count(*) FROM ({Waiting}) AS w") == 1,
             "the follower is still waiting");
-        Assert.Equal(session, await QueryScalarAsync<int>(Waiting));
+        Assert.Equal(session, await QueryScalarAsync<int>(Session));
+    }
+
+    [Fact]
+    public async Task Waiting_followers_do_not_make_a_concurrent_index_build_time_out()
+    {
+        var table = $"t{Guid.NewGuid():N}";
+        await Server.QueryAsync($"CREATE TABLE {table} (id int)");
+        await Acquire(CreateStore(), CreateCandidacy("leader"));
+        _ = Acquire(CreateStore(), CreateCandidacy("first"));
+        _ = Acquire(CreateStore(), CreateCandidacy("second"));
+        await UntilWaiting(2);
+        await using var connection = new Npgsql.NpgsqlConnection($"{Server.ConnectionString};Pooling=false");
+        await connection.OpenAsync();
+        await connection.RunAsync([new("SET lock_timeout = '3s'")], default);
+
+        for (var index = 0; index < 5; index++)
+            await connection.RunAsync([new($"CREATE INDEX CONCURRENTLY ON {table} (id)")], default);
+
+        const string ValidIndexes = "SELECT count(*) FROM pg_index WHERE indrelid::regclass::text = $1 AND indisvalid";
+        Assert.Equal(5, await QueryScalarAsync<long>(ValidIndexes, table));
     }
 
     [Fact]
