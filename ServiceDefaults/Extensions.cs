@@ -22,7 +22,10 @@ public static class Extensions
         "AspireElection", "Npgsql", "Microsoft.AspNetCore.Hosting", "System.Net.Http", "System.Runtime",
     ];
 
-    private static readonly string[] Sources = ["AspireElection", "Npgsql", "Microsoft.AspNetCore", "System.Net.Http"];
+    private static readonly string[] Sources =
+    [
+        "AspireElection", "AspireElection.Workers", "Npgsql", "Microsoft.AspNetCore", "System.Net.Http",
+    ];
 
     /// <summary>Adds telemetry and health checks.</summary>
     public static TBuilder AddServiceDefaults<TBuilder>(this TBuilder builder)

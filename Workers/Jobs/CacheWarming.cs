@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Diagnostics;
 using AspireElection.Jobs;
 using AspireElection.Workers.Products;
 
@@ -9,6 +10,8 @@ internal sealed class CacheWarming(ProductCache cache, IServiceProvider services
 {
     private const string NewestProductsQuery =
         "SELECT id, name, price_cents, updated FROM products ORDER BY updated DESC, id LIMIT 1000";
+
+    private static readonly ActivitySource Source = new("AspireElection.Workers");
 
     public string Name => "cache-warming";
 
@@ -28,6 +31,9 @@ internal sealed class CacheWarming(ProductCache cache, IServiceProvider services
 
     private static async Task<List<Product>> ReadAsync(DbDataSource database, Term term, CancellationToken stopping)
     {
+        // SQLite's driver creates no spans.
+        using var span = Source.StartActivity("SELECT products", ActivityKind.Client);
+        span?.SetTag("db.query.text", NewestProductsQuery);
         var products = new List<Product>();
         await using var command = database.CreateCommand(NewestProductsQuery);
         await using var row = await command.ExecuteReaderAsync(stopping);

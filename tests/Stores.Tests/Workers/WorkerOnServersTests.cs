@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using AspireElection.Stores.Tests.Servers;
@@ -46,6 +47,29 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         Assert.Equal(1, migrations.GetProperty("runs").GetInt64());
         Assert.Equal("n1", migrations.GetProperty("lastNode").GetString());
         Assert.Equal(JsonValueKind.Null, migrations.GetProperty("lastError").ValueKind);
+    }
+
+    [Fact]
+    public async Task The_trace_of_cache_warming_has_its_database_and_Redis_calls()
+    {
+        ConcurrentQueue<Activity> spans = [];
+        using var listener = new ActivityListener { ShouldListenTo = _ => true, ActivityStopped = spans.Enqueue };
+        ActivitySource.AddActivityListener(listener);
+
+        await using var worker = await WorkerInProcess.StartAsync(
+            "--store redis --node-id n1 --lock-name traced",
+            $"ConnectionStrings__postgres={postgres.ConnectionString}",
+            $"ConnectionStrings__redis={redis.ConnectionString}");
+
+        await Wait.UntilAsync(
+            () => spans.Where(span => span.Recorded).GroupBy(span => span.TraceId).Any(trace =>
+                trace.Any(span => span.DisplayName == "job cache-warming") &&
+                trace.Any(span => span.DisplayName == "SELECT products") &&
+                trace.Any(span => span.Source.Name == "Npgsql") &&
+                trace.Any(span => span.Source.Name.Contains("Redis", StringComparison.Ordinal))),
+            "one trace has the job and its calls",
+            () => string.Join('\n', spans.Where(span => span.Recorded).Select(s => $"{s.TraceId} {s.DisplayName}")),
+            TimeSpan.FromMinutes(1));
     }
 
     [Fact]
