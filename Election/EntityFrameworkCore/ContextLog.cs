@@ -24,4 +24,11 @@ internal static partial class ContextLog
         "Election '{Election}': the SQLite database of {Context} was deleted or replaced, so its job states were " +
         "deleted too")]
     public static partial void JobStatesDeleted(ILogger logger, string election, string context);
+
+    [LoggerMessage(
+        89,
+        LogLevel.Error,
+        "Election '{Election}': the model of {Context} has changed since its last migration, so its queries may " +
+        "fail. Run 'dotnet ef migrations add'")]
+    public static partial void ModelChanged(ILogger logger, string election, string context);
 }

@@ -84,6 +84,10 @@ public sealed class JobRowTests : IAsyncDisposable
         var failing = await UntilUnhealthyAsync("plain", "is down");
         Assert.Equal(HealthStatus.Unhealthy, failing.Snapshot.HealthStatus);
         await app.ResourceNotifications.WaitForResourceAsync("report", "Blocked", timeout.Token);
+        await app.ResourceNotifications.WaitForResourceAsync(
+            "plain",
+            each => each.Snapshot.Urls.Any(url => url.DisplayProperties.DisplayName.Contains("migration failing")),
+            timeout.Token);
 
         File.Delete(FileOf("migrations"));
         await app.ResourceNotifications.WaitForResourceHealthyAsync("plain", timeout.Token);

@@ -13,6 +13,11 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
     /// </summary>
     private static readonly int RoleSortOrder = DashboardLayout.IsCompact ? -7919 : 7919;
 
+    /// <summary>What the resource list shows besides the role, or null.</summary>
+    public string? Detail { get; init; }
+
+    private string Text => Detail is null ? Role : $"{Role}, {Detail}";
+
     public static ReplicaStatus None(DisplayedElection election) => new(election, "none", "0", null);
 
     /// <summary>
@@ -20,7 +25,17 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
     /// so a replica without the page gets a <c>tcp</c> URL, which is displayed as plain text instead of a link.
     /// </summary>
     public static ReplicaStatus From(DisplayedElection election, ReplicaReport report) =>
-        new(election, report.Role, $"{report.Term}", report.Page?.AbsoluteUri ?? $"tcp://{report.Connection.Peer}");
+        new(election, report.Role, $"{report.Term}", report.Page?.AbsoluteUri ?? $"tcp://{report.Connection.Peer}")
+        {
+            Detail = report switch
+            {
+                { Work.AreMigrationsFailing: true } => "migration failing",
+                // A replica does not campaign while it waits.
+                { Role: "observer", Work: { IsObserver: false, PendingMigrations: not null } } =>
+                    "waiting for migrations",
+                _ => null,
+            },
+        };
 
     /// <summary>Returns the snapshot with the given statuses in place of the previous ones.</summary>
     public static CustomResourceSnapshot Apply(CustomResourceSnapshot replica, IReadOnlyList<ReplicaStatus> statuses)
@@ -46,6 +61,6 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
 
     private UrlSnapshot Link() => new(Name: null, Url!, IsInternal: false)
     {
-        DisplayProperties = new(Election.IsOnly ? Role : $"{Election.Name}: {Role}", RoleSortOrder),
+        DisplayProperties = new(Election.IsOnly ? Text : $"{Election.Name}: {Text}", RoleSortOrder),
     };
 }

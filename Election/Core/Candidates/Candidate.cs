@@ -208,7 +208,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>
-        Work.Operator.RunAsync(job, time: null, cancellationToken);
+        Work.RequestRunAsync(job, cancellationToken);
 
     /// <inheritdoc/>
     public Task RunPartitionAsync(string job, string key, CancellationToken cancellationToken = default) =>

@@ -112,6 +112,11 @@ public interface ILeaderElection
     /// returns the leadership if the run fails or is canceled.
     /// </para>
     /// <para>
+    /// The first wait after this process has called <see cref="RunJobAsync"/> for the job returns only when the
+    /// requested run or a later one has succeeded. If the request is canceled or fails for the last time, it continues
+    /// as any other wait.
+    /// </para>
+    /// <para>
     /// If this call starts the candidate, only the awaited job and the <see cref="JobSchedule.Once"/> jobs before it
     /// run until the host has started.
     /// </para>
@@ -122,7 +127,9 @@ public interface ILeaderElection
     /// </param>
     /// <exception cref="ArgumentException">This node has no such job.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The job was skipped or is disabled, or the store cannot elect before the host has started.
+    /// The job was skipped or is disabled, or the store cannot elect before the host has started. With a
+    /// <see cref="Testing.TestElection"/>, also if the migrations fail for 20 seconds, or no node leads for 10 seconds
+    /// before the host has started.
     /// </exception>
     /// <exception cref="OperationCanceledException">The token was canceled, or the candidate was stopped.</exception>
     Task WaitForJobAsync(string job, CancellationToken cancellationToken = default);

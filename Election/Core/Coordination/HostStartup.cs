@@ -21,6 +21,9 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
     /// <summary>Called before work runs ahead of the host.</summary>
     public Action? OnEarlyWork { get; init; }
 
+    /// <summary>Whether there is a host, and it has not started yet.</summary>
+    public bool IsPending => lifetime is not null && !_started.Task.IsCompleted;
+
     public void OnStarting() => _isStarting = true;
 
     public void OnStarted() => _started.TrySetResult();
@@ -29,14 +32,14 @@ internal sealed class HostStartup(IHostApplicationLifetime? lifetime, bool needs
     public async Task SuperviseAsync(
         Candidate candidate, Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
-        if (_started.Task.IsCompleted || lifetime is null)
+        if (!IsPending)
         {
             await wait(cancellationToken);
             return;
         }
 
         OnEarlyWork?.Invoke();
-        await using var stopping = lifetime.ApplicationStopping.Register(() => _ = candidate.StopAsync());
+        await using var stopping = lifetime!.ApplicationStopping.Register(() => _ = candidate.StopAsync());
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => OnSignal(candidate));
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, _ => OnSignal(candidate));
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

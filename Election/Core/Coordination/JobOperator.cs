@@ -47,12 +47,19 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
     public async Task<RunRequest?> RunAsync(string job, DateTimeOffset? time, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
-        var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
-        if (job == MigrationJob.JobName && (Workload.Migrator is not null || Workload.Find(job) is null))
+        // The store is not read first, because the migrations may have to create its database.
+        if (job == MigrationJob.JobName && controller.Prepare().Migrator is { MayMigrate: true } migrator)
         {
-            RunMigrations();
+            migrator.RunAgain();
             return null;
         }
+
+        var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
+        // Migrations run under their own lease on any node, so the leader takes no request for them.
+        if (job == MigrationJob.JobName && (Workload.Migrator is not null || Workload.Find(job) is null))
+            throw new InvalidOperationException(
+                $"This node cannot run the migrations of election '{context.Election}', because it is an observer, " +
+                "is on standby or does not have them. Send the command to another node.");
 
         ThrowIfDisabled(state);
         var isService = state.Schedule == JobState.ServiceSchedule;
@@ -220,16 +227,6 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         Math.Max(term.Token, Math.Max(stored ?? 0, HighestOf(job).Request) + 1);
 
     private (long Pause, long Request) HighestOf(string job) => Workload.Context?.Commands.HighestOf(job) ?? default;
-
-    /// <summary>Migrations run under their own lease on any node, so they need no request to the leader.</summary>
-    private void RunMigrations()
-    {
-        if (Workload.Migrator is not { MayMigrate: true } migrator)
-            throw new InvalidOperationException(
-                $"This node cannot run the migrations of election '{context.Election}', because it is an observer, " +
-                "is on standby or does not have them. Send the command to another node.");
-        migrator.RunAgain();
-    }
 
     private async Task WriteAsync(
         string command,

@@ -1,4 +1,5 @@
 using AspireElection.Migrations;
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
@@ -7,7 +8,12 @@ namespace AspireElection.Jobs;
 /// Waits for a job that runs on the leader. If the leader's build does not have the job, this node requests a handover
 /// to run it, and yields leadership again if the job cannot succeed soon.
 /// </summary>
-internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runner, WorkDefinition job)
+/// <param name="node">The candidate in the main election.</param>
+/// <param name="work">What all work of the node shares.</param>
+/// <param name="runner">The leader's work.</param>
+/// <param name="job">The awaited job.</param>
+/// <param name="request">The ID of a run request until whose end no earlier result counts, or null.</param>
+internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runner, WorkDefinition job, long? request)
 {
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -26,6 +32,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             .Where(other => other.Schedule is { HoldsBackOtherWork: true }),
         job,
     ];
+    private AwaitedRequest? _request = request is { } id ? new(id) : null;
     private IDisposable? _handoverRequest;
     private Task _yielding = Task.CompletedTask;
     private CancellationTokenSource? _obstacle;
@@ -75,9 +82,12 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private async Task<bool> HasSucceededAsync(CancellationToken cancellationToken)
     {
         IReadOnlyDictionary<string, string> entries;
+        JobRecord record;
         try
         {
             entries = await Context.Store.ReadAsync(Context.Election, JobState.KeyPrefix, cancellationToken);
+            record = RecordReader.Read(entries, job.Name);
+            await FollowRequestAsync(record, cancellationToken);
         }
         catch (StoreUnavailableException unavailable)
         {
@@ -85,14 +95,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             return false;
         }
 
-        var record = RecordReader.Read(entries, job.Name);
-        if (Schedule.Version is { } version && record.Versions.Contains(version))
-            return true;
-        if (record.IsSkipped)
-            throw new InvalidOperationException(
-                $"The job '{job.Name}' of election '{Context.Election}' was {record.State!.State}{SkipAdvice}");
-        var hasFailed = record.State?.Status == LeaderJobStatus.Failed;
-        if (Schedule.Version is null && !hasFailed && PastRun.LastResultOf(record.Runs) is { HasSucceeded: true })
+        if (_request is null && ShowsSuccess(record))
             return true;
         if (job.Override.IsDisabled)
             throw new InvalidOperationException(
@@ -112,6 +115,36 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             : node.Leadership is { } leadership ? ActAsLeader(leadership, entries, record, cancellationToken)
             : ActAsFollower(entries, record));
         return false;
+    }
+
+    /// <exception cref="InvalidOperationException">The job was skipped.</exception>
+    private bool ShowsSuccess(JobRecord record)
+    {
+        if (Schedule.Version is { } version && record.Versions.Contains(version))
+            return true;
+        if (record.IsSkipped)
+            throw new InvalidOperationException(
+                $"The job '{job.Name}' of election '{Context.Election}' was {record.State!.State}{SkipAdvice}");
+        var hasFailed = record.State?.Status == LeaderJobStatus.Failed;
+        return Schedule.Version is null && !hasFailed && PastRun.LastResultOf(record.Runs) is { HasSucceeded: true };
+    }
+
+    /// <summary>Forgets the request once it has an outcome, so that the ordinary wait continues.</summary>
+    private async Task FollowRequestAsync(JobRecord record, CancellationToken cancellationToken)
+    {
+        if (_request is null)
+            return;
+
+        var state = record.ForDisplay(job.Name);
+        var commands = _request.IsUnanswered(state)
+            ? await JobCommands.TryReadAsync(Context.Store, Context.Election, cancellationToken)
+            : JobCommands.None;
+        if (commands is null || _request.FindOutcome(new(state, commands.For(job.Name)(null))) is not { } outcome)
+            return;
+
+        _request = null;
+        if (outcome != PastRun.Done && !record.IsSkipped)
+            JobLog.RequestedRunEnded(Context.Logger, Context.Election, job.Name, outcome);
     }
 
     /// <summary>Leaves the leadership to other candidates for as long as only an operator can end the wait.</summary>
@@ -200,9 +233,11 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             return catalog.Contains(job.Name, Schedule.Version);
         if (record.State?.Status == LeaderJobStatus.Running && record.State.LastTerm == leader.Term)
             return true;
-        return Clock.GetElapsedTime(_leader.Since) < CatalogTimeout
-            ? null
-            : record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
+        if (Clock.GetElapsedTime(_leader.Since) < CatalogTimeout)
+            return null;
+
+        // A release that writes no catalog serves no requests either.
+        return _request is null && record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
     }
 
     /// <summary>
@@ -212,7 +247,8 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private bool IsDueMuchLater(JobRecord record) => NextRun(record) - work.Clock.GetUtcNow() > HandoverTime;
 
     private DateTimeOffset? NextRun(JobRecord record) =>
-        Schedule.Version is not null || record.State?.Status == LeaderJobStatus.Running ? null
+        _request is not null ? null
+        : Schedule.Version is not null || record.State?.Status == LeaderJobStatus.Running ? null
         : record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString() ? planned
         : Schedule.Expression is null ? null
         : Schedule.NextAfter(work.Clock.GetUtcNow());

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -10,6 +12,7 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class WorkloadController(Candidate candidate) : ICandidateWorkload
 {
+    private ConcurrentDictionary<string, long>? _unawaitedRequests;
     private Lazy<Workload>? _workload;
     private JobOperator? _operator;
 
@@ -30,6 +33,10 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
     public long? LeaderTerm => candidate.Leadership?.Token ?? candidate.Leader?.Term;
 
     private Migrator? Migrator => Workload.Migrator;
+
+    /// <summary>By job, the ID of the last run request of this process that no wait has followed.</summary>
+    private ConcurrentDictionary<string, long> UnawaitedRequests =>
+        LazyInitializer.EnsureInitialized(ref _unawaitedRequests);
 
     private JobAdmission? Admission => Workload.Context?.Admission;
 
@@ -61,6 +68,16 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         return true;
     }
 
+    /// <inheritdoc cref="Candidate.RunJobAsync"/>
+    public async Task RequestRunAsync(string job, CancellationToken cancellationToken)
+    {
+        using var detached = CallerContext.Leave();
+        var request = await Operator.RunAsync(job, time: null, cancellationToken);
+        // The migrations have no stored request, and a service has no run that succeeds.
+        if (Workload.Find(job) is JobDefinition)
+            UnawaitedRequests[job] = request?.Id ?? 0;
+    }
+
     /// <inheritdoc cref="Candidate.WaitForJobAsync"/>
     public async Task WaitAsync(string job, CancellationToken cancellationToken)
     {
@@ -70,10 +87,19 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         var run = Prepare().Find(job) ??
             throw new ArgumentException(
                 $"Election '{candidate.Election}' has no job '{job}' on this node", nameof(job));
+        // Only a test can disable the migrations.
+        if (run is JobDefinition { Job: MigrationJob, Override.IsDisabled: true })
+            return;
+
+        long? request = UnawaitedRequests.TryRemove(job, out var id) ? id : null;
         if (Startup is { } startup)
-            await startup.SuperviseAsync(candidate, token => WaitAsync(run, token), cancellationToken);
+            await startup.SuperviseAsync(candidate, Wait, cancellationToken);
         else
-            await WaitAsync(run, cancellationToken);
+            await Wait(cancellationToken);
+
+        Task Wait(CancellationToken token) => StoreCapabilities.Of(candidate.Store).IsLedByTest
+            ? new TestWaitLimit(candidate, this, run).RunAsync(limited => WaitAsync(run, request, limited), token)
+            : WaitAsync(run, request, token);
     }
 
     /// <summary>Waits for a term in which the migrations are done, and holds it for the caller.</summary>
@@ -127,7 +153,7 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
             ? string.Join(", ", running.Select(slot => $"'{slot.Definition.Name}'"))
             : $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
 
-    private async Task WaitAsync(WorkDefinition run, CancellationToken cancellationToken)
+    private async Task WaitAsync(WorkDefinition run, long? request, CancellationToken cancellationToken)
     {
         // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
         // node never appears to campaign.
@@ -135,9 +161,10 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         var migrated = Migrator?.WaitAsync(mustCheckDatabase: isMigration, cancellationToken);
         candidate.Lifetime.TryStart(prepare: Admission!.Restrict);
         await (migrated ?? Task.CompletedTask);
-        if (isMigration)
-            return;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, candidate.Lifetime.Stopping);
-        await new JobWait(candidate, Workload.Context!, Workload.Leader!, run).RunAsync(end.Token);
+        if (!isMigration)
+            await new JobWait(candidate, Workload.Context!, Workload.Leader!, run, request).RunAsync(end.Token);
+        else if (request is not null)
+            await Migrator!.WaitForRequestsAsync(end.Token);
     }
 }

@@ -42,7 +42,7 @@ internal static class WorkloadFactory
         var partitions = partitioned.Define(clock);
         List<WorkDefinition> all = [.. leaderWork, .. partitions.Select(definition => definition.Work)];
         var overrides = JobConfiguration.Read(
-            services.GetService<IConfiguration>(), election, all, ElectionName.AllOf(services));
+            services.GetService<IConfiguration>(), candidate, all, ElectionName.AllOf(services));
         all.ForEach(work => work.Override = overrides[work.Name]);
         if (all.Count > 0)
         {
@@ -55,7 +55,8 @@ internal static class WorkloadFactory
         var context = controller.CreateContext(all, clock) with { OnRunEnded = runs is null ? null : runs.Add };
         Migrator? migrator = null;
         // Migrations that have no database need no lease: the leader reports them as skipped, like any other job.
-        if (leaderWork.Find(work => work is JobDefinition { Job: MigrationJob { SkipReason: null } }) is { } migrations)
+        var migrations = leaderWork.Find(work => work is JobDefinition { Job: MigrationJob { SkipReason: null } });
+        if (migrations is { Override.IsDisabled: false })
         {
             leaderWork.Remove(migrations);
             var name = MigrationElection.NameOf(election, isTaken: ElectionName.AllOf(services).Contains);

@@ -106,10 +106,18 @@ internal static partial class JobLog
 
     [LoggerMessage(ServiceLoopEndedId, LogLevel.Warning,
         "Election '{Election}': service '{Job}' returned from ExecuteAsync after {Seconds:0} s, although it was not " +
-        "stopped, and is not restarted. If its loop has ended by mistake, pause and resume it")]
+        "stopped, and is not restarted. If its loop has ended by mistake, pause it, and resume it once it " +
+        "has stopped")]
     public static partial void ServiceLoopEnded(ILogger logger, string election, string job, double seconds);
 
     [LoggerMessage(CanceledId, LogLevel.Warning,
         "Election '{Election}': the run of job '{Job}' for {Time:u} was canceled by {User}")]
     public static partial void Canceled(ILogger logger, string election, string job, DateTimeOffset time, string user);
+
+    [LoggerMessage(
+        99,
+        LogLevel.Warning,
+        "Election '{Election}': the requested run of job '{Job}' ended as {Outcome}, so the wait for the job also " +
+        "accepts the result of another run")]
+    public static partial void RequestedRunEnded(ILogger logger, string election, string job, string outcome);
 }

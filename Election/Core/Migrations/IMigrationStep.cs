@@ -28,6 +28,9 @@ internal interface IMigrationStep
     /// </summary>
     Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <summary>Logs and returns why the step's migrations do not match the application, or returns null.</summary>
+    string? ReportMismatch() => null;
+
     /// <param name="context">The job context, whose term is that of the migration lease.</param>
     /// <param name="cancellationToken">Canceled when the process stops or loses the lease.</param>
     Task RunAsync(JobContext context, CancellationToken cancellationToken);

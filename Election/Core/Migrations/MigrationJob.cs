@@ -47,6 +47,9 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
         return all;
     }
 
+    /// <summary>Logs the mismatch of each step that has one, and returns the first.</summary>
+    public string? ReportMismatch() => steps.Select(step => step.ReportMismatch()).ToList().Find(text => text != null);
+
     public async Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
     {
         if (SkipReason is { } reason)

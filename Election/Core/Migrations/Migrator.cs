@@ -21,6 +21,8 @@ internal sealed class Migrator
     private readonly TaskCompletionSource _succeeded = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private TaskCompletionSource _runAgain = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource? _requestsServed;
+    private string? _mismatch;
     private Task? _loop;
     private IDisposable? _suspension;
     private int _waiters;
@@ -62,10 +64,13 @@ internal sealed class Migrator
     /// <summary>False on an observer, and while this node is on standby.</summary>
     public bool MayMigrate => !_context.Node.IsPassive;
 
-    /// <summary>Whether a migration attempt of this process has failed.</summary>
+    /// <summary>Whether a migration attempt of this process has failed since its last success.</summary>
     public bool HasFailed => LastError is not null;
 
     public string? LastError { get; private set; }
+
+    /// <summary>Why the migrations are failing, or null. A mismatch with the application holds nothing back.</summary>
+    public string? Failure => Succeeded.IsCompleted ? _mismatch : LastError;
 
     /// <summary>
     /// Reads the migration record ahead of a failover. This also creates the store's database on a first start, without
@@ -111,8 +116,20 @@ internal sealed class Migrator
     /// <summary>Runs all migration steps now, or after the current attempt.</summary>
     public void RunAgain()
     {
-        Volatile.Read(ref _runAgain).TrySetResult();
+        lock (_gate)
+        {
+            _requestsServed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            Volatile.Read(ref _runAgain).TrySetResult();
+        }
+
         Start();
+    }
+
+    /// <summary>Waits until the runs that <see cref="RunAgain"/> has requested have succeeded.</summary>
+    public Task WaitForRequestsAsync(CancellationToken cancellationToken)
+    {
+        lock (_gate)
+            return _requestsServed?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
     }
 
     /// <summary>Cancels the current migration attempt and releases the migration lease.</summary>
@@ -169,7 +186,12 @@ internal sealed class Migrator
                 if (!await (MayMigrate ? MigrateAsync(_stopping.Token) : ObserveAsync(_stopping.Token)))
                     continue;
                 Reader.MarkRecorded();
+                if (!Succeeded.IsCompleted)
+                    _mismatch = _job.ReportMismatch();
+
+                LastError = null;
                 _succeeded.TrySetResult();
+                CompleteRequests();
                 await _runAgain.Task.WaitAsync(_stopping.Token);
             }
         }
@@ -178,6 +200,8 @@ internal sealed class Migrator
             // Fail the callers that wait for the migrations, which would otherwise wait forever for a loop that has
             // ended.
             _succeeded.TrySetException(exception);
+            lock (_gate)
+                (_requestsServed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).SetException(exception);
         }
     }
 
@@ -250,6 +274,19 @@ internal sealed class Migrator
         }
 
         return false;
+    }
+
+    private void CompleteRequests()
+    {
+        lock (_gate)
+        {
+            // A request that has arrived during the run needs another.
+            if (_runAgain.Task.IsCompleted)
+                return;
+
+            _requestsServed?.SetResult();
+            _requestsServed = null;
+        }
     }
 
     /// <summary>Returns whether a run of all steps was requested, and clears the request.</summary>

@@ -77,6 +77,9 @@ internal sealed record StoreCapabilities
     /// <summary>The most partitions of all services of one election. Zero if the store does not run any.</summary>
     public int MaxPartitions { get; init; }
 
+    /// <summary>Whether no node leads until a test chooses one.</summary>
+    public bool IsLedByTest { get; init; }
+
     /// <summary>Whether a test writes the plans of partitioned services, so that no node may.</summary>
     public bool PlansPartitions { get; init; }
 

@@ -51,6 +51,7 @@ public sealed class TestElection : StoreBehind
         Capabilities = new()
         {
             JobClock = jobClock,
+            IsLedByTest = true,
             LeaseEndsWithProcess = true,
             MaxPartitions = PartitionElections.MaxPartitions,
             PlansPartitions = true,

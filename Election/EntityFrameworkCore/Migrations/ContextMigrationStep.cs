@@ -5,6 +5,7 @@ using AspireElection.Stores.EntityFrameworkCore;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.Extensions.Logging;
@@ -72,6 +73,18 @@ internal sealed class ContextMigrationStep : IMigrationStep
         }
     }
 
+    /// <summary>EF Core would refuse a changed model, but it is not called if no migration is pending.</summary>
+    public string? ReportMismatch()
+    {
+        using var scope = _createContext();
+        if (!HasChangedModel(scope.Context))
+            return null;
+
+        var name = scope.Context.GetType().Name;
+        ContextLog.ModelChanged(_logger, _election, name);
+        return $"the model of {name} has changed since its last migration. Run 'dotnet ef migrations add'.";
+    }
+
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
     {
         // Even with nothing pending, EF Core would need the permission to create its history table.
@@ -99,6 +112,28 @@ internal sealed class ContextMigrationStep : IMigrationStep
                 scope.Context,
                 sibling,
                 () => ContextLog.JobStatesDeleted(_logger, _election, scope.Context.GetType().Name));
+        }
+    }
+
+    private static bool HasChangedModel(DbContext context)
+    {
+        var database = context.Database;
+        if (!database.IsRelational() || database.GetService<IMigrationsAssembly>().ModelSnapshot is null)
+            return false;
+
+        var warnings = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
+        var behavior = warnings?.WarningsConfiguration.GetBehavior(RelationalEventId.PendingModelChangesWarning);
+        if (behavior == WarningBehavior.Ignore)
+            return false;
+
+        try
+        {
+            return !IsTestSubstitute(database) && database.HasPendingModelChanges();
+        }
+        catch (Exception)
+        {
+            // The comparison needs the design-time model, which an application does not need to start.
+            return false;
         }
     }
 

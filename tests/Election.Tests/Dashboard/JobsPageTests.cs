@@ -9,6 +9,18 @@ namespace AspireElection.Dashboard;
 public sealed class JobsPageTests : PageTestBase
 {
     [Fact]
+    public async Task The_page_stays_current_while_its_application_shuts_down()
+    {
+        var dashboard = await DashboardAsync(Memory);
+        await dashboard.PageAsync("No workers have joined");
+        dashboard.BeginShutdown();
+
+        await LeadAsync(Memory);
+
+        await dashboard.PageAsync("n1 has led leader-election-demo since");
+    }
+
+    [Fact]
     public async Task Jobs_are_shown_with_duration_progress_next_run_and_the_full_error()
     {
         var term = await LeadAsync(Memory);
@@ -48,7 +60,10 @@ public sealed class JobsPageTests : PageTestBase
             page,
             StringComparison.Ordinal);
         Assert.Matches("data-tick=\"in\" data-at=\"[^\"]+\">2 h 29 min</span>", page);
-        Assert.Contains("3 jobs run only on this node", page, StringComparison.Ordinal);
+        Assert.Contains(
+            "2 jobs run only on this node; the migrations ran on the holder of the migration lease",
+            page,
+            StringComparison.Ordinal);
         Assert.Contains("1.2 s", page, StringComparison.Ordinal);
         Assert.Contains(
             $"<pre>{error.Replace("<", "&lt;", StringComparison.Ordinal)

@@ -2,7 +2,9 @@ using AspireElection.Hosting;
 using AspireElection.Workers;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.Tests.EntityFrameworkCore;
 
@@ -109,6 +111,36 @@ public sealed class ContextMigrationTests : IDisposable
 
         await using var scope = host.Services.CreateAsyncScope();
         Assert.Equal(0, await scope.ServiceProvider.GetRequiredService<ForeignContext>().Orders.CountAsync());
+        Assert.DoesNotContain("dotnet ef", host.Log, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_model_that_has_changed_without_a_migration_starts_and_is_reported(bool ignoresWarning)
+    {
+        await using var host = new ShopHost(election => election.UseDbContext<ForeignContext>()
+            .AddMigrations<ForeignContext>()
+            .Services.AddDbContext<ForeignContext>(options =>
+            {
+                UseFile(options);
+                if (ignoresWarning)
+                    options.ConfigureWarnings(all => all.Ignore(RelationalEventId.PendingModelChangesWarning));
+            }));
+        await using var scope = host.Services.CreateAsyncScope();
+        await scope.ServiceProvider.GetRequiredService<ForeignContext>().Database.ExecuteSqlRawAsync("""
+            CREATE TABLE __EFMigrationsHistory (MigrationId TEXT PRIMARY KEY, ProductVersion TEXT NOT NULL);
+            INSERT INTO __EFMigrationsHistory VALUES ('20260101000000_Foreign', '10.0.0');
+            """);
+
+        await host.MigrateAsync();
+        await host.LeadAsync();
+
+        var health = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        var descriptions = string.Concat(health.Entries.Values.Select(check => check.Description));
+        Assert.Equal(ignoresWarning ? HealthStatus.Healthy : HealthStatus.Degraded, health.Status);
+        Assert.Equal(!ignoresWarning, descriptions.Contains("'dotnet ef migrations add'", StringComparison.Ordinal));
+        Assert.Equal(!ignoresWarning, host.Log.Contains("'dotnet ef migrations add'", StringComparison.Ordinal));
     }
 
     private void UseFile(DbContextOptionsBuilder options) => ShopHost.AllowManyProviders(options)

@@ -89,6 +89,24 @@ public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixtur
         Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
     }
 
+    [Fact]
+    public async Task A_request_for_the_migrations_recreates_a_dropped_database_that_holds_the_election()
+    {
+        // The store grants no lease for one lease duration after its table was dropped.
+        await using var host = new ShopHost(
+            options => options.UseNpgsql(ConnectionString),
+            election => election.AddMigrations<ShopContext>().Services
+                .PostConfigureAll<ElectionOptions>(options => options.LeaseDuration = TimeSpan.FromSeconds(5)));
+        await host.MigrateAsync();
+        await host.LeadAsync();
+        await postgres.QueryAsync($"DROP DATABASE {_database} WITH (FORCE)");
+
+        await host.Node.RunJobAsync("migrations");
+        await host.MigrateAsync();
+
+        Assert.Equal(0, await host.WithContextAsync(db => db.Orders.CountAsync()));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

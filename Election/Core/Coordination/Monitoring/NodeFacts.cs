@@ -35,7 +35,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
 
     private static WorkFacts OfMigrations(Migrator migrator)
     {
-        var error = migrator.Succeeded.IsCompleted ? null : migrator.LastError;
+        var error = migrator.Failure;
         var lease = new LeaseFacts
         {
             Signals = migrator.Slot.Signals,

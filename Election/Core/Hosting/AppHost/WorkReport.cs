@@ -21,6 +21,8 @@ internal sealed record WorkReport(IReadOnlyDictionary<string, string> Problems, 
     /// <summary>Why the replica's dependents must wait, or null.</summary>
     public string? PendingMigrations { get; init; }
 
+    public bool AreMigrationsFailing { get; init; }
+
     public bool IsObserver { get; init; }
 
     /// <summary>The path of the replica's election page, or null.</summary>

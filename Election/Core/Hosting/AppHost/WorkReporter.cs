@@ -65,6 +65,7 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
             Jobs = rows?.Jobs,
             StoreError =
                 node.Context.Health.IsStarved ? StoreHealth.StarvedPool : JobReports.Line(node.StoreError ?? _error),
+            AreMigrationsFailing = controller.Workload.Migrator?.Failure is not null,
             IsObserver = node.Context.Node.IsObserver,
         };
     }

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 using Microsoft.Extensions.Configuration;
@@ -119,7 +120,7 @@ internal sealed class ConfigurationWatcher : IDisposable
         var workload = election.Workload;
         var jobs = workload.All.ToList();
         var overrides =
-            JobConfiguration.Read(_configuration, election.Candidate.Election, jobs, ElectionName.AllOf(_services));
+            JobConfiguration.Read(_configuration, election.Candidate, jobs, ElectionName.AllOf(_services));
         if (HasFileError())
         {
             overrides = jobs.ToDictionary(job => job.Name, job => overrides[job.Name].IsDisabled
@@ -127,6 +128,8 @@ internal sealed class ConfigurationWatcher : IDisposable
                 : job.Override);
         }
 
+        // Whether a test's host has migrations is decided when it starts.
+        jobs.RemoveAll(job => job is JobDefinition { Job: MigrationJob });
         foreach (var job in jobs.Where(job => job.Override != overrides[job.Name]))
         {
             job.Override = overrides[job.Name];

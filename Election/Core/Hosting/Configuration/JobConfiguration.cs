@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
@@ -19,20 +20,23 @@ internal static class JobConfiguration
 
     /// <summary>Returns the configuration of each job by name.</summary>
     /// <param name="configuration">The host's configuration.</param>
-    /// <param name="election">The name of the election.</param>
+    /// <param name="node">The candidate.</param>
     /// <param name="jobs">The jobs and services of the election.</param>
     /// <param name="elections">The names of the host's elections.</param>
     /// <exception cref="OptionsValidationException">One or more values are invalid.</exception>
     public static Dictionary<string, JobOverride> Read(
         IConfiguration? configuration,
-        string election,
+        Candidate node,
         IReadOnlyList<WorkDefinition> jobs,
         IEnumerable<string> elections)
     {
         List<ElectionOptionsProblem> problems = [];
+        var election = node.Election;
         var sections = ElectionSections.Of(configuration, election, elections);
+        var names = jobs.Select(job => job.Name);
+        var isTest = StoreCapabilities.Of(node.Store).IsLedByTest;
         var overrides = jobs.ToDictionary(
-            job => job.Name, job => Read(sections.OfJob(job.Name, jobs.Select(other => other.Name)), job, problems));
+            job => job.Name, job => Read(sections.OfJob(job.Name, names), job, isTest, problems));
         return problems.Count == 0
             ? overrides
             : throw new OptionsValidationException(
@@ -40,13 +44,13 @@ internal static class JobConfiguration
     }
 
     private static JobOverride Read(
-        ElectionSections sections, WorkDefinition job, List<ElectionOptionsProblem> problems)
+        ElectionSections sections, WorkDefinition job, bool isTest, List<ElectionOptionsProblem> problems)
     {
         var (enabled, schedule, zone) = (sections.Find(Enabled), sections.Find(Schedule), sections.Find(TimeZone));
         var isEnabled = true;
         if (enabled is not null && !bool.TryParse(enabled.Text, out isEnabled))
             problems.Add(enabled.Problem(ConfiguredValue.AllowedBooleans));
-        else if (!isEnabled && job is JobDefinition { Job: MigrationJob })
+        else if (!isEnabled && !isTest && job is JobDefinition { Job: MigrationJob })
             problems.Add(
                 enabled!.Problem($"true. To keep a node from migrating, set {nameof(ElectionOptions.Standby)}"));
         if ((schedule ?? zone) is { } timing && job.Schedule is not { Version: null })
