@@ -50,7 +50,7 @@ internal static class StoredFacts
     /// <summary>Returns for how long a service that the leader has should have been running, or null.</summary>
     private static Delay? FindServiceWait(JobState state, Leader leader, DateTimeOffset now)
     {
-        // The catalog's time stands for the start of the term, because Leader.Since has another clock.
+        // The catalog's time approximates the start of the term, because Leader.Since has another clock.
         if (state.Listed is not { At: { } listedAt } listed || listed.Term != leader.Term)
             return null;
 

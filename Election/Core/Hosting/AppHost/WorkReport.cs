@@ -28,7 +28,7 @@ internal sealed record WorkReport(IReadOnlyDictionary<string, string> Problems, 
     /// <summary>The path of the replica's election page, or null.</summary>
     public string? PagePath { get; init; }
 
-    /// <summary>Returns the problem that a job's row shows, or null. The row adds no rule of its own.</summary>
+    /// <summary>Returns the problem that a job's row shows, or null. The row adds no further rule.</summary>
     public static string? FindProblem(string job, IEnumerable<WorkReport?> replicas) =>
         replicas.Select(replica => replica?.Problems.GetValueOrDefault(job)).Min();
 }

@@ -11,7 +11,7 @@ internal static class WorkHealth
     /// <summary>Code that honors its token has ended this long after its time limit or the drain limit.</summary>
     private static readonly TimeSpan MaxTimeAfterLimit = TimeSpan.FromSeconds(5);
 
-    /// <summary>A cancel has no limit of its own, so it leaves time to clean up.</summary>
+    /// <summary>A cancel has no configured limit, so it leaves time to clean up.</summary>
     private static readonly TimeSpan MaxTimeAfterCancel = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan RecoveryMargin = TimeSpan.FromSeconds(5);

@@ -40,7 +40,7 @@ public sealed record PastRun
     public DateTimeOffset? ScheduledTime { get; init; }
 
     /// <summary>
-    /// Gets the number of consecutive missed runs that an entry of <see cref="JobState.LastRuns"/> stands for, or 0 for
+    /// Gets the number of consecutive missed runs that an entry of <see cref="JobState.LastRuns"/> represents, or 0 for
     /// any other entry. <see cref="ScheduledTime"/> is that of the latest. At most 1,000 are counted per downtime.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -59,7 +59,7 @@ internal static partial class JobRules
         if (overtaken > 0)
             plan = Close(plan, JobRun.Scheduled(times[overtaken - 1]), RunState.Overtaken, overtaken);
 
-        // The oldest occurrence that can be listed stands for those before it.
+        // The oldest occurrence that can be listed also counts those before it.
         var firstListed = Math.Max(overtaken, times.Count - UnfinishedRun.Kept);
         for (var index = firstListed; index < times.Count; index++)
         {

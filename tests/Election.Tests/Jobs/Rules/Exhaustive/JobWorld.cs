@@ -44,7 +44,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
     {
         JobEvent.ShortTime => Wait(Time + Scenario.ShortTime).React(crashes),
         JobEvent.NextOccurrence when NextOccurrence() is { } next => Wait(next + Second).React(crashes),
-        // An earlier release tells a retry from the next run only by the time of its start.
+        // An earlier release distinguishes a retry from the next run only by the time of its start.
         JobEvent.Success when Leader?.Attempt?.Cause == RunCause.Retry =>
             Wait(Time + Second).End(RunOutcome.Done, crashes).React(crashes),
         JobEvent.Success when IsRunning => End(RunOutcome.Done, crashes).React(crashes),

@@ -233,7 +233,7 @@ public sealed class OneVerdictTests
         return WorkReport.FindProblem(Name, reports);
     }
 
-    /// <summary>Reads what a standalone page reads, which has no work of its own.</summary>
+    /// <summary>Reads what a standalone page reads, which runs no work.</summary>
     private static async Task<StatusSummary> ReadBannerAsync(Deployment cluster)
     {
         var node = cluster.Replicas[^1].Node;
