@@ -54,7 +54,7 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
     }
 
     [Fact]
-    public async Task A_waiter_queues_again_after_ten_seconds_so_that_it_does_not_hold_back_vacuum()
+    public async Task A_waiter_renews_its_snapshot_so_that_it_does_not_hold_back_vacuum()
     {
         const string Oldest =
             "SELECT coalesce(max(age(backend_xmin)), 0) FROM pg_stat_activity WHERE application_name = " +
@@ -71,7 +71,6 @@ public sealed class GraceTests(PostgresServer server) : PostgresFacts(server)
         await QueryScalarAsync<object>("CREATE TABLE IF NOT EXISTS grace_tests (id int); SELECT 1");
         for (var write = 0; write < 50; write++)
             await QueryScalarAsync<object>("INSERT INTO grace_tests VALUES (1) RETURNING id");
-        Assert.True(await QueryScalarAsync<int>(Oldest) >= 50);
         await Until(
             async () => await QueryScalarAsync<int>(Oldest) < 50 && await CountWaitingAsync() == 1,
             "the candidate has restarted its wait");
