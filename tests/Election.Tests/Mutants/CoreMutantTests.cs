@@ -1,4 +1,5 @@
 using System.Reflection;
+using AspireElection.Tests.Jobs.Rules.Exhaustive;
 using AspireElection.Tests.Simulation;
 using AspireElection.Tests.Simulation.Histories;
 
@@ -42,7 +43,12 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
     public void Every_other_mutant_of_record_stores_fails_its_test() => AssertDetected(RecordMutants.Tested);
 
     [Fact]
-    public void Every_mutant_of_jobs_and_services_fails_its_test() => AssertDetected(WorkMutants.All);
+    public void Every_mutant_of_jobs_and_services_fails_its_test() =>
+        AssertDetected([.. WorkMutants.All.Where(mutant => mutant.Class != typeof(LongExhaustiveRulesTests))]);
+
+    [Fact]
+    public void Every_other_mutant_of_jobs_and_services_is_found_by_the_search_of_event_sequences() =>
+        AssertDetected([.. WorkMutants.All.Where(mutant => mutant.Class == typeof(LongExhaustiveRulesTests))]);
 
     [Fact]
     public void Every_mutant_of_partitions_is_detected_by_its_checker() => MutantRunner.AssertAllDetected(
