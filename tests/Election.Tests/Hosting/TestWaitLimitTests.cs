@@ -1,4 +1,3 @@
-using AspireElection.Hosting;
 using AspireElection.Jobs;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
