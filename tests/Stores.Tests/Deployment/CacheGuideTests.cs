@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Library;
-using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
 using StackExchange.Redis;
 
