@@ -1,6 +1,6 @@
 namespace AspireElection.Jobs;
 
-/// <summary>One execution of the application's code, and what has told it to stop.</summary>
+/// <summary>One execution of the application's code, and the stop signals it has received.</summary>
 internal sealed class ActiveCall(TermContext term, TimeSpan? timeLimit)
 {
     private readonly long _startedAt = term.Clock.GetTimestamp();

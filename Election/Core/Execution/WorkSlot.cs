@@ -22,7 +22,7 @@ internal sealed class WorkSlot(WorkDefinition definition)
     /// <summary>Whether the application's code is running, possibly past the end of its term.</summary>
     public bool IsBusy => Volatile.Read(ref _call) is not null;
 
-    /// <summary>What has told the running code to stop.</summary>
+    /// <summary>The stop signals that the running code has received.</summary>
     public StopSignals Signals => Volatile.Read(ref _call)?.Signals ?? default;
 
     /// <summary>The number of runs that have started.</summary>

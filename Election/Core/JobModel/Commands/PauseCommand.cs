@@ -17,7 +17,7 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
     public long Order => Sequence is < JobCommands.MaxOrder and { } sequence ? sequence : At.UtcTicks;
 
     /// <summary>
-    /// The opposite command before this one. It tells a job that has not seen that command which occurrences were due
+    /// The opposite command before this one. It shows a job that has not seen that command which occurrences were due
     /// before a pause. Earlier releases do not store it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

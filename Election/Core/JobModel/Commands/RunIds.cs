@@ -12,7 +12,7 @@ internal static class RunIds
 
     public static string OfDueTime(DateTimeOffset time) => Invariant($"due-{time.UtcTicks}");
 
-    /// <summary>The time alone is not unique, because a test's clock may stand still.</summary>
+    /// <summary>The time alone is not unique, because a test's clock may not advance.</summary>
     public static string OfVersion(string version, DateTimeOffset time, long lastRequest) =>
         Invariant($"{OfDueTime(time)}-{lastRequest}-{RunRequest.Hash(version)}");
 

@@ -42,7 +42,7 @@ internal sealed record LeaseFacts
     /// </summary>
     public Delay? Waiting { get; init; }
 
-    /// <summary>When the executing code was told to stop.</summary>
+    /// <summary>When the executing code received each stop signal.</summary>
     public StopSignals Signals { get; init; }
 
     public Outcomes Outcomes { get; init; } = Outcomes.None;
