@@ -155,7 +155,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 Hosts = hosts,
                 AllowedWorkerHosts = workerHosts,
                 Admin = isPublic ? new AdminTokens(null, null) : admin,
-                Aspire = new AspireLink(aspire),
+                Aspire = new AspireLink(aspire, workers: "worker"),
             }
             : null;
 
@@ -173,8 +173,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         {
             if (value is null)
                 return null;
-            if (Uri.TryCreate(value.Text, UriKind.Absolute, out var uri) &&
-                uri is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "" })
+            if (AspireLink.ParseAddress(value.Text) is { } uri)
                 return uri;
             problems.Add(
                 $"{value.Source} is not a valid URL; allowed: an HTTP or HTTPS URL without a token, " +

@@ -1,4 +1,5 @@
 using AspireElection.Dashboard;
+using AspireElection.Dashboard.Nodes;
 
 namespace AspireElection.Hosting;
 
@@ -17,8 +18,9 @@ public static class ElectionDashboardExtensions
     /// <param name="app">The application to add the election page to.</param>
     /// <param name="pattern">The route prefix of the page. Default: <c>/election</c>.</param>
     /// <param name="policy">
-    /// The authorization policy whose users may also pause, resume and run jobs, and make this node resign. Default:
-    /// null, which makes the page read-only. This policy does not restrict who can read the page.
+    /// The authorization policy whose users may also give commands to jobs, make this node resign, and see stack frames
+    /// and who has paused a job. Default: null, which makes the page read-only. This policy does not restrict who can
+    /// read the page.
     /// </param>
     /// <exception cref="InvalidOperationException">No election is registered with the host.</exception>
     public static RouteGroupBuilder MapElectionDashboard(
@@ -29,6 +31,7 @@ public static class ElectionDashboardExtensions
         if (candidates.Count == 0)
             throw new InvalidOperationException(
                 $"The election page requires an election. Call {nameof(ElectionHostExtensions.AddElection)} first.");
+        var aspire = app.ServiceProvider.GetService<IConfiguration>()?[AppHostProtocol.DashboardVariable];
         var settings = new PageSettings
         {
             Elections = [.. candidates.Select(c => c.Election)],
@@ -36,6 +39,7 @@ public static class ElectionDashboardExtensions
             StoreLocationOf = election => CandidateOf(election).Store.Kind,
             LocalCandidate = CandidateOf,
             Policy = policy,
+            Aspire = new(AspireLink.ParseAddress(aspire)),
         };
         var page = app.MapPage(
             pattern, new ElectionPage(settings, election => CandidateOf(election).Store, app.ServiceProvider));

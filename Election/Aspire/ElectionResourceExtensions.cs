@@ -92,6 +92,8 @@ public static class ElectionResourceExtensions
                     return;
                 context.EnvironmentVariables[AppHostProtocol.EndpointVariable] = $"{elections.Listener.Endpoint}";
                 context.EnvironmentVariables[AppHostProtocol.ReplicaVariable] = ReplicaNameTemplate;
+                if (FindDashboardUrl(builder) is { } dashboard)
+                    context.EnvironmentVariables[AppHostProtocol.DashboardVariable] = dashboard;
             })
             .WithElection(election, store?.Resource, elections);
     }
@@ -107,6 +109,14 @@ public static class ElectionResourceExtensions
         project.AddCommands(elections);
         return project;
     }
+
+    /// <summary>Returns null if the AppHost runs without a dashboard. The URL has no login token.</summary>
+    private static string? FindDashboardUrl(IDistributedApplicationBuilder builder) => builder.Resources
+        .Where(resource => resource.Name == "aspire-dashboard")
+        .SelectMany(dashboard => dashboard.Annotations.OfType<EndpointAnnotation>())
+        .Where(endpoint => endpoint.Name is "https" or "http")
+        .Select(endpoint => endpoint.AllocatedEndpoint?.UriString)
+        .FirstOrDefault(url => url is not null);
 
     private static MigrationsCheck AddMigrationsCheck<T>(this IResourceBuilder<T> project)
         where T : IResource

@@ -35,6 +35,17 @@ internal sealed class ElectionState(string name)
     public List<(JobReport Job, ReplicaReport Replica)> Jobs =>
         [.. Replicas.SelectMany(r => r.Work?.Jobs ?? [], (r, job) => (job, r)).DistinctBy(each => each.job.Name)];
 
+    /// <summary>The problem that each job's row shows, ordered by job.</summary>
+    public SortedDictionary<string, string> Problems
+    {
+        get
+        {
+            var reports = Replicas.ConvertAll(replica => replica.Work);
+            var jobs = reports.SelectMany(report => report?.Problems.Keys ?? []).Distinct();
+            return new(jobs.ToDictionary(job => job, job => WorkReport.FindProblem(job, reports)!));
+        }
+    }
+
     /// <summary>Why no replica can run a job, or null if one can.</summary>
     public string? Obstacle => Replicas.FindAll(replica => !replica.IsPassive) switch
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace AspireElection.Dashboard.Tests;
 
@@ -32,7 +33,22 @@ public sealed class AspireDashboardTests(AspireRun run)
         await AspireRun.Expect(RowOf(page, "cache-warming")).ToContainTextAsync("every 10s");
         await AspireRun.Expect(RowOf(page, "counters")).ToContainTextAsync("12 partitions, 12 running");
         await AspireRun.Expect(page.GetByText("Unhealthy")).ToHaveCountAsync(0);
+        await AspireRun.Expect(RowOf(page, "cache-warming").GetByRole(AriaRole.Link, new() { Name = "Runs" }))
+            .ToHaveAttributeAsync("href", new Regex(@"^http://localhost:\d+/job\?election=.+&job=cache-warming$"));
         await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 1280, height: 710);
+    }
+
+    [Fact]
+    public async Task A_trace_on_the_page_of_a_job_opens_in_the_Aspire_dashboard()
+    {
+        var page = await run.OpenAsync("/");
+        var link = RowOf(page, "cache-warming").GetByRole(AriaRole.Link, new() { Name = "Runs" });
+        await page.GotoAsync((await link.GetAttributeAsync("href"))!);
+
+        // The dashboard has received the trace of an earlier run.
+        await page.Locator("#recent .trace a").Nth(1).ClickAsync();
+
+        await AspireRun.Expect(page.GetByText("job cache-warming").First).ToBeVisibleAsync();
     }
 
     [Fact]

@@ -4,21 +4,21 @@ namespace AspireElection.Dashboard.Tests;
 [Collection("redis")]
 public sealed class InteractionTests(RedisRun run)
 {
-    [Fact, AlsoTimed]
-    public async Task Selected_job_run_shows_its_details_and_stays_selected_during_updates()
+    [Fact]
+    public async Task An_admin_pauses_a_job_on_its_page_and_both_pages_fetch_the_user_with_the_admin_key()
     {
-        await using var page = await run.OpenSettledAsync(admin: false);
-        var bars = page.Page.Locator("fieldset.bars", new() { HasText = "alerts" });
-        await AspireRun.Expect(bars.Locator("label").First).ToBeVisibleAsync();
-        await bars.Locator("label").Last.ClickAsync();
-        var details = bars.Locator("p:visible");
-        await AspireRun.Expect(details).ToContainTextAsync("done on worker-");
-        var text = await details.InnerTextAsync();
-        // Counting the bars would not detect a new job run, because only the most recent runs are drawn as bars.
-        var newest = await bars.Locator("label").Last.GetAttributeAsync("for");
-        await Wait.UntilAsync<string>("another run", TimingBounds.Limit(TimeSpan.FromSeconds(30)), async () =>
-            (await bars.Locator("label").Last.GetAttributeAsync("for") != newest ? "yes" : null, "no other run"));
-        Assert.Equal(text, await details.InnerTextAsync());
+        await using var page = await run.OpenSettledAsync();
+        await page.Page.GetByRole(AriaRole.Link, new() { Name = "alerts", Exact = true }).ClickAsync();
+        await AspireRun.Expect(page.Page.Locator("#recent")).ToContainTextAsync("worker-");
+
+        await page.Page.GetByRole(AriaRole.Button, new() { Name = "Pause alerts" }).ClickAsync();
+
+        const string User = "UTC by a client without a user name";
+        await AspireRun.Expect(page.Page.Locator(".facts")).ToContainTextAsync(User);
+        await page.Page.GetByRole(AriaRole.Link, new() { Name = "Election page" }).ClickAsync();
+        await AspireRun.Expect(page.Page.Locator(".jobs")).ToContainTextAsync(User);
+        await page.Page.GetByRole(AriaRole.Button, new() { Name = "Resume alerts" }).ClickAsync();
+        await AspireRun.Expect(page.Page.Locator(".jobs")).Not.ToContainTextAsync("paused");
         page.AssertNoBrowserErrors();
     }
 

@@ -84,7 +84,7 @@ public sealed class OpenPagesTests(RedisRun run)
     }
 
     [Fact]
-    public async Task Expanded_job_error_stays_open_and_focused_when_rows_are_added_and_removed()
+    public async Task Collapsed_jobs_stay_expanded_and_a_link_keeps_the_focus_when_lines_move()
     {
         // A page with a fake event source keeps its initial HTML, so the server must already have read the jobs.
         await using var live = await run.OpenSettledAsync(admin: false);
@@ -92,34 +92,30 @@ public sealed class OpenPagesTests(RedisRun run)
         await using var page = await run.OpenAsync(initScript: Script.FakeEventSource);
         await page.Page.EvaluateAsync("""
             () => {
-              const error = job => `<tr role="row" class="error" id="${job.id.replace("job-", "error-")}">`
-                + `<td role="cell" colspan="8"><details><summary>error</summary><pre>it</pre></details></td></tr>`;
-              const jobs = root => [...root.querySelectorAll('tr[id^="job-"]')];
-              window.fail = (board, i) => jobs(board).at(i).insertAdjacentHTML("afterend", error(jobs(board).at(i)));
-              window.recover = (board, i) => jobs(board).at(i).nextElementSibling.remove();
-              render(board => { fail(board, 0); fail(board, 1); fail(board, -1); });
-              window.read = jobs(document).at(-1).nextElementSibling.querySelector("details");
-              read.open = true;
-              read.querySelector("summary").focus();
+              window.jobs = root => [...root.querySelectorAll('tr[id^="job-"]')];
+              const rest = `<details id="rest"><summary>more</summary><table><tbody></tbody></table></details>`;
+              render(board => board.querySelector(".jobs").insertAdjacentHTML("beforeend", rest));
+              document.getElementById("rest").open = true;
+              window.link = jobs(document).at(-1).querySelector("a");
+              link.focus();
             }
             """);
         foreach (var change in new[]
         {
-            "recover(board, 0)",
-            "fail(board, 0)",
-            "recover(board, 1)",
+            "jobs(board)[0].remove()",
+            "jobs(board)[0].before(jobs(board).at(-1))",
+            "jobs(board).at(-1).after(jobs(board)[0])",
             "board.querySelector('.election-state').insertAdjacentHTML('beforebegin', '<div " +
             "class=store-error><p>outage</p></div>')",
             "board.querySelector('.store-error').remove()",
         })
         {
             await page.Page.EvaluateAsync($"() => render(board => {{ {change}; }})");
-            Assert.Equal("shown, open, in focus", await page.EvaluateAsync<string>(
-                "[read.isConnected && 'shown', read.open && 'open', " +
-                "document.activeElement === read.querySelector('summary') && 'in focus'].join(', ')"));
+            Assert.Equal("open, in focus", await page.EvaluateAsync<string>(
+                "[document.getElementById('rest').open && 'open', " +
+                "document.activeElement === link && 'in focus'].join(', ')"));
         }
 
-        Assert.Equal(2, await page.Page.Locator("tr.error").CountAsync());
         page.AssertNoBrowserErrors();
     }
 

@@ -26,7 +26,7 @@ public sealed class PartitionMapTests(RedisRun run)
         await using var page = await ElectionPage.OpenAsync(
             chromium, new Uri($"{app.Urls.Single()}/election/"), 360, ColorScheme.Dark, script: true);
         var (map, answer) = (page.Page.Locator(".cells"), page.Page.Locator(".lookup output"));
-        await AspireRun.Expect(page.Page.Locator(".failures summary")).ToContainTextAsync($"{FailingKey} failed on a");
+        await AspireRun.Expect(page.Page.Locator(".failures p")).ToContainTextAsync($"{FailingKey} failed on a");
         await AspireRun.Expect(page.Page.Locator(".totals")).ToContainTextAsync("100 owned, 99 running, 1 failed");
 
         // The third cell of the second row has index 34, and the failing key sorts first.

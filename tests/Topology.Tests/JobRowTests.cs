@@ -29,8 +29,13 @@ public sealed class JobRowTests : IAsyncDisposable
 
         Assert.Equal("failed: The <b>report</b> server is down.", $"{await app.RunJobAsync("shop", "report")}");
         await UntilAsync("report", "election.job.lastError", "The <b>report</b> server is down.");
+        await UntilUnhealthyAsync("shop", "report has a problem");
+        await UntilAsync(
+            "plain", "election.jobs", "report: Failed (unhealthy), migrations: Done, plain: Idle, bill: Idle");
         File.Delete(FileOf("report"));
         Assert.True((await app.RunJobAsync("shop", "report")).Succeeded);
+        await app.ResourceNotifications.WaitForResourceAsync(
+            "shop", row => row.Snapshot.State?.Style == KnownResourceStateStyles.Success, timeout.Token);
         Assert.True((await app.RunJobAsync("shop", "migrations")).Succeeded);
         Assert.Equal("The <b>bill-2</b> server is down.", (await app.RunJobAsync("shop", "bill")).Error);
         await UntilAsync("bill", "election.job.detail", "4 partitions, 0 running, 1 failed");
@@ -40,7 +45,7 @@ public sealed class JobRowTests : IAsyncDisposable
 
         var lines = await app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync("report")
             .SelectMany(batch => batch).Take(2).Select(line => line.Content).ToListAsync(timeout.Token);
-        Assert.Matches("failed on plain-.*is down.*done on plain-", string.Concat(lines));
+        Assert.Matches(@"failed on plain-.*, scheduled for \S+Z: .*is down.*done on plain-", string.Concat(lines));
     }
 
     [Fact]

@@ -1,11 +1,10 @@
 namespace AspireElection.AppHost;
 
-/// <summary>
-/// Passes the Aspire dashboard's address to the election page, which links to each node's traces and logs.
-/// </summary>
+/// <summary>Makes the election page and the Aspire dashboard link to each other.</summary>
 internal static class AspireLinks
 {
     private const string Variable = "ASPIRE_DASHBOARD_LINK";
+    private const string PageSetting = "ELECTION_PAGE_LINK";
 
     /// <summary>
     /// Passes the Aspire dashboard's address to the project without the login token, so a visitor who is not logged in
@@ -14,6 +13,7 @@ internal static class AspireLinks
     public static IResourceBuilder<ProjectResource> WithAspireLinks(this IResourceBuilder<ProjectResource> project)
     {
         var builder = project.ApplicationBuilder;
+        project.WithEndpoint("http", http => builder.Configuration[PageSetting] = $"http://localhost:{http.Port}/");
         return builder.HasAspireDashboard() &&
             builder.Configuration["ASPNETCORE_URLS"]?.Split(';')[0] is { Length: > 0 } address
             ? project.WithEnvironment(Variable, address)

@@ -73,7 +73,7 @@ internal static class AdminJobCommands
     }
 
     /// <summary>A time without an offset is refused, because it would depend on the node's time zone.</summary>
-    private static DateTimeOffset? ParseTime(string? text)
+    public static DateTimeOffset? ParseTime(string? text)
     {
         string[] formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'"];
         // A plus sign that the client has not escaped arrives as a space.
@@ -112,7 +112,7 @@ internal static class AdminJobCommands
             }
 
             // Repeating a pause or a resume is no error, because a deployment script may do that.
-            var wasPaused = await election.Work.Operator.SetPausedAsync(job, command == Pause, timeout.Token)
+            var wasPaused = await election.Work.Operator.SetPausedAsync(job, command == Pause, user, timeout.Token)
                 .WaitAsync(timeout.Token);
             return new(StatusCodes.Status202Accepted, (command, wasPaused) switch
             {

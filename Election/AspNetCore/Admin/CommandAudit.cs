@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using AspireElection.Dashboard;
 using AspireElection.Stores;
 using AspireElection.Telemetry;
 
@@ -13,8 +14,9 @@ internal static class CommandAudit
 
     public static string UserOf(HttpContext http)
     {
-        var name = http.User.Identity is { IsAuthenticated: true } identity
-            ? identity.Name ?? (http.User.FindFirst(ClaimTypes.NameIdentifier) ?? http.User.FindFirst("sub"))?.Value
+        var user = PageAuthorization.GetAuthorizedUser(http) ?? http.User;
+        var name = user.Identity is { IsAuthenticated: true } identity
+            ? identity.Name ?? (user.FindFirst(ClaimTypes.NameIdentifier) ?? user.FindFirst("sub"))?.Value
             : null;
         return name is null ? "a client without a user name" : $"'{UntrustedText.Line(name)}'";
     }

@@ -1,4 +1,5 @@
 using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Live;
 using AspireElection.Dashboard.Nodes;
 using AspireElection.Dashboard.Watching;
@@ -34,6 +35,7 @@ internal sealed class ElectionPage : IAsyncDisposable
             .AddSingleton<WorkerDetailsPoller>()
             .AddSingleton<LeaderProbes>()
             .AddSingleton<LiveBoards>()
+            .AddSingleton<JobRunsReader>()
             .AddSingleton<AdminSession>()
             .AddSingleton<FormNonces>()
             .AddSingleton<DrillList>()

@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using AspireElection.Hosting;
 using AspireElection.Telemetry;
 using Microsoft.AspNetCore.Authorization;
@@ -8,6 +9,11 @@ namespace AspireElection.Dashboard;
 /// <summary>Applies the application's authorization to an embedded election page.</summary>
 internal static class PageAuthorization
 {
+    private static readonly object UserKey = new();
+
+    /// <summary>Returns the user for whom the commands' policy was evaluated with its own schemes, or null.</summary>
+    public static ClaimsPrincipal? GetAuthorizedUser(HttpContext http) => http.Items[UserKey] as ClaimsPrincipal;
+
     /// <summary>Evaluates a policy as the authorization middleware does, without challenging the caller.</summary>
     /// <remarks>
     /// The middleware would merge this policy with the one for viewing the page, and a user of either policy's
@@ -24,6 +30,7 @@ internal static class PageAuthorization
         try
         {
             var authentication = await evaluator.AuthenticateAsync(policy, http);
+            http.Items[UserKey] = http.User;
             return (await evaluator.AuthorizeAsync(policy, authentication, http, resource: http)).Succeeded;
         }
         finally

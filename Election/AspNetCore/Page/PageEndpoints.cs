@@ -2,6 +2,7 @@ using System.Reflection;
 using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.Drills;
 using AspireElection.Dashboard.Incidents;
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Live;
 using AspireElection.Dashboard.Partitioning;
 using AspireElection.Dashboard.Watching;
@@ -25,6 +26,7 @@ internal static class PageEndpoints
             .Where(n => ContentTypes.ContainsKey(Path.GetExtension(n))))
             group.MapGet($"/{asset}", () =>
                 Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, ContentTypes[Path.GetExtension(asset)]));
+        group.MapJobPage(page);
         group.MapLiveUpdates(page);
         group.MapIncidentExport(page);
         group.MapPartitionLookup(page);

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using AspireElection.Dashboard.Timeline;
+using AspireElection.Hosting;
 
 namespace AspireElection.Dashboard;
 
@@ -32,6 +33,9 @@ public static class PageLinks
     /// <summary>Returns the link to the incident summary of the leader change that started a term.</summary>
     public static string Incident(string election, long term) =>
         $"{IncidentPath}?election={Uri.EscapeDataString(election)}&term={term.ToString(CultureInfo.InvariantCulture)}";
+
+    /// <summary>Returns the link to the page of a job, a service or partitioned work.</summary>
+    public static string Job(string election, string job) => AppHostProtocol.JobPageLink(election, job);
 
     /// <summary>Returns the link to the list of all partitions of a service.</summary>
     public static string Partitions(string election, string service) =>

@@ -13,6 +13,8 @@ internal sealed record DisplayedElection(string Name, bool IsFirst, bool IsOnly)
 
     public string TermProperty => IsFirst ? "election.term" : $"election.{Name}.term";
 
+    public string JobsProperty => IsFirst ? "election.jobs" : $"election.{Name}.jobs";
+
     public string CommandName(string command) => IsFirst ? command : $"{command}-{Name}";
 
     public string Label(string text) => IsOnly ? text : $"{text} ({Name})";

@@ -16,6 +16,9 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
     /// <summary>What the resource list shows besides the role, or null.</summary>
     public string? Detail { get; init; }
 
+    /// <summary>The jobs and their states, or null. The Aspire CLI lists replicas, but not the rows of jobs.</summary>
+    public string? Jobs { get; init; }
+
     private string Text => Detail is null ? Role : $"{Role}, {Detail}";
 
     public static ReplicaStatus None(DisplayedElection election) => new(election, "none", "0", null);
@@ -57,6 +60,7 @@ internal sealed record ReplicaStatus(DisplayedElection Election, string Role, st
     [
         new(Election.RoleProperty, Role) { DisplayName = Election.Label("Role"), IsHighlighted = true },
         new(Election.TermProperty, Term) { DisplayName = Election.Label("Term"), IsHighlighted = true },
+        new(Election.JobsProperty, Jobs ?? "") { DisplayName = Election.Label("Jobs"), IsHighlighted = true },
     ];
 
     private UrlSnapshot Link() => new(Name: null, Url!, IsInternal: false)

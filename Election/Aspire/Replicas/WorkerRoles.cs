@@ -62,7 +62,7 @@ internal sealed partial class WorkerRoles(
                         PolledAt = polledAt,
                     };
                     state.Update(report);
-                    statuses.Add(ReplicaStatus.From(election, report));
+                    statuses.Add(ReplicaStatus.From(election, report) with { Jobs = JobDisplay.List(state) });
                     break;
                 case [AppHostProtocol.Error, var reason, ..]:
                     if (logsErrors)

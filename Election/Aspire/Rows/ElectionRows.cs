@@ -10,7 +10,8 @@ internal sealed partial class ElectionRows(
     ResourceNotificationService notifications,
     ResourceLoggerService consoles,
     ILogger logger,
-    TimeProvider clock)
+    TimeProvider clock,
+    Uri? separatePage)
 {
     private readonly Dictionary<string, Row> _jobs = [];
     private readonly Dictionary<string, IResource> _projects = [];
@@ -82,6 +83,8 @@ internal sealed partial class ElectionRows(
         var problem = election.NameMismatches.Values.Min() ?? CheckProjects() ??
             replicas.Where(replica => replica.Work?.StoreError is not null)
                 .Select(replica => $"{replica.Name}: {replica.Work!.StoreError}").Min();
+        if (JobDisplay.NameProblems([.. election.Problems.Keys]) is { } jobs)
+            problem = problem is null ? jobs : $"{problem} · {jobs}";
         var (state, summary) = leader is not null ? (KnownResourceStates.Running, $"{leader.Name} leads")
             : replicas.Count + election.NameMismatches.Count > 0 ? (Row.NoLeader, "no replica leads")
             : (Row.Unknown, "unknown: no replica is connected");
@@ -89,7 +92,7 @@ internal sealed partial class ElectionRows(
             (replicas.Exists(replica => replica.Work is null) ? "update the project's packages to see its jobs"
             : _jobs.Count == WorkReport.MaxRows ? $"at most {WorkReport.MaxRows} jobs are shown"
             : null);
-        var page = replicas.Select(replica => replica.Page?.AbsoluteUri).Min();
+        var page = FindPage(replicas);
         ResourcePropertySnapshot[] properties = [NameProperty, Row.Property("election.leader", "Leader", leader?.Name)];
         _parent.Enabled = leader is null ? [] : [AppHostProtocol.Resign];
         return notifications.PublishUpdateAsync(_parent, last =>
@@ -117,16 +120,23 @@ internal sealed partial class ElectionRows(
             Row.Property("election.job", "Job", name),
             .. job is null ? [] : JobDisplay.Properties(job),
         ];
+        var page = FindPage(replicas) is { } root
+            ? $"{root.TrimEnd('/')}/{AppHostProtocol.JobPageLink(election.Name, name)}"
+            : null;
         row.Enabled = job?.Commands ?? [];
         return notifications.PublishUpdateAsync(row, last => Row.Show(last, state, summary, problem, properties) with
         {
             ResourceType = "Job",
             IconName = job is null ? last.IconName : job.IsService ? "ArrowRepeatAll" : "CalendarClock",
+            Urls = page is null ? [] : [new(null, page, false) { DisplayProperties = new("Runs") }],
             StartTimeStamp = job?.LastRun?.UtcDateTime,
             // Aspire cannot remove a resource.
             IsHidden = job is null && (last.IsHidden || own.Exists(replica => replica.Work?.Jobs is not null)),
         });
     }
+
+    private string? FindPage(List<ReplicaReport> replicas) =>
+        replicas.Select(replica => replica.Page?.AbsoluteUri).Min() ?? separatePage?.AbsoluteUri;
 
     private string? CheckProjects()
     {

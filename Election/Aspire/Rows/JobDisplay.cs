@@ -1,5 +1,6 @@
 using System.Globalization;
 using AspireElection.Hosting;
+using static System.FormattableString;
 
 namespace AspireElection.Resources;
 
@@ -7,6 +8,7 @@ namespace AspireElection.Resources;
 internal static class JobDisplay
 {
     private const int MaxPreviewLength = 160;
+    private const int MaxNames = 5;
 
     /// <summary>Aspire reserves "Waiting" for a resource whose dependencies have not started.</summary>
     public static string State(JobReport job, string? problem) => job.Status switch
@@ -43,10 +45,36 @@ internal static class JobDisplay
         Row.Property("election.job.lastError", "Last error", job.Error),
     ];
 
-    public static string Line(RunReport run, string replica) =>
-        (run.Key is null ? "" : $"Partition '{run.Key}': ") +
-        FormattableString.Invariant($"{run.Outcome} on {replica} after {run.Duration.TotalSeconds:0.###} s") +
-        (run.Text is null ? "" : $": {run.Text}");
+    public static string Line(RunReport run, string replica)
+    {
+        var partition = run.Key is null ? "" : $"Partition '{run.Key}': ";
+        var result = Invariant($"{run.Outcome} on {replica} after {run.Duration.TotalSeconds:0.###} s");
+        var scheduled = run.ScheduledTime is { } time ? Invariant($", scheduled for {time.UtcDateTime:s}Z") : "";
+        var trace = run.TraceId is null ? "" : $", trace {run.TraceId}";
+        var text = run.Text is null ? "" : $": {run.Text}";
+        return partition + result + scheduled + trace + text;
+    }
+
+    /// <summary>Lists the jobs with their states, problems first, or returns null if none has been reported.</summary>
+    public static string? List(ElectionState election)
+    {
+        var problems = election.Problems;
+        var entries =
+            from job in election.Jobs.Select(each => each.Job)
+            let problem = problems.GetValueOrDefault(job.Name)
+            orderby problem is null, job.Status != "Failed"
+            select $"{job.Name}: {State(job, problem)}{(problem is null ? "" : " (unhealthy)")}";
+        return string.Join(", ", entries) is { Length: > 0 } list ? list : null;
+    }
+
+    /// <summary>Names the jobs that have a problem, or returns null if none has.</summary>
+    public static string? NameProblems(IReadOnlyList<string> jobs) => jobs.Count switch
+    {
+        0 => null,
+        1 => $"{jobs[0]} has a problem",
+        <= MaxNames => $"{string.Join(", ", jobs)} have problems",
+        _ => Invariant($"{string.Join(", ", jobs.Take(MaxNames))} and {jobs.Count - MaxNames} more have problems"),
+    };
 
     private static string? Time(DateTimeOffset? time, string format) =>
         time?.ToLocalTime().ToString(format, CultureInfo.InvariantCulture);

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Resources;
@@ -8,18 +9,23 @@ internal sealed class RowPublisher(
     DistributedApplicationModel model,
     ResourceNotificationService notifications,
     ResourceLoggerService consoles,
+    IConfiguration configuration,
     ILogger<RowPublisher> logger) : EarlyService
 {
     private const int MaxQueuedReports = 1024;
 
+    /// <summary>The AppHost's setting for an election page that no replica serves, such as the demo's.</summary>
+    private const string PageSetting = "ELECTION_PAGE_LINK";
+
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var names = new RowNames(model.Resources);
+        var page = Uri.TryCreate(configuration[PageSetting], UriKind.Absolute, out var url) ? url : null;
         return Task.WhenAll(ProjectElections.Of(model.Resources).Select(PublishAsync));
 
         async Task PublishAsync(ElectionState election)
         {
-            var rows = new ElectionRows(election, names, notifications, consoles, logger, TimeProvider.System);
+            var rows = new ElectionRows(election, names, notifications, consoles, logger, TimeProvider.System, page);
             var reports = Channel.CreateBounded<ReplicaReport?>(MaxQueuedReports);
             election.Changed += report => reports.Writer.TryWrite(report);
             await using var whenStopped = stoppingToken.Register(() => reports.Writer.Complete());

@@ -200,11 +200,11 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task PauseJobAsync(string job, CancellationToken cancellationToken = default) =>
-        Work.Operator.SetPausedAsync(job, isPaused: true, cancellationToken);
+        Work.Operator.SetPausedAsync(job, isPaused: true, user: null, cancellationToken);
 
     /// <inheritdoc/>
     public Task ResumeJobAsync(string job, CancellationToken cancellationToken = default) =>
-        Work.Operator.SetPausedAsync(job, isPaused: false, cancellationToken);
+        Work.Operator.SetPausedAsync(job, isPaused: false, user: null, cancellationToken);
 
     /// <inheritdoc/>
     public Task RunJobAsync(string job, CancellationToken cancellationToken = default) =>

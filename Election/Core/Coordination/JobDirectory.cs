@@ -9,8 +9,6 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     /// <summary>Marks an exception's data if the name is unknown, as opposed to a job of the wrong kind.</summary>
     public const string UnknownJob = "AspireElection.UnknownJob";
 
-    private const int MaxConcurrentReads = 32;
-
     private Workload Workload => controller.Workload;
 
     /// <inheritdoc cref="ILeaderElection.GetJobsAsync"/>
@@ -105,19 +103,11 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
             });
     }
 
-    /// <summary>Reads the states of the partitions with the selected keys, with one request for each.</summary>
     private async Task<List<(PartitionState Partition, JobState? State)>> ReadPartitionsAsync(
         string job, Func<string, bool> selects, CancellationToken cancellationToken)
     {
         var map = await ReadMapAsync(job, cancellationToken);
-        List<(PartitionState, JobState?)> partitions = [];
-        foreach (var batch in map.Partitions.Where(partition => selects(partition.Key)).Chunk(MaxConcurrentReads))
-        {
-            var states = await Task.WhenAll(batch.Select(each => map.GetJobStateAsync(each, cancellationToken)));
-            partitions.AddRange(batch.Zip(states));
-        }
-
-        return partitions;
+        return await map.ReadStatesAsync(selects, cancellationToken);
     }
 
     private Task<PartitionMap> ReadMapAsync(string job, CancellationToken cancellationToken) =>

@@ -16,8 +16,8 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
 
     private DateTimeOffset Now => (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
 
-    /// <returns>Whether the job was paused before.</returns>
-    public async Task<bool> SetPausedAsync(string job, bool isPaused, CancellationToken cancellationToken)
+    /// <summary>Returns whether the job was paused before. The user's name, if any, is stored with a pause.</summary>
+    public async Task<bool> SetPausedAsync(string job, bool isPaused, string? user, CancellationToken cancellationToken)
     {
         using var detached = CallerContext.Leave();
         var (state, _) = await Jobs.FindAsync(job, cancellationToken);
@@ -36,7 +36,7 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
                 // because the leader may remember a pause that the store has lost.
                 var isPauseLost = state.IsPaused && stored is not { IsPaused: true };
                 var last = isPauseLost ? null : stored ?? new PauseCommand(false, default);
-                return [JobCommands.ToEntry(job, PauseCommand.After(last, isPaused, now, order))];
+                return [JobCommands.ToEntry(job, PauseCommand.After(last, isPaused, now, order, user))];
             },
             cancellationToken);
         return state.IsPaused;

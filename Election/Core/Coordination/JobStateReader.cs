@@ -10,6 +10,8 @@ internal sealed record StoredWork(IReadOnlyList<JobState> Jobs, JobCatalog? Cata
 /// <summary>Combines the main ledger with those of the migrations and the job commands, for display.</summary>
 internal static class JobStateReader
 {
+    private static readonly string[] ListSuffixes = [PastRun.KeySuffix, UnfinishedList.KeySuffix, ErrorSite.KeySuffix];
+
     public static async Task<IReadOnlyList<JobState>> ReadAllAsync(
         ILedger ledger, string election, IReadOnlyList<JobState> initial, CancellationToken cancellationToken)
     {
@@ -27,7 +29,7 @@ internal static class JobStateReader
     {
         var entries = await ledger.ReadAsync(election, JobState.KeyPrefix, cancellationToken);
         var states = entries.Keys.Select(key => key[JobState.KeyPrefix.Length..])
-            .Where(job => job != MigrationJob.JobName && !job.EndsWith(PastRun.KeySuffix, StringComparison.Ordinal))
+            .Where(job => job != MigrationJob.JobName && !IsList(job))
             .Select(job => RecordReader.Read(entries, job).ForDisplay(job))
             .OfType<JobState>()
             .ToList();
@@ -63,13 +65,20 @@ internal static class JobStateReader
             catalog.Jobs.ContainsKey(state.Job) ? state with { Listed = (catalog.Term, catalog.At) } : null;
     }
 
+    /// <summary>Parsing one of a job's lists as a state would throw, which is slow with hundreds of jobs.</summary>
+    private static bool IsList(string key) =>
+        Array.Exists(ListSuffixes, suffix => key.EndsWith(suffix, StringComparison.Ordinal));
+
     private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
     {
-        var pause = PauseCommand.Later(applied.Pause, commands.PauseOf(state.Job));
+        var stored = commands.PauseOf(state.Job);
+        var pause = PauseCommand.Later(applied.Pause, stored);
         // No leader may have applied the resume yet.
         var deadline = pause == applied.Pause ? state.Deadline : state.Deadline?.NotBefore(pause?.At);
         DateTimeOffset?[] resumes = [applied.ResumedAt, pause is { IsPaused: false } ? pause.At : null];
-        return (state with { Deadline = deadline, ResumedAt = resumes.Max() })
+        // A leader of an earlier release records a pause without its user.
+        var current = pause is { IsPaused: true } ? PauseCommand.Later(stored, pause) : null;
+        return (state with { Deadline = deadline, ResumedAt = resumes.Max(), Pause = current })
             .WithControl(pause?.IsPaused == true, applied.IsDisabled);
     }
 }

@@ -38,8 +38,9 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
 
     protected WorkLogScope CreateLogScope() => new(term.Context.Main.Election, Name, Key);
 
-    protected void ReportEnd(string outcome, JobResult result = default, long request = 0) =>
-        term.Context.OnRunEnded?.Invoke(new(Name, Key, outcome, result, request));
+    protected void ReportEnd(
+        string outcome, JobResult result = default, long request = 0, DateTimeOffset? scheduledTime = null) =>
+        term.Context.OnRunEnded?.Invoke(new(Name, Key, outcome, result, request, scheduledTime));
 
     /// <summary>Reports the crashes that a plan has counted, and the wait that they cause.</summary>
     protected void ReportCrashes(RetryState retry, DueTime? heldUntil, Moment now)
@@ -80,7 +81,11 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
         {
             ElectionLog.JobFailed(term.Logger, Name, election, token, error);
             ElectionTelemetry.Fail(span, error);
-            result = new(RunOutcome.Failed, default, ErrorText.Of(error)) { ErrorType = error.GetType().FullName };
+            result = new(RunOutcome.Failed, default, ErrorText.Of(error))
+            {
+                ErrorType = error.GetType().FullName,
+                Site = ErrorSite.Of(error),
+            };
         }
 
         result = IsCanceled ? new(RunOutcome.Canceled, default) : result;

@@ -6,4 +6,6 @@ namespace AspireElection.Jobs;
 /// <param name="Outcome">As in <see cref="PastRun.Outcome"/>, or <c>skipped</c>.</param>
 /// <param name="Result">The duration, and the error or the reason for a skip.</param>
 /// <param name="Request">The latest run request that this or an earlier run has served, or 0.</param>
-internal sealed record EndedRun(string Job, string? Key, string Outcome, JobResult Result, long Request);
+/// <param name="ScheduledTime">See <see cref="JobContext.ScheduledTime"/>. Null for a service.</param>
+internal sealed record EndedRun(
+    string Job, string? Key, string Outcome, JobResult Result, long Request, DateTimeOffset? ScheduledTime);

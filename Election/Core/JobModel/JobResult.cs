@@ -9,6 +9,9 @@ internal readonly record struct JobResult(RunOutcome Outcome, TimeSpan Duration,
     /// <inheritdoc cref="PastRun.ErrorType"/>
     public string? ErrorType { get; init; }
 
+    /// <summary>Where the run has thrown, or null.</summary>
+    public ErrorSite? Site { get; init; }
+
     /// <inheritdoc cref="PastRun.ReturnedAfterCancellation"/>
     public bool ReturnedAfterCancellation { get; init; }
 

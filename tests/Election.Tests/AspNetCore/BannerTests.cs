@@ -23,7 +23,7 @@ public sealed class BannerTests
         var page = "";
 
         await Wait.UntilAsync(
-            async () => (page = await replicas.Http.GetStringAsync(viewer.Root)).Contains("sync needs attention"),
+            async () => (page = await replicas.Http.GetStringAsync(viewer.Root)).Contains("sync</a> needs attention"),
             "the banner warns",
             () => page,
             TimeSpan.FromMinutes(1));

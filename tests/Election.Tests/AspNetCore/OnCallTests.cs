@@ -28,7 +28,7 @@ public sealed class OnCallTests
 
         // A slow machine may not finish the reads in time, and the page must then say so.
         Assert.DoesNotContain("Healthy", page, StringComparison.Ordinal);
-        Assert.Matches(@"(?s)Loading shop|Cause: TimeoutException: Inner.*System\.IO\.IOException", page);
+        Assert.Matches(@"(?s)Loading shop|System\.IO\.IOException.*Cause: TimeoutException: Inner", page);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Claims;
+using System.Text.RegularExpressions;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
@@ -31,6 +32,16 @@ internal sealed class Replicas : IAsyncDisposable
 
     /// <summary>Adds further work to the election of each replica that is started afterward.</summary>
     public Action<ElectionBuilder>? Extend { get; set; }
+
+    /// <summary>Returns the fields that a browser submits when the user selects a button.</summary>
+    public static Dictionary<string, string> Form(string page, string button, string value) => new(
+        Regex.Matches(page, "<input type=\"hidden\" name=\"([\\w-]+)\" value=\"([^\"]*)\"")
+            .Select(m => KeyValuePair.Create(m.Groups[1].Value, m.Groups[2].Value))
+            .DistinctBy(field => field.Key))
+    {
+        ["node"] = "leader",
+        [button] = value,
+    };
 
     /// <summary>Starts a replica with a manual job, a disabled job and a hosted service.</summary>
     public async Task<Replica> StartAsync(string node, bool standby = false, IElectionStore? store = null)

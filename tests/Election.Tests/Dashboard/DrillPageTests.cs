@@ -57,8 +57,7 @@ public sealed class DrillPageTests : PageTestBase
             "data-drill=\"3\" data-state=\"obeyed\"",
             "Run now: stale-members",
             "n2 accepted the job",
-            "Last runs of stale-members",
-            "done on n2");
+            "Recent runs of stale-members");
     }
 
     [Fact]

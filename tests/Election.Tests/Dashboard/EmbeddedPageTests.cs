@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using System.Text.RegularExpressions;
 using AspireElection.AspNetCore;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using static AspireElection.AspNetCore.Replicas;
 
 namespace AspireElection.Dashboard;
 
@@ -106,7 +106,7 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
     {
         ConcurrentDictionary<string, bool> ran = [];
         _replicas.Extend = election => election
-            .AddPartitionedService<Replicas.Reader>(4, options => options.Name = "relay")
+            .AddPartitionedService<Reader>(4, options => options.Name = "relay")
             .AddPartitionedJob("sync", JobSchedule.Manual, 2, (context, _) =>
             {
                 ran[context.Term.Election] = true;
@@ -134,17 +134,7 @@ public sealed class EmbeddedPageTests : IAsyncDisposable
 
     private static string Button(string command, string job) => $"name=\"{command}\" value=\"{job}\"";
 
-    /// <summary>Returns the fields that a browser submits when the user selects a button.</summary>
-    private static Dictionary<string, string> Form(string page, string button, string value) => new(
-        Regex.Matches(page, "<input type=\"hidden\" name=\"(\\w+)\" value=\"([^\"]*)\"")
-            .Select(m => KeyValuePair.Create(m.Groups[1].Value, m.Groups[2].Value))
-            .DistinctBy(field => field.Key))
-    {
-        ["node"] = "leader",
-        [button] = value,
-    };
-
-    private async Task<string> PageAsync(Replicas.Replica replica, params string[] expected)
+    private async Task<string> PageAsync(Replica replica, params string[] expected)
     {
         var page = "";
         await Wait.UntilAsync(

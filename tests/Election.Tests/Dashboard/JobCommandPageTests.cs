@@ -43,7 +43,7 @@ public sealed class JobCommandPageTests : PageTestBase
         await Files.WriteAsync(term, "jobs/stale-members", """{"job":"stale-members","schedule":"manual"}""", default);
         await Files.ReleaseAsync(term, default);
         var dashboard = await AdminDashboardAsync();
-        await dashboard.PageAsync(">stale-members</th>", "on request");
+        await dashboard.PageAsync(">stale-members</a>", "on request");
         using var admin = new Visitor(dashboard);
         await admin.OpenAsync(PageToken);
 

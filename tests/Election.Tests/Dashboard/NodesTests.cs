@@ -53,7 +53,7 @@ public sealed class NodesTests : PageTestBase
     [InlineData("my-laptop", null, null)]
     public void Only_Aspire_replicas_have_links_to_traces_and_logs(string node, string? traces, string? logs)
     {
-        var link = new AspireLink(new Uri("http://localhost:15080/"));
+        var link = new AspireLink(new Uri("http://localhost:15080/"), "worker");
         Assert.Equal((traces, logs), (link.Traces(node), link.Logs(node)));
         Assert.Null(new AspireLink(null).Traces(node));
     }

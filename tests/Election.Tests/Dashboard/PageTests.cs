@@ -18,7 +18,7 @@ public sealed class PageTests : PageTestBase
         await using var second =
             await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2 --observer true");
         var dashboard = await DashboardAsync();
-        string[] jobs = [">migrations</th>", ">cache-warming</th>", ">stale-members</th>", ">alerts</th>"];
+        string[] jobs = [">migrations</a>", ">cache-warming</a>", ">stale-members</a>", ">alerts</a>"];
         var page = await dashboard.PageAsync(
             [
                 .. jobs,

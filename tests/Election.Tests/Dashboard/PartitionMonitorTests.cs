@@ -54,9 +54,10 @@ public sealed class PartitionMonitorTests : PageTestBase
         for (var key = 0; key < ServiceMonitor.MaxFailures; key++)
             await relay.RecordErrorAsync($"{key}", "broken");
         var monitor = new ServiceMonitor(Store, Election, "relay", _clock);
+        var commands = await JobCommands.ReadOrNoneAsync(Memory, Election, default);
 
-        await monitor.ReadAsync(JobCommands.None, default);
-        await monitor.ReadAsync(JobCommands.None, default);
+        await monitor.ReadAsync(commands, default);
+        await monitor.ReadAsync(commands, default);
 
         Assert.InRange(_reads.Count(ledger => !PartitionElections.IsPlan(ledger)), 1, ServiceMonitor.MaxFailures);
         Assert.Equal(ServiceMonitor.MaxFailures, monitor.Snapshot.Failures.Count(f => f.Error == "broken"));

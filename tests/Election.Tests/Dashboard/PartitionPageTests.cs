@@ -38,9 +38,9 @@ public sealed class PartitionPageTests(ITestOutputHelper output) : PageTestBase
             "6 partitions: 4 owned, 2 running, 1 failed, 1 moving, 1 waiting for a lease, 1 unassigned",
             "<b>a</b> <span>2 owned, 1 running</span>",
             "<b>b</b> <span>2 owned, 1 running, 1 failed</span>",
-            "<pre>the queue is full</pre>",
+            "the queue is full</p>",
             "the keys stay as they were: no database",
-            "the partitions of relay need attention");
+            ">relay</a> need attention");
 
         Assert.Matches(
             "(?s)>handover</b> <span>1 partition from a to b<.*>failover</b> <span>2 partitions from c to a<", page);
@@ -172,7 +172,7 @@ public sealed class PartitionPageTests(ITestOutputHelper output) : PageTestBase
         using var response = await admin.SendAsync(fields);
 
         await dashboard.PageAsync(
-            "n1 accepted the job command; see its partitions",
+            "n1 accepted the job command",
             "name=\"resume-job\" value=\"counters\"",
             "12 partitions: 12 owned, 0 running");
     }

@@ -31,7 +31,7 @@ public sealed class UntrustedInputTests : PageTestBase
         await WriteAsync(
             "odd",
             """{"job":"odd","schedule":"on\u001b[2Jce\nnow","lastNode":"\u202Eevil","lastTerm":""" +
-            """1,"state":"failed","lastError":"line\nnext\u202e"}""");
+            """1,"lastRun":"2026-01-01T00:00:00Z","state":"failed","lastError":"line\nnext\u202e"}""");
         await WriteAsync(
             "odd" + PastRun.KeySuffix,
             """[null,{"started":"2026-01-01T00:00:00Z","node":"n\u0007","term":1,"outcome":"done"}]""");
@@ -44,11 +44,13 @@ public sealed class UntrustedInputTests : PageTestBase
 
         var dashboard = await DashboardAsync();
         var page = await dashboard.PageAsync(
-            "n1 has led", ">whole</th>", ">bare</th>", ">odd</th>", ">tomorrow</th>", @"on\u001b[2Jce\u000anow",
-            @"\u202eevil", "line&#xA;next\\u202e", @"on n\u0007, term ");
+            "n1 has led", ">whole</a>", ">bare</a>", ">odd</a>", ">tomorrow</th>", @"on\u001b[2Jce now",
+            @"line next\u202e");
         Assert.Contains("Members <span class=\"count\">2</span>", page, StringComparison.Ordinal);
-        Assert.Contains(
-            "but the job odd failed and tomorrow stopped sending heartbeats", page, StringComparison.Ordinal);
+        Assert.Matches("odd</a> failed and is overdue and tomorrow stopped sending heartbeats", page);
+        var jobPage = await dashboard.Http.GetStringAsync($"/job?election={Election}&job=odd");
+        Assert.All([@"\u202eevil", "line&#xA;next\\u202e", @"n\u0007"], text => Assert.Contains(text, jobPage));
+        page += jobPage;
         Assert.DoesNotContain(page, c => char.IsControl(c) && c is not ('\n' or '\r' or '\t') || c == '\u202e');
 
         await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2");
@@ -70,8 +72,8 @@ public sealed class UntrustedInputTests : PageTestBase
                 CancellationToken.None);
         var dashboard = await DashboardAsync(Memory);
         var page = await dashboard.PageAsync(
-            "Jobs <span class=\"count\">2000</span>", "… and 1900 more", ">job-0000</th>", ">job-1999</th>");
-        Assert.InRange(page.Length, 1, 400_000);
+            "Jobs <span class=\"count\">2000</span>", "… and 1500 more", ">job-0000</a>", ">job-1999</a>");
+        Assert.InRange(page.Length, 1, 600_000);
 
         using var idle = new TcpClient { ReceiveBufferSize = 4096 };
         await idle.ConnectAsync("127.0.0.1", dashboard.Http.BaseAddress!.Port);

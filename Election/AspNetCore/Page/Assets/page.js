@@ -1,12 +1,14 @@
 // Keeps the election page up to date. The first server-sent event contains the HTML of <main>, and each later event
-// contains a patch. Updates are merged into the existing DOM, which preserves focus, selection and scroll position.
-// Without this script, the page shows the state at the time it was loaded.
+// contains a patch. Without this script, the page shows the state at the time it was loaded.
+import { adminHeaders, adminKey, handleCommands } from "./commands.js";
+import { merge, parse } from "./merge.js";
+
 (() => {
-  "use strict";
   if (document.body.dataset.historical) return; // A view of a past time never changes.
   const streamTimeout = 5000; // The server sends an event at least once per second.
   const hiddenGracePeriod = 5000; // A hidden page stays connected this long, so a quick tab switch loses no update.
   const hiddenPollInterval = 15000; // A hidden page polls to keep its title and icon current.
+  const detailsInterval = 3000; // Another replica may not have an admin's details yet.
   const connection = document.getElementById("link");
   const connectionText = document.getElementById("link-text");
   const skewBanner = document.getElementById("skew");
@@ -19,68 +21,22 @@
   let openedAt;
   let hiddenTimer;
   let isReconnecting = false;
+  let nextDetailsAt = 0;
   let rejection = "";
 
   const range = document.body.dataset.range;
-  const parse = html => new DOMParser().parseFromString(html, "text/html");
-
-  function morph(current, updated) {
-    if (current.nodeType !== updated.nodeType || current.nodeName !== updated.nodeName
-      || (current.id || "") !== (updated.id || "")) {
-      current.replaceWith(document.importNode(updated, true));
-      return;
-    }
-    if (current.nodeType !== Node.ELEMENT_NODE) {
-      if (current.nodeValue !== updated.nodeValue) current.nodeValue = updated.nodeValue;
-      return;
-    }
-    // A <details> element that the user has expanded stays open.
-    const preserved = current.nodeName === "DETAILS" ? "open" : "";
-    for (const { name } of [...current.attributes]) {
-      if (name !== preserved && !updated.hasAttribute(name)) current.removeAttribute(name);
-    }
-    for (const { name, value } of updated.attributes) {
-      if (current.getAttribute(name) !== value) current.setAttribute(name, value);
-    }
-    // This script writes the text of the elapsed-time and countdown counters, so the server sends them empty.
-    // partitions.js writes the content of the elements that are marked as script-owned.
-    if (!updated.dataset?.tick && !updated.dataset?.scriptOwned) morphChildren(current, [...updated.childNodes]);
-  }
-
-  // Pairs the current and the updated DOM children by ID if they have one, otherwise by position. Without the IDs,
-  // removing a table row would rewrite every row after it.
-  function morphChildren(parent, updated) {
-    const keptIds = new Set(updated.map(child => child.id).filter(id => id));
-    updated.forEach((child, index) => {
-      let node = parent.childNodes[index];
-      const match = child.id ? [...parent.children].find(element => element.id === child.id)
-        : node && !keptIds.has(node.id) ? node : undefined;
-      // Obsolete DOM nodes are removed first so that the matching element need not move, which would make it lose
-      // focus.
-      while (match && node && node !== match && !keptIds.has(node.id)) {
-        const next = node.nextSibling;
-        node.remove();
-        node = next;
-      }
-      if (!match) parent.insertBefore(document.importNode(child, true), node ?? null);
-      else {
-        if (match !== node) parent.insertBefore(match, node);
-        morph(match, child);
-      }
-    });
-    while (parent.childNodes.length > updated.length) parent.lastChild.remove();
-  }
 
   function render(html, serverTime) {
     const board = parse(html).getElementById("board");
     if (!board) return;
     recordEvent(serverTime ?? Date.parse(board.dataset.now));
-    morph(document.getElementById("board"), board);
+    merge(document.getElementById("board"), board);
     document.title = board.dataset.title;
     if (icon.getAttribute("href") !== board.dataset.icon) icon.setAttribute("href", board.dataset.icon);
     setConnectionState("live");
     updateCounters();
     updateLeaseBars();
+    loadAdminDetails();
   }
 
   // Called for every server-sent event, including one with an empty patch.
@@ -222,75 +178,46 @@
     else setConnectionState("disconnected");
   }
 
-  const keyName = `election-admin ${new URL("./", location).pathname}`;
-
-  // The admin key is kept in local storage, which is scoped to this origin. A cookie would be sent to every port of the
-  // host.
   async function initializeDrills() {
     const drills = document.getElementById("run-a-drill");
     if (!drills) return;
     const issuedKey = drills.querySelector("input[name=key]")?.value;
     if (issuedKey) {
-      localStorage.setItem(keyName, issuedKey);
+      adminKey.set(issuedKey);
       if (location.pathname.endsWith("/admin")) history.replaceState(null, "", "./");
-      return;
+    } else if (adminKey.get()) {
+      await loadDrillForms();
+      await loadAdminDetails();
     }
-    const key = localStorage.getItem(keyName);
-    if (key) await loadDrillForms(key);
   }
 
-  async function loadDrillForms(key) {
+  async function loadDrillForms() {
     const drills = document.getElementById("run-a-drill");
-    const response = await fetch(`drills?range=${range}`, { headers: { "Election-Admin": key } });
-    if (response.status === 403) localStorage.removeItem(keyName);
+    const response = await fetch(`drills?range=${range}`, { headers: adminHeaders() });
+    if (response.status === 403) adminKey.remove();
     if (!response.ok) return;
-    morph(drills, parse(await response.text()).getElementById("run-a-drill"));
+    merge(drills, parse(await response.text()).getElementById("run-a-drill"));
   }
 
-  const submitting = new Set();
-
-  // Submits the failover test form with fetch, so the page does not reload and the focus is preserved.
-  async function submitDrill(event) {
-    const form = event.target;
-    if (form.getAttribute("action") !== "drills") return;
-    event.preventDefault();
-    const button = event.submitter;
-    // The server detects a double click too, but not if a load balancer sends the two requests to different replicas.
-    if (submitting.has(button)) return;
-    if (button?.name === "drill" && ["kill", "all"].includes(button.value)) {
-      const option = form.elements.node.selectedOptions[0];
-      const target = button.value === "all" || option.value === "leader" ? "the leader" : option.text;
-      if (!confirm(`${button.textContent.trim()}? This terminates the process of ${target}.`)) return;
-    }
-    const error = document.getElementById("said");
-    const receipt = document.getElementById("receipt");
-    error.textContent = receipt.textContent = "";
-    submitting.add(button);
+  // All viewers share the live updates, so stack frames and user names come from the page as an admin receives it.
+  async function loadAdminDetails() {
+    const missing = [...document.querySelectorAll("[data-admin]:empty")];
+    if (!missing.length || !document.querySelector(".drills form") || Date.now() < nextDetailsAt) return;
+    nextDetailsAt = Date.now() + detailsInterval;
     try {
-      const response = await fetch("drills", {
-        method: "POST",
-        body: new URLSearchParams(new FormData(form, button)),
-        headers: { "Election-Admin": form.elements.key.value },
-      });
-      const text = await response.text();
-      // Each form has a single-use nonce, so the next request needs a new form. Loading it clears the messages.
-      await loadDrillForms(form.elements.key.value).catch(() => {});
-      if (response.redirected) error.textContent = "The request was redirected. Reload the page and sign in again.";
-      else if (response.ok) receipt.textContent = text;
-      else error.textContent = parse(text).querySelector("h1")?.textContent ?? "The request was rejected.";
+      const response = await fetch("./", { headers: adminHeaders(), signal: AbortSignal.timeout(10000) });
+      const page = parse(await response.text());
+      for (const element of missing) element.textContent = page.getElementById(element.id)?.textContent ?? "";
     } catch {
-      error.textContent = "The server of the election page did not respond. The request may or may not have run.";
+      // The connection banner reports an unavailable server, and a later update tries again.
     }
-    submitting.delete(button);
-    // Scroll to the error message, because a button in the jobs table can be far below it.
-    if (error.textContent) error.scrollIntoView({ block: "nearest" });
   }
 
   setConnectionState("connecting");
   onVisibilityChange();
   initializeDrills().catch(() => {}); // The connection banner already reports an unavailable server.
   document.addEventListener("visibilitychange", onVisibilityChange);
-  document.addEventListener("submit", submitDrill);
+  handleCommands(loadDrillForms);
   setInterval(() => { if (!source) poll(); }, hiddenPollInterval);
   setInterval(() => {
     if (!source) return;

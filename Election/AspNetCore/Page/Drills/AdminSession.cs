@@ -44,10 +44,20 @@ internal sealed class AdminSession(PageSettings settings)
     }
 
     /// <summary>
-    /// Returns the admin key if an authorization policy is configured and the user satisfies it; otherwise null.
+    /// Returns the admin key if the user satisfies the authorization policy or, without a policy, if the request has
+    /// the key. The response may then have details that readers must not see, so no cache may store it.
     /// </summary>
-    public async Task<string?> GetKeyAsync(HttpContext http) =>
-        settings.Policy is { } policy && await PageAuthorization.SatisfiesAsync(http, policy) ? _key : null;
+    public async Task<string?> GetKeyAsync(HttpContext http)
+    {
+        var isAdmin = settings.Policy is { } policy
+            ? await PageAuthorization.SatisfiesAsync(http, policy)
+            : IsValidKey(http.Request.Headers[DrillEndpoints.KeyHeader]);
+        if (!isAdmin)
+            return null;
+
+        http.Response.Headers.CacheControl = "no-store";
+        return _key;
+    }
 
     /// <summary>
     /// Whether the request may give commands. Both checks prevent cross-site request forgery: another site can post a

@@ -36,6 +36,9 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
         return monitors.SnapshotOf(election).HasJob(job) ? new(election, kind, job) : null;
     }
 
+    /// <summary>Returns the link to the job's page with this receipt.</summary>
+    public string ToJobLink() => $"{PageLinks.Job(Election, Job!)}&{KindField}={Kind.Name}";
+
     /// <summary>Returns the link to the live view with this receipt.</summary>
     public string ToLink(TimelineRange range) =>
         $"./?range={range.Name}&{KindField}={Kind.Name}" +

@@ -110,15 +110,18 @@ internal static class DrillEndpoints
                 "The selected election, test, job or member no longer exists. Reload the page.",
                 StatusCodes.Status400BadRequest,
                 returnUrl);
+        var jobPage = submission.Job is { } job && form.ContainsKey(DrillSubmission.JobPageField)
+            ? PageLinks.Job(submission.Election, job)
+            : null;
         if (!submission.IsDuplicate(page.Get<FormNonces>()))
         {
-            if (page.Get<PageSettings>().LocalCandidate is { } candidateOf)
-                return await RunEmbeddedAsync(http, page, submission, candidateOf(submission.Election), range);
+            if (page.Get<PageSettings>().LocalCandidate is not null)
+                return await RunEmbeddedAsync(http, page, submission, range, isFromJobPage: jobPage is not null);
             if (!await StartAsync(submission, page))
                 return await RejectAsync(page, TooManyTests, StatusCodes.Status429TooManyRequests, returnUrl);
         }
 
-        return IsFromScript(http) ? Results.NoContent() : new SeeOther($"{returnUrl}#{ResultsId}");
+        return IsFromScript(http) ? Results.NoContent() : new SeeOther(jobPage ?? $"{returnUrl}#{ResultsId}");
     }
 
     private static async Task<DrillSubmission?> ReadAsync(IFormCollection form, ElectionPage page)
@@ -137,10 +140,12 @@ internal static class DrillEndpoints
     /// live updates may be served by other replicas.
     /// </summary>
     private static async Task<IResult> RunEmbeddedAsync(
-        HttpContext http, ElectionPage page, DrillSubmission submission, Candidate candidate, TimelineRange range)
+        HttpContext http, ElectionPage page, DrillSubmission submission, TimelineRange range, bool isFromJobPage)
     {
+        var candidate = page.Get<PageSettings>().LocalCandidate!(submission.Election);
         var result = submission switch
         {
+            { ScheduledTime: { } time, Job: { } job } => await AdminJobCommands.RetryAsync(http, candidate, job, time),
             { Kind.JobCommand: { } command, Job: { } job } =>
                 await AdminJobCommands.ExecuteAsync(http, candidate, command, job, submission.PartitionKey),
             _ when submission.Kind == DrillKind.Resign => await ResignAsync(submission, page),
@@ -155,7 +160,8 @@ internal static class DrillEndpoints
         if (submission.Kind == DrillKind.Resign)
             CommandAudit.Log(http, candidate, "resign");
         var receipt = new CommandReceipt(submission.Election, submission.Kind, submission.Job);
-        return IsFromScript(http) ? Results.Text(receipt.Text) : new SeeOther(receipt.ToLink(range));
+        var link = isFromJobPage ? receipt.ToJobLink() : receipt.ToLink(range);
+        return IsFromScript(http) ? Results.Text(receipt.Text) : new SeeOther(link);
     }
 
     private static async Task<CommandResult> ResignAsync(DrillSubmission submission, ElectionPage page) =>

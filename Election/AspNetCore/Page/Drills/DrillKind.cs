@@ -17,13 +17,14 @@ internal sealed record DrillKind(string Name, string Title, bool HasDuration)
     public static readonly DrillKind PauseJob = ForJob(AdminJobCommands.Pause, "Pause");
     public static readonly DrillKind ResumeJob = ForJob(AdminJobCommands.Resume, "Resume");
     public static readonly DrillKind CancelJob = ForJob(AdminJobCommands.Cancel, "Cancel run");
+    public static readonly DrillKind RetryJob = ForJob(AdminJobCommands.Retry, "Retry");
 
     public static readonly DrillKind RunPartition =
         new("run-partition", "Run this partition", HasDuration: false) { JobCommand = AdminJobCommands.RunPartition };
 
     /// <summary>The job commands. They inject no fault, but are submitted with the failover test form.</summary>
     public static readonly IReadOnlyList<DrillKind> JobCommands =
-        [RunJob, PauseJob, ResumeJob, CancelJob, RunPartition];
+        [RunJob, PauseJob, ResumeJob, CancelJob, RetryJob, RunPartition];
 
     /// <summary>Runs every failover test in sequence and produces a scorecard of the results.</summary>
     public static readonly DrillKind RunAll = new("all", "Run all tests", HasDuration: false);

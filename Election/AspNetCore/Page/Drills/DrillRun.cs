@@ -17,6 +17,9 @@ internal sealed record DrillRun
 
     public string? PartitionKey { get; init; }
 
+    /// <inheritdoc cref="DrillSubmission.ScheduledTime"/>
+    public string? ScheduledTime { get; init; }
+
     /// <summary>The duration of the injected fault, if this kind of failover test has one.</summary>
     public TimeSpan? Duration { get; init; }
 

@@ -40,6 +40,7 @@ internal sealed class DrillRunner(
             Duration = submission.Duration,
             Job = submission.Job,
             PartitionKey = submission.PartitionKey,
+            ScheduledTime = submission.ScheduledTime,
             Node = target?.Item1.NodeId,
             PreviousTerm = previous?.Term ?? 0,
             PreviousLeader = leader?.NodeId,

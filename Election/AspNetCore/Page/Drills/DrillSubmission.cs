@@ -1,4 +1,6 @@
 using System.Globalization;
+using AspireElection.AspNetCore.Admin;
+using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
@@ -19,13 +21,22 @@ internal sealed record DrillSubmission(
         "election", KindField = "drill", NodeField = "node", JobField = "job", DurationField = "for", NonceField =
             "number", RangeField = "range";
 
+    /// <summary>The field that only the form of a job's page has, so that the response leads back there.</summary>
+    public const string JobPageField = "from-job";
+
     /// <summary>The value of the form's node field that makes a failover test target the current leader.</summary>
     public const string CurrentLeader = "leader";
 
     public string? PartitionKey { get; init; }
 
+    /// <summary>The time to retry, as the admin API takes it, or null for another command.</summary>
+    public string? ScheduledTime { get; init; }
+
     private string? Subject =>
-        Job is null ? null : Kind.Name + (PartitionKey is null ? Job : IdOf(Job, PartitionKey));
+        Job is null ? null : Kind.Name + (PartitionKey is null ? Job : IdOf(Job, PartitionKey)) + ScheduledTime;
+
+    /// <summary>Identifies an unfinished run in a form.</summary>
+    public static string IdOf(string job, DateTimeOffset scheduledTime) => $"{job}/{DisplayFormat.Iso(scheduledTime)}";
 
     /// <summary>Identifies a partition in a form, which would alter some keys. Its index can change.</summary>
     public static string IdOf(string job, string key) => $"{job}/{RunRequest.Hash(key)}";
@@ -56,6 +67,14 @@ internal sealed record DrillSubmission(
             var map = snapshot.Partitioned.FirstOrDefault(work => work.Name == jobName?.Split('/')[0])?.Map;
             return map?.Partitions.FirstOrDefault(each => IdOf(map.Service, each.Key) == jobName) is { } partition
                 ? new(snapshot.Election, kind, null, null, nonce, map.Service) { PartitionKey = partition.Key }
+                : null;
+        }
+
+        if (kind == DrillKind.RetryJob)
+        {
+            return jobName?.Split('/') is [var job, var time] && snapshot.HasJob(job) &&
+                AdminJobCommands.ParseTime(time) is not null
+                ? new(snapshot.Election, kind, null, null, nonce, job) { ScheduledTime = time }
                 : null;
         }
 

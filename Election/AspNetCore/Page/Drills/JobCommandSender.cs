@@ -15,9 +15,6 @@ internal sealed class JobCommandSender(
     public async Task<DrillRun> SendAsync(DrillRun command, MonitorSnapshot snapshot)
     {
         DrillRun? firstRefusal = null;
-        var section = snapshot.Partitioned.Any(s => s.Name == command.Job && !s.IsRetired)
-            ? "its partitions"
-            : "the Jobs table";
         foreach (var (node, address) in Targets(snapshot))
         {
             var (error, tryNext) = await SendAsync(command, node, address);
@@ -25,7 +22,7 @@ internal sealed class JobCommandSender(
             {
                 Node = node.NodeId,
                 State = error is null ? DrillState.Obeyed : DrillState.Refused,
-                Note = error ?? $"{node.NodeId} accepted the job command; see {section} for the outcome",
+                Note = error ?? $"{node.NodeId} accepted the job command; the job's page shows the outcome",
             };
             if (!tryNext)
                 return result;
@@ -63,8 +60,13 @@ internal sealed class JobCommandSender(
             return ($"not sent: {error}", true);
         try
         {
-            var path = $"jobs/{Uri.EscapeDataString(command.Job!)}/{command.Kind.JobCommand}" +
-                (command.PartitionKey is { } key ? $"?key={Uri.EscapeDataString(key)}" : "");
+            var query = command switch
+            {
+                { PartitionKey: { } key } => $"?key={Uri.EscapeDataString(key)}",
+                { ScheduledTime: { } time } => $"?scheduledTime={Uri.EscapeDataString(time)}",
+                _ => "",
+            };
+            var path = $"jobs/{Uri.EscapeDataString(command.Job!)}/{command.Kind.JobCommand}{query}";
             var status = await nodes.SendCommandAsync(
                 baseUrl, command.Election, path, node, settings.Admin.Workers!, stopping);
             return status switch
@@ -72,6 +74,8 @@ internal sealed class JobCommandSender(
                 HttpStatusCode.Accepted => (null, false),
                 HttpStatusCode.Conflict when command.Kind == DrillKind.CancelJob =>
                     ("rejected: nothing that can be canceled is running or waiting for a retry (409)", false),
+                HttpStatusCode.Conflict when command.Kind == DrillKind.RetryJob =>
+                    ("rejected: the run is no longer unfinished, or the job is disabled (409)", false),
                 HttpStatusCode.Conflict => (
                     "rejected: the job's state does not allow this command, " +
                     "or the node cannot run the job and is not the leader (409)",

@@ -59,7 +59,8 @@ internal static class DisplayFormat
         _ => "0 ms",
     };
 
-    public static string Count(int count, string one, string many) => Invariant($"{count} {(count == 1 ? one : many)}");
+    public static string Count(long count, string one, string many) =>
+        Invariant($"{count} {(count == 1 ? one : many)}");
 
     /// <summary>Formats a number for an HTML or SVG attribute.</summary>
     public static string Number(double value) => value.ToString("0.###", CultureInfo.InvariantCulture);

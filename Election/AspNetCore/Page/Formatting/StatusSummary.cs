@@ -12,6 +12,9 @@ namespace AspireElection.Dashboard.Formatting;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StatusSummary(Condition Condition, string Headline, string Title, DateTimeOffset? Since)
 {
+    /// <summary>The headline with its links.</summary>
+    public IReadOnlyList<TextPart> Parts { get; private init; } = [new(Headline)];
+
     /// <summary>The text in front of the failover countdown, or null if no failover is expected.</summary>
     public string? CountdownLabel { get; init; }
 
@@ -65,12 +68,8 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         }
 
         var others = all.Count(v => v.Condition != Condition.Healthy) - 1;
-        return others == 0 ? worst : worst with
-        {
-            Headline =
-                $"{worst.Headline} {DisplayFormat.Count(others, "other election needs", "other elections need")} " +
-                "attention too.",
-        };
+        var more = DisplayFormat.Count(others, "other election needs", "other elections need");
+        return others == 0 ? worst : worst.Append([new($" {more} attention too.")]);
     }
 
     /// <summary>
@@ -120,53 +119,23 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
     private static StatusSummary HasLeader(MonitorSnapshot snapshot, Leader leader, DateTimeOffset now)
     {
         var leads = $"{leader.NodeId} has led {snapshot.Election} since {DisplayFormat.Time(leader.Since, now)} UTC";
-        return DescribeWarnings(snapshot, now) is { Length: > 0 } warnings
-            ? new(
-                Condition.Warning,
-                $"{leads}, but {warnings}.",
-                $"▲ {leader.NodeId} leads · {snapshot.Election}",
-                leader.Since)
-            : new(
-                Condition.Healthy,
-                $"Healthy: {leads}.",
-                $"✔ {leader.NodeId} leads · {snapshot.Election}",
-                leader.Since);
+        var title = $"{leader.NodeId} leads · {snapshot.Election}";
+        var warnings = WarningText.Describe(snapshot, now);
+        return warnings.Count == 0
+            ? new(Condition.Healthy, $"Healthy: {leads}.", $"✔ {title}", leader.Since)
+            : new StatusSummary(Condition.Warning, $"{leads}, but ", $"▲ {title}", leader.Since)
+                .Append([.. warnings, new(".")]);
     }
 
-    private static string DescribeWarnings(MonitorSnapshot snapshot, DateTimeOffset now)
+    private StatusSummary Append(List<TextPart> parts) => this with
     {
-        var problems = snapshot.FindProblems(now);
-        var jobs = problems.FindAll(work => !work.IsPartitioned);
-        var failed = NamesOf(jobs.Where(job => job.Has(ProblemReason.Failed) || job.Has(ProblemReason.Failing)));
-        var overdue = NamesOf(jobs.Where(job => job.Has(ProblemReason.Overdue)));
-        var unresponsive = snapshot.Members.Where(m => snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)
-            // A restarted node is responsive even if its previous incarnation is still listed.
-            .Except(snapshot.Members.Where(m => !snapshot.IsUnresponsive(m, now)).Select(m => m.Id.NodeId)).ToList();
-        var partitioned = NamesOf(problems.Where(work => work.IsPartitioned));
-        var reported = GetReports(snapshot, now).Select(r => r.Job).Concat(NamesOf(jobs))
-            .Except([.. failed, .. overdue, .. partitioned]).ToList();
-        string?[] warnings =
-        [
-            failed.Count == 0 ? null : $"the {(failed.Count == 1 ? "job" : "jobs")} {FormatNames(failed)} failed",
-            overdue.Count == 0 ? null : $"{FormatNames(overdue)} {(overdue.Count == 1 ? "is" : "are")} overdue",
-            partitioned.Count == 0 ? null : $"the partitions of {FormatNames(partitioned)} need attention",
-            reported.Count == 0 ? null : $"{FormatNames(reported)} need{(reported.Count == 1 ? "s" : "")} attention",
-            unresponsive.Count == 0 ? null : $"{FormatNames(unresponsive)} stopped sending heartbeats",
-        ];
-        return string.Join(" and ", warnings.Where(f => f is not null));
-    }
+        Headline = Headline + string.Concat(parts.Select(part => part.Text)),
+        Parts = [.. Parts, .. parts],
+    };
 
     /// <summary>Returns the problems that live nodes report about their work.</summary>
     internal static IEnumerable<ProblemReport> GetReports(MonitorSnapshot snapshot, DateTimeOffset now) =>
         snapshot.Reports.Where(r => snapshot.Members.Any(m => r.IsFrom(m.Id) && !snapshot.IsUnresponsive(m, now)));
-
-    private static List<string> NamesOf(IEnumerable<JobStanding> standings) => [.. standings.Select(work => work.Job)];
-
-    private static string FormatNames(List<string> names) => names.Count switch
-    {
-        <= 2 => string.Join(" and ", names),
-        _ => $"{names[0]}, {names[1]} and {names.Count - 2} more",
-    };
 
     private static StatusSummary Expired(
         MonitorSnapshot snapshot, Leader leader, DateTimeOffset expiredAt, DateTimeOffset now)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
@@ -81,7 +82,8 @@ internal static class PartitionLookup
         var failure = state.LastRuns.LastOrDefault(run => run.HasFailed);
         var (text, failedAt) =
             state.LastError is null ? (failure?.Error, failure?.Started) : (state.LastError, state.LastRun);
-        var error = text is null ? "" : $"\nLast error{(failedAt is null ? "" : $", {Time(failedAt)}")}: {text}";
+        var error = text is null ? ""
+            : $"\nLast error{(failedAt is null ? "" : $", {Time(failedAt)}")}: {JobText.Message(text)}";
         if (state.LastRuns is [.., { Outcome: PastRun.Canceled or PastRun.Missed } last])
             error += $"\nLast run: {last.Outcome}, {Time(last.Started)}";
         return state.Schedule == JobState.ServiceSchedule

@@ -69,6 +69,14 @@ internal static class PartitionText
         int Count(PartitionStatus status) => all.Count(p => p.Status == status);
     }
 
+    /// <summary>Counts the partitions and the failed ones, for example <c>12 partitions, 1 failed</c>.</summary>
+    public static string Count(PartitionMap map)
+    {
+        var all = DisplayFormat.Count(map.Partitions.Count, "partition", "partitions");
+        var failed = map.Partitions.Count(partition => partition.Status == PartitionStatus.Failed);
+        return failed == 0 ? all : $"{all}, {failed} failed";
+    }
+
     public static string Move(PartitionMap map, PartitionMove move) =>
         $"{DisplayFormat.Count(move.Count, "partition", "partitions")} " +
         $"from {Node(map, move.From)} to {Node(map, move.To)}";

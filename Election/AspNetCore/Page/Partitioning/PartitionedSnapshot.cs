@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 
@@ -21,6 +22,9 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
     /// <summary>The first few failed partitions.</summary>
     public IReadOnlyList<PartitionFailure> Failures { get; init; } = [];
 
+    /// <summary>The state of one partition of a job, for the schedule and the next run, which the map lacks.</summary>
+    internal JobState? Sample { get; init; }
+
     /// <summary>Whether no node reports for the service, usually because the current build does not have it.</summary>
     public bool IsRetired => Map is { Nodes.Count: 0 };
 
@@ -33,4 +37,15 @@ public sealed record PartitionedSnapshot(string Name, bool IsService)
 
 /// <summary>A failed partition and its error, which is null if it was not recorded or could not be read.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PartitionFailure(PartitionState Partition, string? Error);
+public sealed record PartitionFailure(PartitionState Partition, string? Error)
+{
+    internal const string NoError = "The error is not available.";
+
+    internal JobFailure? Details { get; private init; }
+
+    internal static PartitionFailure Of(PartitionState partition, JobState? state)
+    {
+        var details = JobFailure.Of(state);
+        return new(partition, details?.Message) { Details = details };
+    }
+}

@@ -16,6 +16,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
     private readonly TimedReader _reads = new(TimeSpan.FromSeconds(2));
     private long _mapReadAt;
     private long _errorsReadAt;
+    private long _sampleReadAt;
 
     public PartitionedSnapshot Snapshot { get; private set; } = new(name, IsService: true);
 
@@ -30,7 +31,15 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
         {
             var map = await _reads.ReadAsync(timeout => _reader.ReadAsync(commands, timeout), stopping);
             var failures = await ReadFailuresAsync(map, stopping);
-            Snapshot = Snapshot with { Map = map, ReadAt = clock.GetUtcNow(), Error = null, Failures = failures };
+            var sample = await ReadSampleAsync(map, stopping);
+            Snapshot = Snapshot with
+            {
+                Map = map,
+                ReadAt = clock.GetUtcNow(),
+                Error = null,
+                Failures = failures,
+                Sample = sample,
+            };
         }
         catch (Exception exception)
         {
@@ -43,10 +52,30 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
 
     private bool IsSlowReadDue(long readAt) => clock.GetElapsedTime(readAt) >= PartitionMonitor.SlowInterval;
 
+    private async Task<JobState?> ReadSampleAsync(PartitionMap map, CancellationToken stopping)
+    {
+        // The next run of a failed partition is its retry, and one without an owner may have no record.
+        var partition = map.Partitions.MinBy(each => (each.Status == PartitionStatus.Failed, each.Owner is null));
+        var isCurrent = Snapshot.Sample is not null && !IsSlowReadDue(_sampleReadAt);
+        if (Snapshot.IsService || partition is null || isCurrent)
+            return Snapshot.Sample;
+
+        _sampleReadAt = clock.GetTimestamp();
+        try
+        {
+            return await _reads.ReadAsync(timeout => map.GetJobStateAsync(partition, timeout), stopping);
+        }
+        catch (Exception)
+        {
+            // The map is useful without the schedule.
+            return Snapshot.Sample;
+        }
+    }
+
     private async Task<List<PartitionFailure>> ReadFailuresAsync(PartitionMap map, CancellationToken stopping)
     {
         var failures = map.Partitions.Where(p => p.Status == PartitionStatus.Failed).Take(MaxFailures)
-            .Select(p => new PartitionFailure(p, Snapshot.Failures.FirstOrDefault(f => f.Partition == p)?.Error))
+            .Select(p => Snapshot.Failures.FirstOrDefault(f => f.Partition == p) ?? new(p, null))
             .ToList();
         var areAllDue = IsSlowReadDue(_errorsReadAt);
         if (areAllDue)
@@ -60,7 +89,7 @@ internal sealed class ServiceMonitor(IElectionStore store, string election, stri
                     continue;
                 var partition = failures[i].Partition;
                 var state = await _reads.ReadAsync(timeout => map.GetJobStateAsync(partition, timeout), stopping);
-                failures[i] = failures[i] with { Error = state?.Outcomes.Error };
+                failures[i] = PartitionFailure.Of(partition, state);
             }
         }
         catch (Exception)

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using AspireElection.Dashboard.JobViews;
 using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Timeline;
@@ -14,23 +15,26 @@ namespace AspireElection.Dashboard.Timeline;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double Left, double Width)> Runs)
 {
-    private const int MaxLanes = 8;
     private const double MinWidth = 0.3;
 
     /// <summary>
-    /// Creates one timeline row for each of the first jobs that ran in the interval of <paramref name="lane"/>.
+    /// Creates one timeline row for each job that ran in the interval of <paramref name="lane"/>. Failed jobs come
+    /// first, and then those with an unsuccessful run in it.
     /// </summary>
     public static IReadOnlyList<JobRunsLane> Create(IReadOnlyList<JobState> jobs, Lane lane) =>
     [
-        .. jobs.Select(job => new JobRunsLane(job.Job,
-        [
-            .. job.LastRuns.Where(r => r.Started >= lane.From && r.Started <= lane.To).Select(r =>
-            {
-                var left = Math.Min(lane.Position(r.Started), 100 - MinWidth);
-                var duration = TimeSpan.FromMilliseconds(
-                    Math.Clamp(r.DurationMs ?? 0, 0, (lane.To - lane.From).TotalMilliseconds));
-                return (r, left, Math.Max(MinWidth, lane.Position(r.Started + duration) - left));
-            }),
-        ])).Where(j => j.Runs.Count > 0).Take(MaxLanes),
+        .. from job in jobs
+        let runs = job.LastRuns.Where(run => run.Started >= lane.From && run.Started <= lane.To).ToList()
+        where runs.Count > 0
+        orderby JobFailure.Of(job) is null, runs.TrueForAll(run => run.Outcome is PastRun.Done or PastRun.Stopped)
+        select new JobRunsLane(job.Job, runs.ConvertAll(run => Place(run, lane))),
     ];
+
+    private static (PastRun Run, double Left, double Width) Place(PastRun run, Lane lane)
+    {
+        var left = Math.Min(lane.Position(run.Started), 100 - MinWidth);
+        var milliseconds = Math.Clamp(run.DurationMs ?? 0, 0, (lane.To - lane.From).TotalMilliseconds);
+        var right = lane.Position(run.Started + TimeSpan.FromMilliseconds(milliseconds));
+        return (run, left, Math.Max(MinWidth, right - left));
+    }
 }

@@ -107,12 +107,6 @@ public sealed record MonitorSnapshot(string Election, string Store)
     public bool IsLedBy(Member member) =>
         Leader?.Matches(member.Id) == true;
 
-    /// <summary>Returns at most <paramref name="max"/> jobs, sorted by name. Failed jobs are selected first.</summary>
-    public IReadOnlyList<JobState> FirstJobs(int max) =>
-        Jobs.Count <= max
-            ? Jobs
-            : [.. Jobs.OrderBy(j => j.State != "failed").Take(max).OrderBy(j => j.Job, StringComparer.Ordinal)];
-
     /// <summary>
     /// Returns the first <paramref name="max"/> members, plus the leader if it is further down. Members are sorted by
     /// priority, but any of them can be the leader.

@@ -47,7 +47,7 @@ internal static class JobRecording
         var record = result.Outcome == RunOutcome.Skipped ? draft.Record : draft.Record.WithAttempt(attempt);
         return draft with
         {
-            Record = record with { State = state with { Progress = null } },
+            Record = record.WithSite(result.Site) with { State = state with { Progress = null } },
             BeforeRun = null,
             RunningRetry = null,
         };

@@ -162,7 +162,7 @@ internal sealed class ScheduledJob : ActiveWork
         var next = JobRules.Decide(Plan, now);
         await SaveAsync(now.ToTimestamp(next.Run is null ? next.WaitUntil : now.After(default), Term.Clock));
         Slot.NotifyRunRecorded(Slot.StartedRuns, _journal);
-        ReportEnd(result.JobOutcomeName, result, Plan.Requests.Started);
+        ReportEnd(result.JobOutcomeName, result, Plan.Requests.Started, run.Time);
     }
 
     private void ReportResult(JobResult result)
@@ -193,9 +193,12 @@ internal sealed class ScheduledJob : ActiveWork
         _reporter.Report(closed, now);
         var request = Plan.Requests.Known;
         var unstarted = closed.Where(run => run.NeedsEntry)
-            .Select(each => (each.Run.Outcome, IsRequest: each.Run.Id == RunIds.OfRequest(request)));
-        foreach (var (outcome, isRequest) in unstarted.Distinct())
-            ReportEnd(outcome, request: isRequest ? request : 0);
+            .GroupBy(each => (each.Run.Outcome, IsRequest: each.Run.Id == RunIds.OfRequest(request)));
+        foreach (var runs in unstarted)
+        {
+            var latest = runs.Max(each => each.Run.Time);
+            ReportEnd(runs.Key.Outcome, request: runs.Key.IsRequest ? request : 0, scheduledTime: latest);
+        }
     }
 
     /// <summary>Adds what readers need to judge the job's health without its configuration.</summary>

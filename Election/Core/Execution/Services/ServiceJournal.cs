@@ -41,11 +41,12 @@ internal sealed class ServiceJournal : WorkJournal
         lock (Gate)
         {
             var instance = Draft.Describe(Draft.State.LastRun!.Value, result, result.OutcomeName);
-            Draft = Draft with { Record = Draft.Record.WithAttempt(instance) with { State = Draft.Finish(result) } };
+            var record = Draft.Record.WithAttempt(instance).WithSite(result.Site);
+            Draft = Draft with { Record = record with { State = Draft.Finish(result) } };
             IsUnsaved |= !IsPartition || result.Outcome == RunOutcome.Failed;
         }
     }
 
     protected override IEnumerable<RecordEntry> GetEntries() =>
-        IsPartition ? [new("", Draft.Compose().ToJson())] : base.GetEntries();
+        base.GetEntries().Where(entry => !IsPartition || entry.Suffix is "" or ErrorSite.KeySuffix);
 }

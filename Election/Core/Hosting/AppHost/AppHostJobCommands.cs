@@ -53,7 +53,7 @@ internal static class AppHostJobCommands
                     ? [Ok, $"is canceling {job}"]
                     : [Error, $"found that {job} is not running or waiting for a retry"];
             default:
-                await work.SetPausedAsync(job, command == Pause, limit);
+                await work.SetPausedAsync(job, command == Pause, User, limit);
                 return [Ok, $"has {command}d {job}"];
         }
     }

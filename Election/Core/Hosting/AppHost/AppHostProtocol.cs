@@ -20,6 +20,9 @@ internal static class AppHostProtocol
     /// <summary>The variable that holds the replica's resource name, which may differ from its node ID.</summary>
     public const string ReplicaVariable = "ELECTION_APPHOST_REPLICA";
 
+    /// <summary>The variable that holds the URL of the Aspire dashboard, to which the election page links.</summary>
+    public const string DashboardVariable = "ASPIRE_DASHBOARD_LINK";
+
     public const string TokenVariable = "ELECTION_ADMIN_TOKEN";
     public const int MinTokenLength = 16;
 
@@ -54,6 +57,10 @@ internal static class AppHostProtocol
     public const string LeaderRole = "leader", FollowerRole = "follower", StandbyRole = "standby";
 
     public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The path and query of a job's page, relative to the election page.</summary>
+    public static string JobPageLink(string election, string job) =>
+        $"job?election={Uri.EscapeDataString(election)}&job={Uri.EscapeDataString(job)}";
 
     /// <summary>Runs the replica's side of the handshake.</summary>
     /// <exception cref="IOException">The connection has closed, or the peer does not have the admin token.</exception>

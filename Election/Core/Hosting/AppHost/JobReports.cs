@@ -16,7 +16,7 @@ internal static class JobReports
 {
     private const int MaxTextLength = 1024;
 
-    public static string? Line(string? text) => UntrustedText.Line(text, MaxTextLength);
+    public static string? Line(string? text) => UntrustedText.Line(text?.ReplaceLineEndings(" "), MaxTextLength);
 
     /// <summary>Only an observer lists work that its build lacks, which may otherwise have been removed.</summary>
     public static async Task<JobRows> ReadAsync(

@@ -15,14 +15,16 @@ internal sealed class RunQueue(TimeProvider clock)
             FullMode = BoundedChannelFullMode.DropOldest,
         });
 
-    public void Add(EndedRun run) => _runs.Writer.TryWrite(new(
-        run.Job,
-        JobReports.Line(run.Key),
-        run.Outcome,
-        JobReports.Line(run.Result.Text),
-        clock.GetUtcNow(),
-        run.Result.Duration,
-        run.Request));
+    public void Add(EndedRun run)
+    {
+        var key = JobReports.Line(run.Key);
+        var text = JobReports.Line(run.Result.Text);
+        _runs.Writer.TryWrite(new(run.Job, key, run.Outcome, text, clock.GetUtcNow(), run.Result.Duration, run.Request)
+        {
+            ScheduledTime = run.ScheduledTime,
+            TraceId = run.Result.TraceId,
+        });
+    }
 
     public List<RunReport> Take()
     {

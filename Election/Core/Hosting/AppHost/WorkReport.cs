@@ -57,7 +57,13 @@ internal sealed record JobReport(string Name, string Status, string Schedule, IR
 
 /// <summary>One run that has ended. It has served the run requests up to <see cref="Request"/>.</summary>
 internal sealed record RunReport(
-    string Job, string? Key, string Outcome, string? Text, DateTimeOffset Ended, TimeSpan Duration, long Request);
+    string Job, string? Key, string Outcome, string? Text, DateTimeOffset Ended, TimeSpan Duration, long Request)
+{
+    /// <summary>Null for a service, and from a replica with an earlier package.</summary>
+    public DateTimeOffset? ScheduledTime { get; init; }
+
+    public string? TraceId { get; init; }
+}
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, RespectNullableAnnotations = true)]
 [JsonSerializable(typeof(WorkReport))]

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using AspireElection.Stores;
 
 namespace AspireElection.Jobs;
 
@@ -9,6 +10,8 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
 {
     /// <summary>A resume carries its own pause and the two before it.</summary>
     private const int MaxEarlier = 5;
+
+    private const int MaxUserLength = 128;
 
     /// <summary>
     /// Increases with each command for a job. It follows the clock, so it keeps increasing if the store loses data.
@@ -23,16 +26,21 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public PauseCommand? Previous { get; init; }
 
+    /// <summary>The user who has paused the job through the page or the admin API. Only admins may see it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? By { get; init => field = UntrustedText.Line(value, MaxUserLength); }
+
     public static PauseCommand? Later(PauseCommand? known, PauseCommand? other) =>
         known is null || other?.Order > known.Order || (other?.Order == known.Order && other.IsPaused != known.IsPaused)
             ? other
             : known;
 
-    /// <summary>Returns the next command. One that changes nothing keeps the time of the last change.</summary>
-    public static PauseCommand After(PauseCommand? last, bool isPaused, DateTimeOffset now, long order) =>
+    /// <summary>Returns the next command. One that changes nothing keeps the last change's time and user.</summary>
+    public static PauseCommand After(
+        PauseCommand? last, bool isPaused, DateTimeOffset now, long order, string? user = null) =>
         last?.IsPaused == isPaused
             ? last with { Sequence = order }
-            : new(isPaused, now, order) { Previous = last?.Limit(MaxEarlier) };
+            : new(isPaused, now, order) { Previous = last?.Limit(MaxEarlier), By = isPaused ? user : null };
 
     /// <summary>Returns the commands after a known one and before this one, oldest first.</summary>
     public IEnumerable<PauseCommand> ListBetween(PauseCommand? known)
@@ -44,5 +52,6 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
         return unknown;
     }
 
-    private PauseCommand Limit(int count) => this with { Previous = count > 1 ? Previous?.Limit(count - 1) : null };
+    private PauseCommand Limit(int count) =>
+        this with { Previous = count > 1 ? Previous?.Limit(count - 1) : null, By = null };
 }

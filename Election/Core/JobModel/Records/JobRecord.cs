@@ -37,6 +37,9 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// <inheritdoc cref="JobPlan.CanceledVersions"/>
     public IReadOnlyList<CanceledVersion>? CanceledVersions { get; init; }
 
+    /// <summary>Where the job has thrown, the latest site last. Null if their key has never been written.</summary>
+    public IReadOnlyList<ErrorSite>? ErrorSites { get; init; }
+
     public bool IsSkipped => State?.Status == LeaderJobStatus.Skipped;
 
     /// <inheritdoc cref="RetryQueue.Served"/>
@@ -62,6 +65,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             ReturnedAt = State.Status == LeaderJobStatus.Running ? State.Plan?.ReturnedAt : null,
             FirstTerm = State.Plan?.FirstTerm ?? 0,
             SucceededVersions = Versions,
+            ErrorSites = ErrorSites ?? [],
             Position = RunPosition.Of(this, State),
             Plan = null,
         };
@@ -93,6 +97,9 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             Versions = succeeded is null ? Versions : Recent([.. Versions, succeeded]),
         };
     }
+
+    public JobRecord WithSite(ErrorSite? site) =>
+        site is null ? this : this with { ErrorSites = ErrorSite.Add(ErrorSites ?? [], site) };
 
     /// <summary>Adds a run that was missed or canceled while it waited. Consecutive misses are one entry.</summary>
     public JobRecord WithUnstartedRun(PastRun run)

@@ -167,6 +167,12 @@ public sealed record JobState
 
     internal IReadOnlyList<string> SucceededVersions { get; init; } = [];
 
+    /// <inheritdoc cref="JobRecord.ErrorSites"/>
+    internal IReadOnlyList<ErrorSite> ErrorSites { get; init; } = [];
+
+    /// <summary>The command that has paused the job, or null if it is not paused.</summary>
+    internal PauseCommand? Pause { get; init; }
+
     internal RunPosition Position { get; init; } = RunPosition.None;
 
     /// <summary>Whether the job has a run in progress or planned, or a failure, that a cancel would end.</summary>
@@ -183,6 +189,10 @@ public sealed record JobState
     public static Task<IReadOnlyList<JobState>> ReadAllAsync(
         ILedger ledger, string election, CancellationToken cancellationToken) =>
         JobStateReader.ReadAllAsync(ledger, election, [], cancellationToken);
+
+    /// <summary>Returns where one of the job's runs has thrown, or null if that is not recorded anymore.</summary>
+    internal ErrorSite? FindSite(PastRun? run) =>
+        run?.Site is { } id ? ErrorSites.FirstOrDefault(site => site.Id == id) : null;
 
     internal static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) =>
         time is { Year: >= 2000 and < 2200 } ? time : null;

@@ -111,6 +111,11 @@ public sealed record PastRun
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsRetry { get; init; }
 
+    /// <summary>The <see cref="ErrorSite.Id"/> of the failure, or null.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Site { get; init; }
+
     internal bool HasSucceeded => Outcome == Done;
 
     /// <summary>When the run ended, or null if its stored times are implausible.</summary>
@@ -154,6 +159,7 @@ public sealed record PastRun
             Outcome = UntrustedText.Line(run.Outcome),
             Error = UntrustedText.Line(run.Error, MaxErrorLength),
             ErrorType = UntrustedText.Line(run.ErrorType, MaxErrorLength),
+            Site = UntrustedText.IsName(run.Site) ? run.Site : null,
             TraceId = run.TraceId is { Length: 32 } id && id.All(char.IsAsciiHexDigitLower) ? id : null,
             FirstStarted = JobState.NullIfImplausible(run.FirstStarted),
             FirstError = UntrustedText.Line(run.FirstError, MaxErrorLength),

@@ -54,6 +54,7 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
         DurationMs = Math.Round(result.Duration.TotalMilliseconds, 3),
         Error = ErrorText.Truncate(result.Text, PastRun.MaxErrorLength),
         ErrorType = ErrorText.Truncate(result.ErrorType, PastRun.MaxErrorLength),
+        Site = result.Site?.Id,
         TraceId = result.TraceId,
         ReturnedAfterCancellation = result.ReturnedAfterCancellation,
     };
@@ -91,6 +92,9 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
             var list = Unfinished with { ServedRetry = Plan.ServedRetry };
             yield return new(UnfinishedList.KeySuffix, list.ToJson(), isFrequent);
         }
+
+        if (Record.ErrorSites is { } sites)
+            yield return new(ErrorSite.KeySuffix, ErrorSite.ToJson(sites));
 
         if (Plan.Version is not null && NeedsVersionList())
             yield return new(JobRecord.VersionsSuffix, JobRecord.ToJson(Record.Versions));

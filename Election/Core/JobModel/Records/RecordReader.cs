@@ -29,6 +29,7 @@ internal static class RecordReader
             Unfinished = UnfinishedReader.Complete(unfinished, state, runs),
             StoredUnfinished = unfinished,
             CanceledVersions = CanceledVersion.Read(state, entries.GetValueOrDefault(key + CanceledVersion.KeySuffix)),
+            ErrorSites = ErrorSite.FromJson(entries.GetValueOrDefault(key + ErrorSite.KeySuffix)),
             Control = JobControlRecord.From(entries, job),
             KeyRequest = Math.Max(
                 state?.Plan?.KeyRequest ?? 0,

@@ -78,7 +78,13 @@ internal sealed class RecordWriter(
     private async Task<Exception?> WriteOrMakeRoomAsync()
     {
         var error = await WriteChangesAsync();
-        return LedgerDetails.IsLedgerFull(error) && await term.Details.DropAsync() ? await WriteChangesAsync() : error;
+        foreach (var detail in Enum.GetValues<LedgerDetail>())
+        {
+            if (LedgerDetails.IsLedgerFull(error) && await term.Details.DropAsync(detail))
+                error = await WriteChangesAsync();
+        }
+
+        return error;
     }
 
     private async Task<Exception?> WriteEntryAsync(string key, RecordEntry entry)

@@ -6,5 +6,6 @@ namespace AspireElection.Jobs;
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(IReadOnlyList<PastRun>))]
 [JsonSerializable(typeof(IReadOnlyList<CanceledVersion>))]
+[JsonSerializable(typeof(IReadOnlyList<ErrorSite>))]
 [JsonSerializable(typeof(UnfinishedList))]
 internal sealed partial class RunRecordsJson : JsonSerializerContext;

@@ -87,6 +87,7 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
             Node = ErrorText.Truncate(run.Node, MaxNodeLength)!,
             Term = run.Term,
             TraceId = run.TraceId,
+            Site = run.Site,
             Error = run.Error,
         };
         for (var excess = SizeOf(entry) - MaxEntryBytes; excess > 0; excess = SizeOf(entry) - MaxEntryBytes)

@@ -15,7 +15,7 @@ internal abstract class WorkJournal
         Draft = new(recovered, history.Plan, term.Leadership.Term.Candidate.NodeId, term.Leadership.Token);
         History = history with { FollowsOutage = term.Context.Main.Health.HadOutage };
         Writer = new RecordWriter(work.Name, term, stored, Gate, GetEntries);
-        term.Details.Register(DropDetailsAsync);
+        term.Details.Register(detail => detail == LedgerDetail.ErrorSites ? DropSitesAsync() : DropUnfinishedAsync());
     }
 
     public JobHistory History { get; }
@@ -70,7 +70,22 @@ internal abstract class WorkJournal
     }
 
     /// <summary>Returns false if there is nothing to drop.</summary>
-    private async Task<bool> DropDetailsAsync()
+    private async Task<bool> DropSitesAsync()
+    {
+        lock (Gate)
+        {
+            if (Draft.Record.ErrorSites is null or [])
+                return false;
+
+            Draft = Draft with { Record = Draft.Record with { ErrorSites = [] } };
+        }
+
+        await Writer.WriteChangesAsync(ErrorSite.KeySuffix);
+        return true;
+    }
+
+    /// <inheritdoc cref="DropSitesAsync"/>
+    private async Task<bool> DropUnfinishedAsync()
     {
         lock (Gate)
         {

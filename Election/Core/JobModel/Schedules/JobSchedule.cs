@@ -166,7 +166,7 @@ public sealed record JobSchedule
 
     /// <summary>Whether a result of <see cref="ToString"/>, as stored in a job's state, is a cron schedule.</summary>
     internal static bool IsCronText(string? text) =>
-        text is not (null or "once" or "manual" or JobState.ServiceSchedule) &&
+        text is not (null or "" or "once" or "manual" or JobState.ServiceSchedule) &&
         !text.StartsWith(PeriodPrefix, StringComparison.Ordinal);
 
     /// <summary>Reverses <see cref="ToString"/>. Returns null for other text, or if the time zone is unknown.</summary>

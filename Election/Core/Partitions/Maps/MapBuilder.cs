@@ -13,6 +13,8 @@ internal static class MapBuilder
         return new PartitionMap(records.Service, partitions, plan is not { Count: 0 })
         {
             IsPaused = commands.IsPaused,
+            Pause = commands.IsPaused ? commands.Pause : null,
+            IsDisabled = commands.Disabling is { IsPaused: true },
             Moves = plan?.Moves ?? [],
             Nodes = members,
             Records = records,

@@ -9,6 +9,8 @@ namespace AspireElection.Partitions;
 /// </summary>
 public sealed class PartitionMap
 {
+    private const int MaxConcurrentReads = 32;
+
     private readonly bool _hasFixedCount;
     private Dictionary<string, PartitionState>? _byKey;
 
@@ -47,6 +49,11 @@ public sealed class PartitionMap
 
     internal PartitionRecords? Records { get; init; }
 
+    /// <inheritdoc cref="JobState.Pause"/>
+    internal PauseCommand? Pause { get; init; }
+
+    internal bool IsDisabled { get; init; }
+
     internal bool HasKeyError { get; init; }
 
     /// <summary>Whether a partition runs, or has failed and may wait for a retry.</summary>
@@ -84,5 +91,19 @@ public sealed class PartitionMap
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(partition);
         return Records is null ? null : await Records.ReadAsync(this, partition.Key, cancellationToken);
+    }
+
+    /// <summary>Reads the states of the partitions with the selected keys, with one request for each.</summary>
+    internal async Task<List<(PartitionState Partition, JobState? State)>> ReadStatesAsync(
+        Func<string, bool> selects, CancellationToken cancellationToken)
+    {
+        List<(PartitionState, JobState?)> partitions = [];
+        foreach (var batch in Partitions.Where(partition => selects(partition.Key)).Chunk(MaxConcurrentReads))
+        {
+            var states = await Task.WhenAll(batch.Select(each => GetJobStateAsync(each, cancellationToken)));
+            partitions.AddRange(batch.Zip(states));
+        }
+
+        return partitions;
     }
 }

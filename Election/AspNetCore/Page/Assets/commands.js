@@ -1,0 +1,63 @@
+// Submits the forms of failover tests and job commands with fetch, so the page does not reload and keeps its focus.
+import { parse } from "./merge.js";
+
+const keyName = `election-admin ${new URL("./", location).pathname}`;
+const submitting = new Set();
+
+// The admin key is kept in local storage, which is scoped to this origin. A cookie would be sent to every port of the
+// host.
+export const adminKey = {
+  get: () => localStorage.getItem(keyName),
+  set: key => localStorage.setItem(keyName, key),
+  remove: () => localStorage.removeItem(keyName),
+};
+
+export function adminHeaders() {
+  const key = document.querySelector("form[action=drills]")?.elements.key.value ?? adminKey.get();
+  return key ? { "Election-Admin": key } : {};
+}
+
+// Each form has a single-use nonce, so renewForms must load new ones for the next request.
+export function handleCommands(renewForms) {
+  document.addEventListener("submit", event => submit(event, renewForms));
+}
+
+function questionOf(form, button) {
+  if (button?.name !== "drill" || !["kill", "all"].includes(button.value)) return button?.dataset.confirm;
+  const option = form.elements.node.selectedOptions[0];
+  const target = button.value === "all" || option.value === "leader" ? "the leader" : option.text;
+  return `${button.textContent.trim()}? This terminates the process of ${target}.`;
+}
+
+async function submit(event, renewForms) {
+  const form = event.target;
+  if (form.getAttribute("action") !== "drills") return;
+  event.preventDefault();
+  const button = event.submitter;
+  // The server detects a double click too, but not if a load balancer sends the two requests to different replicas.
+  if (submitting.has(button)) return;
+  const question = questionOf(form, button);
+  if (question && !confirm(question)) return;
+  const error = document.getElementById("said");
+  const receipt = document.getElementById("receipt");
+  error.textContent = receipt.textContent = "";
+  submitting.add(button);
+  try {
+    const response = await fetch("drills", {
+      method: "POST",
+      body: new URLSearchParams(new FormData(form, button)),
+      headers: adminHeaders(),
+    });
+    const text = await response.text();
+    // Loading the forms can clear the messages, so it comes first.
+    await renewForms().catch(() => {});
+    if (response.redirected) error.textContent = "The request was redirected. Reload the page and sign in again.";
+    else if (response.ok) receipt.textContent = text;
+    else error.textContent = parse(text).querySelector("h1")?.textContent ?? "The request was rejected.";
+  } catch {
+    error.textContent = "The server of the election page did not respond. The request may or may not have run.";
+  }
+  submitting.delete(button);
+  // Scroll to the error message, because the button can be far below it.
+  if (error.textContent) error.scrollIntoView({ block: "nearest" });
+}

@@ -1,0 +1,63 @@
+using System.ComponentModel;
+using AspireElection.Dashboard.Watching;
+using AspireElection.Jobs;
+
+namespace AspireElection.Dashboard.Formatting;
+
+/// <summary>A part of the banner's headline, and the page that it links to, if any.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record TextPart(string Text, string? Link = null);
+
+/// <summary>Words the warnings of an election that has a leader. Each job's name links to its page.</summary>
+internal static class WarningText
+{
+    private const int MaxNames = 2;
+
+    /// <summary>Returns no parts if there is nothing to warn about.</summary>
+    public static List<TextPart> Describe(MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        var problems = snapshot.FindProblems(now);
+        var jobs = problems.FindAll(work => !work.IsPartitioned);
+        var failed = NamesOf(jobs.Where(job => job.Has(ProblemReason.Failed) || job.Has(ProblemReason.Failing)));
+        var overdue = NamesOf(jobs.Where(job => job.Has(ProblemReason.Overdue)));
+        var partitioned = NamesOf(problems.Where(work => work.IsPartitioned));
+        var reported = StatusSummary.GetReports(snapshot, now).Select(report => report.Job).Concat(NamesOf(jobs))
+            .Except([.. failed, .. overdue, .. partitioned]).ToList();
+        var unresponsive = FindUnresponsiveNodes(snapshot, now).Select(node => new TextPart(node));
+        List<TextPart> parts = [];
+        var isOverdue = overdue.Count == 1 ? " is overdue" : " are overdue";
+        var areSameJobs = failed.SequenceEqual(overdue);
+        var article = failed.Count == 1 ? "the job " : "the jobs ";
+        Add(article, Link(failed), areSameJobs ? $" failed and{isOverdue}" : " failed");
+        Add("", areSameJobs ? [] : Link(overdue), isOverdue);
+        Add("the partitions of ", Link(partitioned), " need attention");
+        Add("", Link(reported), reported.Count == 1 ? " needs attention" : " need attention");
+        Add("", [.. unresponsive], " stopped sending heartbeats");
+        return parts;
+
+        List<TextPart> Link(List<string> names) =>
+            names.ConvertAll(job => new TextPart(job, PageLinks.Job(snapshot.Election, job)));
+
+        void Add(string before, List<TextPart> names, string after)
+        {
+            if (names.Count > 0)
+                parts.AddRange([new(parts.Count == 0 ? before : $" and {before}"), .. List(names), new(after)]);
+        }
+    }
+
+    /// <summary>A restarted node is responsive even if its previous incarnation is still listed.</summary>
+    private static IEnumerable<string> FindUnresponsiveNodes(MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        var nodes = snapshot.Members.ToLookup(member => snapshot.IsUnresponsive(member, now), m => m.Id.NodeId);
+        return nodes[true].Except(nodes[false]);
+    }
+
+    private static List<string> NamesOf(IEnumerable<JobStanding> standings) => [.. standings.Select(work => work.Job)];
+
+    private static List<TextPart> List(List<TextPart> names) => names.Count switch
+    {
+        1 => names,
+        MaxNames => [names[0], new(" and "), names[1]],
+        _ => [names[0], new(", "), names[1], new($" and {names.Count - MaxNames} more")],
+    };
+}

@@ -1,0 +1,53 @@
+using AspireElection.Dashboard.Components;
+using AspireElection.Dashboard.Components.Jobs;
+using AspireElection.Dashboard.Drills;
+using AspireElection.Dashboard.Watching;
+
+namespace AspireElection.Dashboard.JobViews;
+
+/// <summary>Serves the page of one job.</summary>
+internal static class JobEndpoint
+{
+    public static void MapJobPage(this RouteGroupBuilder group, ElectionPage page) =>
+        group.MapGet("/job", PageEndpoints.ToDelegate(http => RenderAsync(http, page)));
+
+    private static async Task<IResult> RenderAsync(HttpContext http, ElectionPage page)
+    {
+        var monitors = page.Get<ElectionMonitors>();
+        string? election = http.Request.Query[DrillSubmission.ElectionField];
+        string? name = http.Request.Query[DrillSubmission.JobField];
+        await monitors.RecordViewAsync();
+        var key = await page.Get<AdminSession>().GetKeyAsync(http);
+        var receipt = key is null ? null : await CommandReceipt.ReadAsync(http, monitors);
+        // The replica that rendered the link may know of a job that this one has not read yet.
+        if (FindSnapshot()?.HasJob(name) == false)
+            await monitors.RefreshAsync(election);
+
+        var snapshot = FindSnapshot();
+        var now = page.Get<TimeProvider>().GetUtcNow();
+        var job = snapshot is null ? null : JobLine.AllOf(snapshot, now).Find(line => line.Name == name);
+        if (job is null)
+            return await RejectAsync(page, snapshot);
+
+        return await page.RenderAsync<JobPage>(
+            StatusCodes.Status200OK,
+            (nameof(JobPage.Snapshot), snapshot),
+            (nameof(JobPage.Job), job),
+            (nameof(JobPage.Runs), await page.Get<JobRunsReader>().ReadAsync(job)),
+            (nameof(JobPage.Now), now),
+            (nameof(JobPage.Key), key),
+            (nameof(JobPage.Receipt), receipt?.Text));
+
+        MonitorSnapshot? FindSnapshot() => monitors.Snapshots.FirstOrDefault(each => each.Election == election);
+    }
+
+    /// <summary>The response does not repeat the query, so that a link cannot put arbitrary text on the page.</summary>
+    private static Task<IResult> RejectAsync(ElectionPage page, MonitorSnapshot? snapshot)
+    {
+        var (status, message) = snapshot is { Outage: not null } or { IsComplete: false }
+            ? (StatusCodes.Status503ServiceUnavailable, "The job cannot be read, because the store is unavailable.")
+            : (StatusCodes.Status404NotFound, "This page has no job with this 'election' and 'job'.");
+        return page.RenderAsync<ErrorPage>(
+            status, (nameof(ErrorPage.Message), message), (nameof(ErrorPage.ReturnUrl), "./"));
+    }
+}

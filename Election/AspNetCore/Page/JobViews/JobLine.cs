@@ -1,0 +1,96 @@
+using System.ComponentModel;
+using AspireElection.Dashboard.Formatting;
+using AspireElection.Dashboard.Partitioning;
+using AspireElection.Dashboard.Watching;
+using AspireElection.Jobs;
+using AspireElection.Partitions;
+
+namespace AspireElection.Dashboard.JobViews;
+
+/// <summary>One job, service or set of partitions, as the jobs table and its own page show it.</summary>
+/// <param name="Election">The name of the election.</param>
+/// <param name="State">The job's state. For partitioned work, it summarizes the partitions.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record JobLine(string Election, JobState State)
+{
+    public string Name => State.Job;
+
+    public string Link => PageLinks.Job(Election, Name);
+
+    /// <summary>The partitions, or null if the work is not partitioned or they have not been read.</summary>
+    public PartitionMap? Map { get; private init; }
+
+    public bool IsPartitioned { get; private init; }
+
+    public bool IsService => State.Schedule == JobState.ServiceSchedule;
+
+    /// <summary>The schedule, for display. That of a partitioned job is unknown until one has recorded it.</summary>
+    public string Schedule => IsPartitioned && IsService ? "while owned" : JobText.Schedule(State.Schedule);
+
+    /// <summary>The time zone of a cron schedule, or null for another schedule or an unknown zone.</summary>
+    public TimeZoneInfo? Zone { get; } = JobSchedule.ParseCron(State.Schedule)?.Zone;
+
+    /// <summary>For how long the job has been overdue, or null.</summary>
+    public TimeSpan? Overdue { get; private init; }
+
+    /// <summary>Whether the work has failed or has another problem. Such a line is never collapsed.</summary>
+    public bool NeedsAttention { get; private init; }
+
+    /// <summary>The current failure of the job or of its first failed partition, or null.</summary>
+    internal JobFailure? Failure { get; private init; }
+
+    /// <summary>Lists all work of an election by name.</summary>
+    internal static List<JobLine> AllOf(MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        var reported = StatusSummary.GetReports(snapshot, now).Select(report => report.Job).ToHashSet();
+        var partitioned = snapshot.Partitioned.Where(work => !work.IsRetired).Select(work => Of(snapshot, work));
+        // A job that has become partitioned still has its old record.
+        return
+        [
+            .. partitioned.UnionBy(snapshot.Jobs.Select(job => Of(snapshot, job, now)), line => line.Name)
+                .Select(line => reported.Contains(line.Name) ? line with { NeedsAttention = true } : line)
+                .OrderBy(line => line.Name, StringComparer.Ordinal),
+        ];
+    }
+
+    private static JobLine Of(MonitorSnapshot snapshot, JobState job, DateTimeOffset now)
+    {
+        var standing = snapshot.Assess(job, now);
+        var failure = JobFailure.Of(job);
+        var isActive = job.Status is not (LeaderJobStatus.Removed or LeaderJobStatus.Disabled);
+        var hasFailed = job.Status == LeaderJobStatus.Failed || (failure is not null && isActive);
+        return new(snapshot.Election, job)
+        {
+            Overdue = standing.Overdue > TimeSpan.Zero ? standing.Overdue : null,
+            NeedsAttention = hasFailed || standing.Problems.Count > 0,
+            Failure = failure,
+        };
+    }
+
+    private static JobLine Of(MonitorSnapshot snapshot, PartitionedSnapshot work)
+    {
+        var state = Summarize(work);
+        return new(snapshot.Election, state)
+        {
+            IsPartitioned = true,
+            Map = work.Map,
+            NeedsAttention = work.NeedsAttention || state.Status == LeaderJobStatus.Failed,
+            Failure = work.Failures.Select(failed => failed.Details).FirstOrDefault(details => details is not null),
+        };
+    }
+
+    private static JobState Summarize(PartitionedSnapshot work)
+    {
+        var statuses = work.Map?.Partitions.Select(partition => partition.Status).ToHashSet() ?? [];
+        var status = statuses.Contains(PartitionStatus.Running) ? LeaderJobStatus.Running : LeaderJobStatus.Waiting;
+        var state = new JobState
+        {
+            Job = work.Name,
+            Schedule = work.IsService ? JobState.ServiceSchedule : work.Sample?.Schedule ?? "",
+            Status = statuses.Contains(PartitionStatus.Failed) ? LeaderJobStatus.Failed : status,
+            NextRun = work.Sample?.NextRun,
+            Pause = work.Map?.Pause,
+        };
+        return state.WithControl(work.Map?.IsPaused == true, work.Map?.IsDisabled == true);
+    }
+}

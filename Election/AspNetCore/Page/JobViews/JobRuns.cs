@@ -1,0 +1,69 @@
+using System.ComponentModel;
+using AspireElection.Dashboard.Partitioning;
+using AspireElection.Jobs;
+using AspireElection.Partitions;
+
+namespace AspireElection.Dashboard.JobViews;
+
+/// <summary>The runs on a job's page, newest first.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<RunRow> Recent)
+{
+    /// <summary>Each partition can have other unfinished times.</summary>
+    private const int MaxTimes = 100;
+    private const int MaxFailures = 20;
+
+    public static JobRuns None { get; } = new([], []);
+
+    /// <summary>The number of earlier times with unfinished runs that are not listed.</summary>
+    public int OmittedTimes { get; private init; }
+
+    /// <summary>Why the runs cannot be read, or null.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The first few failed partitions.</summary>
+    public IReadOnlyList<PartitionFailure> Failures { get; private init; } = [];
+
+    internal static JobRuns Of(JobState job) => new(
+        [.. job.UnfinishedRuns.Reverse().Select(run => RunRow.Of(job, run))],
+        [.. job.LastRuns.Reverse().Select(run => RunRow.Of(job, run))]);
+
+    /// <summary>Groups the unfinished runs of all partitions by their scheduled time.</summary>
+    internal static JobRuns Of(List<(PartitionState Partition, JobState? State)> partitions)
+    {
+        var times = ListRuns(partitions, state => state.UnfinishedRuns)
+            .GroupBy(each => each.Run.ScheduledTime)
+            .OrderByDescending(time => time.Key)
+            .ToList();
+        var recent = ListRuns(partitions, state => state.LastRuns)
+            .OrderByDescending(each => each.Run.Started)
+            .Take(PastRun.Kept);
+        var failures = partitions.Where(each => each.Partition.Status == PartitionStatus.Failed).Take(MaxFailures);
+        return new([.. times.Take(MaxTimes).Select(time => Merge([.. time]))], [.. recent.Select(run => Merge([run]))])
+        {
+            OmittedTimes = Math.Max(times.Count - MaxTimes, 0),
+            Failures = [.. failures.Select(each => PartitionFailure.Of(each.Partition, each.State))],
+        };
+    }
+
+    private static IEnumerable<PartitionRun> ListRuns(
+        List<(PartitionState Partition, JobState? State)> partitions, Func<JobState, IReadOnlyList<PastRun>> runsOf) =>
+        from each in partitions
+        where each.State is not null
+        from run in runsOf(each.State!)
+        select new PartitionRun(each.Partition, each.State!, run);
+
+    /// <summary>The row has the details of its first key, which is one with an error if there is any.</summary>
+    private static RunRow Merge(List<PartitionRun> runs)
+    {
+        var first = runs.OrderBy(each => each.Run.Error is null).Take(RunRow.MaxKeys).ToList();
+        return RunRow.Of(first[0].State, first[0].Run) with
+        {
+            Keys = first.ConvertAll(each => PartitionText.Key(each.Partition, RunRow.MaxKeyLength)),
+            PartitionCount = runs.Count,
+            Outcomes = [.. runs.CountBy(each => each.Run.Outcome)],
+        };
+    }
+
+    private sealed record PartitionRun(PartitionState Partition, JobState State, PastRun Run);
+}

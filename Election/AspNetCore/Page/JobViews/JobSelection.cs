@@ -1,0 +1,32 @@
+using AspireElection.Jobs;
+
+namespace AspireElection.Dashboard.JobViews;
+
+/// <summary>The lines that the jobs table shows, those that it collapses, and the number that it omits.</summary>
+internal sealed record JobSelection(List<JobLine> Visible, List<JobLine> Collapsed, int Omitted)
+{
+    private const int PreferredLines = 10;
+
+    /// <summary>Bounds the page, which is rendered every second.</summary>
+    private const int MaxLines = 500;
+
+    /// <param name="lines">All lines, ordered by name.</param>
+    public static JobSelection Of(List<JobLine> lines)
+    {
+        var ranked = lines.OrderBy(RankOf).Take(MaxLines).ToList();
+        var count = Math.Max(PreferredLines, ranked.Count(line => line.NeedsAttention));
+        return new(Arrange(ranked.Take(count)), Arrange(ranked.Skip(count)), lines.Count - ranked.Count);
+    }
+
+    private static int RankOf(JobLine line) => line switch
+    {
+        { NeedsAttention: true } => 0,
+        { State.Status: LeaderJobStatus.Removed } => 3,
+        { State.IsPaused: true } or { State.UnfinishedRuns.Count: > 0 } => 1,
+        _ => 2,
+    };
+
+    /// <summary>A pause does not reorder the lines, because the next click would then hit another job.</summary>
+    private static List<JobLine> Arrange(IEnumerable<JobLine> lines) =>
+        [.. lines.OrderBy(line => !line.NeedsAttention).ThenBy(line => line.Name, StringComparer.Ordinal)];
+}

@@ -1,0 +1,33 @@
+using System.ComponentModel;
+using AspireElection.Jobs;
+
+namespace AspireElection.Dashboard.JobViews;
+
+/// <summary>One run on a job's page, or the unfinished runs of several partitions for one time.</summary>
+/// <param name="Run">The run of the job, or that of the first key.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record RunRow(PastRun Run)
+{
+    internal const int MaxKeys = 5;
+    internal const int MaxKeyLength = 40;
+
+    /// <summary>The first keys, for display. Empty if the job is not partitioned.</summary>
+    public IReadOnlyList<string> Keys { get; init; } = [];
+
+    public int PartitionCount { get; init; }
+
+    /// <summary>The number of partitions with each outcome.</summary>
+    public IReadOnlyList<KeyValuePair<string, int>> Outcomes { get; init; } = [];
+
+    /// <summary>A run that was missed or canceled while it waited has none. Earlier releases count retries.</summary>
+    public long Attempts => Run switch
+    {
+        { Attempts: > 0 } => Run.Attempts,
+        { Outcome: PastRun.Missed } or { Outcome: PastRun.Canceled, ScheduledTime: not null } => 0,
+        _ => Run.Retries + 1L,
+    };
+
+    internal ErrorSite? Site { get; private init; }
+
+    internal static RunRow Of(JobState job, PastRun run) => new(run) { Site = job.FindSite(run) };
+}
