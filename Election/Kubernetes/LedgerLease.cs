@@ -111,7 +111,8 @@ internal sealed class LedgerLease(LeaseApi api, string election)
     private static string Compress(LedgerText ledger)
     {
         using var compressed = new MemoryStream();
-        using (var compressor = new BrotliStream(compressed, CompressionLevel.Fastest, leaveOpen: true))
+        // The fastest level misses repetitions that are far apart, such as the same error in twenty runs.
+        using (var compressor = new BrotliStream(compressed, CompressionLevel.Optimal, leaveOpen: true))
             JsonSerializer.Serialize(compressor, ledger, LeaseJson.Default.LedgerText);
         var text = Convert.ToBase64String(compressed.GetBuffer(), 0, (int)compressed.Length);
         return text.Length <= MaxCompressedLength

@@ -42,6 +42,8 @@ public sealed class AspireDashboardTests(AspireRun run)
     public async Task A_trace_on_the_page_of_a_job_opens_in_the_Aspire_dashboard()
     {
         var page = await run.OpenAsync("/");
+        // The row exists before a leader has recorded the job, and the page has nothing to show until then.
+        await AspireRun.Expect(RowOf(page, "cache-warming")).ToContainTextAsync("on worker-");
         var link = RowOf(page, "cache-warming").GetByRole(AriaRole.Link, new() { Name = "Runs" });
         await page.GotoAsync((await link.GetAttributeAsync("href"))!);
 

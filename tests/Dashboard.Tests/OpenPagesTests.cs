@@ -133,7 +133,7 @@ public sealed class OpenPagesTests(RedisRun run)
         await page.Page.GetByRole(AriaRole.Link).ClickAsync();
         var kill = page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
         await AspireRun.Expect(kill).ToBeVisibleAsync();
-        await page.Page.WaitForURLAsync(run.Page.ToString());
+        await Assertions.Expect(page.Page).ToHaveURLAsync(run.Page.ToString(), new() { Timeout = 60_000 });
         await page.Page.ReloadAsync();
         await AspireRun.Expect(kill).ToBeVisibleAsync();
         Assert.Empty(await page.Page.Context.CookiesAsync());

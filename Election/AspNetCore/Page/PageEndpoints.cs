@@ -6,6 +6,7 @@ using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Live;
 using AspireElection.Dashboard.Partitioning;
 using AspireElection.Dashboard.Watching;
+using Microsoft.AspNetCore.OutputCaching;
 
 namespace AspireElection.Dashboard;
 
@@ -21,6 +22,8 @@ internal static class PageEndpoints
     {
         var group = app.MapGroup(pattern);
         group.SecurePage(page.Get<PageSettings>());
+        // An output cache of the application ignores Cache-Control, and could serve an admin's page to a reader.
+        group.WithMetadata(new OutputCacheAttribute { NoStore = true });
         group.MapGet("/", ToDelegate(http => RenderAsync(http, page)));
         foreach (var asset in OwnAssembly.GetManifestResourceNames()
             .Where(n => ContentTypes.ContainsKey(Path.GetExtension(n))))

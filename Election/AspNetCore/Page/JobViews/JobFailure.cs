@@ -14,9 +14,9 @@ internal sealed record JobFailure(string Message, string? Type, ErrorSite? Site)
         if ((job?.LastError ?? job?.Outcomes.Error) is not { } message)
             return null;
 
-        var run = job!.LastRuns.LastOrDefault(each => each is { HasFailed: true, IsRetry: false });
-        // The partition of a service records no runs.
-        var site = job is { LastRuns: [], ErrorSites: [.., var latest] } ? latest : job.FindSite(run);
+        var run = PastRun.LastFailureOf(job!.LastRuns);
+        // The partition of a service records no runs, and only the site of its last failure.
+        var site = job is { LastRuns: [], ErrorSites: [var only] } ? only : job.FindSite(run);
         return new(message, run?.ErrorType ?? site?.Type, site);
     }
 }

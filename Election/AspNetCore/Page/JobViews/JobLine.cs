@@ -44,10 +44,13 @@ public sealed record JobLine(string Election, JobState State)
     {
         var reported = StatusSummary.GetReports(snapshot, now).Select(report => report.Job).ToHashSet();
         var partitioned = snapshot.Partitioned.Where(work => !work.IsRetired).Select(work => Of(snapshot, work));
+        var recorded = snapshot.Jobs.Select(job => Of(snapshot, job, now));
+        // A node can report a job that no leader has recorded.
+        var unrecorded = reported.Select(job => new JobLine(snapshot.Election, new() { Job = job, Schedule = "" }));
         // A job that has become partitioned still has its old record.
         return
         [
-            .. partitioned.UnionBy(snapshot.Jobs.Select(job => Of(snapshot, job, now)), line => line.Name)
+            .. partitioned.Concat(recorded).Concat(unrecorded).DistinctBy(line => line.Name)
                 .Select(line => reported.Contains(line.Name) ? line with { NeedsAttention = true } : line)
                 .OrderBy(line => line.Name, StringComparer.Ordinal),
         ];

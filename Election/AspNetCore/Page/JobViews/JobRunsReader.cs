@@ -1,19 +1,20 @@
-using System.Collections.Concurrent;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Partitions;
-using AspireElection.Stores;
 
 namespace AspireElection.Dashboard.JobViews;
 
 /// <summary>
 /// Provides the runs for a job's page. Those of a partitioned job take one request per partition, so they are read only
-/// for that page, and concurrent visitors share a read.
+/// for that page, and all visitors share one read.
 /// </summary>
-internal sealed class JobRunsReader(PageSettings settings, IHostApplicationLifetime lifetime)
+internal sealed class JobRunsReader(PageSettings settings, TimeProvider clock, IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(15);
 
-    private readonly ConcurrentDictionary<string, (SharedCall<JobRuns> Call, TimedReader Reader)> _reads = new();
+    /// <summary>For how long a result is reused, so that requests cannot keep the store busy.</summary>
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(2);
+
+    private readonly Dictionary<string, SharedRead> _reads = [];
 
     public Task<JobRuns> ReadAsync(JobLine job)
     {
@@ -23,8 +24,23 @@ internal sealed class JobRunsReader(PageSettings settings, IHostApplicationLifet
         if (job.Map is not { } map)
             return Task.FromResult(JobRuns.None with { Error = "The partitions have not been read yet." });
 
-        var (call, reader) = _reads.GetOrAdd(job.Link, _ => (new(), new(ReadTimeout)));
-        return call.JoinAsync(() => ReadPartitionsAsync(job, map, reader));
+        lock (_reads)
+        {
+            var last = _reads.GetValueOrDefault(job.Link);
+            if (last is { Expired.IsCompleted: false })
+                return last.Runs;
+
+            var reader = last?.Reader ?? new(ReadTimeout);
+            var runs = Task.Run(() => ReadPartitionsAsync(job, map, reader));
+            _reads[job.Link] = new(reader, runs, ExpireAsync(runs));
+            return runs;
+        }
+    }
+
+    private async Task ExpireAsync(Task read)
+    {
+        await read;
+        await Task.Delay(MaxAge, clock);
     }
 
     private async Task<JobRuns> ReadPartitionsAsync(JobLine job, PartitionMap map, TimedReader reader)
@@ -43,4 +59,6 @@ internal sealed class JobRunsReader(PageSettings settings, IHostApplicationLifet
             return JobRuns.None with { Error = StoreOutage.Describe(settings.StoreKindOf(job.Election), exception) };
         }
     }
+
+    private sealed record SharedRead(TimedReader Reader, Task<JobRuns> Runs, Task Expired);
 }

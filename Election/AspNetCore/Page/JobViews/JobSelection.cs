@@ -1,3 +1,4 @@
+using AspireElection.Dashboard.Formatting;
 using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.JobViews;
@@ -18,6 +19,16 @@ internal sealed record JobSelection(List<JobLine> Visible, List<JobLine> Collaps
         return new(Arrange(ranked.Take(count)), Arrange(ranked.Skip(count)), lines.Count - ranked.Count);
     }
 
+    /// <summary>Counts the collapsed jobs, and those among them that are paused or have unfinished runs.</summary>
+    public string DescribeCollapsed()
+    {
+        var paused = Collapsed.Count(line => line.State.IsPaused);
+        var unfinished = Collapsed.Count(line => line.State.UnfinishedRuns.Count > 0);
+        return $"{DisplayFormat.Count(Collapsed.Count, "more job", "more jobs")} without problems" +
+            (paused > 0 ? $", {paused} paused" : "") +
+            (unfinished > 0 ? $", {unfinished} with unfinished runs" : "");
+    }
+
     private static int RankOf(JobLine line) => line switch
     {
         { NeedsAttention: true } => 0,
@@ -26,7 +37,7 @@ internal sealed record JobSelection(List<JobLine> Visible, List<JobLine> Collaps
         _ => 2,
     };
 
-    /// <summary>A pause does not reorder the lines, because the next click would then hit another job.</summary>
+    /// <summary>Pausing a visible job does not move its line, because a second click would then hit another.</summary>
     private static List<JobLine> Arrange(IEnumerable<JobLine> lines) =>
         [.. lines.OrderBy(line => !line.NeedsAttention).ThenBy(line => line.Name, StringComparer.Ordinal)];
 }

@@ -42,6 +42,10 @@ internal sealed class ServiceJournal : WorkJournal
         {
             var instance = Draft.Describe(Draft.State.LastRun!.Value, result, result.OutcomeName);
             var record = Draft.Record.WithAttempt(instance).WithSite(result.Site);
+            // A partition stores no runs that could refer to one of several sites.
+            if (IsPartition && result.Outcome == RunOutcome.Failed)
+                record = record with { ErrorSites = result.Site is { } site ? [site] : [] };
+
             Draft = Draft with { Record = record with { State = Draft.Finish(result) } };
             IsUnsaved |= !IsPartition || result.Outcome == RunOutcome.Failed;
         }

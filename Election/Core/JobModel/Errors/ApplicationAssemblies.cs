@@ -7,11 +7,18 @@ internal static class ApplicationAssemblies
 {
     private static readonly Lazy<HashSet<string>> Projects = new(ReadProjects);
 
-    public static bool IsPlatform(string assembly) =>
-        assembly.Split('.')[0] is "System" or "Microsoft" or "AspireElection";
+    /// <summary>Returns those that the application's <c>deps.json</c> lists as the output of a project.</summary>
+    /// <param name="stack">The assembly of each frame of an exception, innermost first.</param>
+    public static HashSet<string> Select(List<string> stack)
+    {
+        // This library is a project too if the application builds it from source.
+        var foreign = stack.Where(assembly => !assembly.StartsWith("AspireElection.", StringComparison.Ordinal));
+        if (Projects.Value.Count > 0)
+            return [.. foreign.Where(Projects.Value.Contains)];
 
-    /// <summary>Whether the application's <c>deps.json</c> lists the assembly as the output of a project.</summary>
-    public static bool IsProject(string assembly) => Projects.Value.Contains(assembly);
+        // Without that file, the outermost frame is most likely the job's own.
+        return [.. foreign.Where(assembly => assembly.Split('.')[0] is not ("System" or "Microsoft")).TakeLast(1)];
+    }
 
     /// <summary>Returns no names for an application that was published as a single file.</summary>
     private static HashSet<string> ReadProjects()
@@ -29,7 +36,7 @@ internal static class ApplicationAssemblies
         }
         catch (Exception)
         {
-            // The failure of a job must be recorded, with or without the frames of other projects.
+            // An unreadable file is treated like a missing one.
             return [];
         }
     }

@@ -22,8 +22,16 @@ internal sealed record ErrorSite(string Type, IReadOnlyList<string> Frames)
     /// <summary>Returns null if no frame of the exception belongs to the application.</summary>
     public static ErrorSite? Of(Exception exception)
     {
-        var frames = StackFrames.OfApplication(exception).Take(MaxFrames).ToList();
-        return frames.Count == 0 ? null : new ErrorSite($"{exception.GetType().FullName}", frames).Sanitize();
+        try
+        {
+            var frames = StackFrames.OfApplication(exception).Take(MaxFrames).ToList();
+            return frames.Count == 0 ? null : new ErrorSite($"{exception.GetType().FullName}", frames).Sanitize();
+        }
+        catch (Exception)
+        {
+            // Resolving a frame can fail to load a type or its symbols. The run's failure must still be recorded.
+            return null;
+        }
     }
 
     /// <summary>Makes a site the latest of the few that are kept.</summary>

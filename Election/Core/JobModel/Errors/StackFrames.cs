@@ -11,13 +11,9 @@ internal static partial class StackFrames
     /// </summary>
     public static IEnumerable<string> OfApplication(Exception exception)
     {
-        var frames = ListFrames(exception).FindAll(frame => !ApplicationAssemblies.IsPlatform(frame.Assembly));
-        // The outermost frame is the job's own, also if the job comes from a package.
-        var job = frames.LastOrDefault()?.Assembly;
-        return frames
-            .Where(frame => frame.Assembly == job || ApplicationAssemblies.IsProject(frame.Assembly))
-            .Select(Format)
-            .Distinct();
+        var frames = ListFrames(exception);
+        var own = ApplicationAssemblies.Select(frames.ConvertAll(frame => frame.Assembly));
+        return frames.Where(frame => own.Contains(frame.Assembly)).Select(Format).Distinct();
     }
 
     private static List<Frame> ListFrames(Exception exception)

@@ -133,8 +133,8 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
 
         var isDown = state.Status == LeaderJobStatus.Failed;
         var hasFailed = isDown || state.Plan?.FailedRuns > 0;
-        // A scheduled start clears the last error, and an interrupted attempt keeps only the first error of its run.
-        var failure = Runs.LastOrDefault(run => !run.IsRetry && (run.HasFailed || run.FirstError is not null));
+        // A scheduled start clears the last error.
+        var failure = PastRun.LastFailureOf(Runs);
         return new()
         {
             IsDown = isDown,

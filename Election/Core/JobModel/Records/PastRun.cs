@@ -111,7 +111,7 @@ public sealed record PastRun
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsRetry { get; init; }
 
-    /// <summary>The <see cref="ErrorSite.Id"/> of the failure, or null.</summary>
+    /// <summary>The <see cref="ErrorSite.Id"/> of the last failed attempt, or null. A success has none.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Site { get; init; }
@@ -130,11 +130,16 @@ public sealed record PastRun
         Retries = Math.Clamp(failed.Retries, 0, int.MaxValue - 1) + 1,
         FirstStarted = failed.FirstStarted ?? failed.Started,
         FirstError = failed.FirstError ?? failed.Error,
+        Site = HasSucceeded || HasFailed ? Site : failed.Site,
     };
 
     /// <summary>Returns the last entry that shows whether the job itself succeeds, or null.</summary>
     internal static PastRun? LastResultOf(IReadOnlyList<PastRun> runs) =>
         runs.LastOrDefault(run => run is { IsRetry: false, Outcome: not (Missed or Canceled) });
+
+    /// <summary>Returns the last run with a failed attempt. An interrupted one keeps only its first error.</summary>
+    internal static PastRun? LastFailureOf(IReadOnlyList<PastRun> runs) =>
+        runs.LastOrDefault(run => !run.IsRetry && (run.HasFailed || run.FirstError is not null));
 
     internal static string ToJson(IReadOnlyList<PastRun> runs) =>
         JsonSerializer.Serialize(runs, RunRecordsJson.Default.IReadOnlyListPastRun);

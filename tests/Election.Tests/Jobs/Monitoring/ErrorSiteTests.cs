@@ -42,11 +42,8 @@ public sealed class ErrorSiteTests
     }
 
     [Fact]
-    public void The_projects_of_the_application_are_distinguished_from_its_packages()
-    {
-        Assert.True(ApplicationAssemblies.IsProject("Workers"));
-        Assert.False(ApplicationAssemblies.IsProject("Cronos"));
-    }
+    public void The_projects_of_the_application_are_distinguished_from_its_packages() =>
+        Assert.Equal(["Workers"], ApplicationAssemblies.Select(["Workers", "Npgsql", "AspireElection.Core"]));
 
     [Fact]
     public async Task The_latest_three_errors_that_differ_in_type_or_frames_are_kept()
