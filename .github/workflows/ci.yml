@@ -17,9 +17,7 @@ jobs:
     timeout-minutes: 20
     steps:
       - uses: actions/checkout@v6
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
+      - uses: ./.github/actions/set-up-dotnet
       - run: dotnet test
 
   integration:
@@ -47,9 +45,7 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
+      - uses: ./.github/actions/set-up-dotnet
       - name: Start SQL Server and create a database
         env:
           SNAPSHOT: ${{ matrix.read-committed-snapshot }}

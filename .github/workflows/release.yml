@@ -20,9 +20,7 @@ jobs:
           # MinVer reads the version from the tags.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-dotnet@v5
-        with:
-          global-json-file: global.json
+      - uses: ./.github/actions/set-up-dotnet
       - run: >
           dotnet pack AspireElection.sln --configuration Release --output packages
           -p:ContinuousIntegrationBuild=true -p:RunAnalyzers=true
@@ -56,12 +54,16 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
+      - run: dotnet new globaljson --sdk-version 10.0.100 --roll-forward latestFeature
       # The key expires after an hour, so it is requested last.
       - uses: NuGet/login@v1
         id: login
         with:
           user: ${{ vars.NUGET_USER }}
-      # Symbol packages are pushed with their packages. Skipping duplicates lets a rerun complete a partial release.
-      - run: dotnet nuget push "*.nupkg" --source https://api.nuget.org/v3/index.json --api-key "$KEY" --skip-duplicate
+      # Symbol packages are pushed with their packages. Skipping duplicates lets a rerun complete a partial release. In
+      # the first run, it would hide a package that nuget.org has refused with the same status, 409.
+      - run: >
+          dotnet nuget push "*.nupkg" --source https://api.nuget.org/v3/index.json --api-key "$KEY"
+          ${{ github.run_attempt != '1' && '--skip-duplicate' || '' }}
         env:
           KEY: ${{ steps.login.outputs.NUGET_API_KEY }}

@@ -194,7 +194,10 @@ public static class PostgresElectionExtensions
 
         DataSourceChoice CreateChoice(IServiceProvider services) => new(
             find(services),
-            mayUseHostSource?.Invoke(services) == true ? services.GetRequiredService<NpgsqlDataSource> : null);
+            mayUseHostSource?.Invoke(services) == true ? services.GetRequiredService<NpgsqlDataSource> : null)
+        {
+            OnReplaced = HostClientLog.Create(services, "postgres", nameof(NpgsqlDataSource)),
+        };
     }
 }
 

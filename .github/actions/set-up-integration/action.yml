@@ -3,9 +3,7 @@ description: Installs the tools that the tests cannot fetch without root or with
 runs:
   using: composite
   steps:
-    - uses: actions/setup-dotnet@v5
-      with:
-        global-json-file: global.json
+    - uses: ./.github/actions/set-up-dotnet
     - uses: mamba-org/setup-micromamba@v3
     - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends wine wine64
       shell: bash

@@ -44,12 +44,6 @@ internal static class AdminEndpoints
     /// <param name="election">A protected route group whose parameter <c>name</c> is the election's name.</param>
     public static void MapOperatorCommands(this RouteGroupBuilder election)
     {
-        election.MapPost("/resign", (HttpContext http) => WithCandidate(http, candidate =>
-        {
-            if (candidate.IsLeader)
-                CommandAudit.Log(http, candidate, "resign");
-            return AdminCommands.Resign(candidate);
-        }));
         election.MapGet("/jobs", async (HttpContext http, string name) =>
         {
             http.Response.Headers.CacheControl = "no-store";
@@ -57,20 +51,31 @@ internal static class AdminEndpoints
                 ? await AdminJobCommands.ListAsync(candidate)
                 : AdminCommands.UnknownElection(name);
         });
-        foreach (var command in AdminJobCommands.All)
+
+        // An OpenAPI document declares only the parameters that a handler takes.
+        var commands = election.MapGroup("")
+            .WithMetadata(new ProducesResponseTypeMetadata(StatusCodes.Status202Accepted, typeof(void)));
+        commands.MapPost("/resign", (HttpContext http, string name) =>
+            FindCandidate(http) is { } candidate ? Resign(http, candidate) : AdminCommands.UnknownElection(name));
+        foreach (var command in AdminJobCommands.WithoutParameters)
         {
-            election.MapPost($"/jobs/{{job}}/{command}", async (HttpContext http, string name, string job) =>
-                FindCandidate(http) is { } candidate
-                    ? (await AdminJobCommands.ExecuteAsync(http, candidate, command, job, KeyOf(http))).ToResponse()
-                    : AdminCommands.UnknownElection(name));
+            commands.MapPost($"/jobs/{{job}}/{command}", (HttpContext http, string name, string job) =>
+                RunAsync(http, name, candidate => AdminJobCommands.ExecuteAsync(http, candidate, command, job, null)));
         }
 
-        election.MapPost(
+        commands.MapPost(
+            $"/jobs/{{job}}/{AdminJobCommands.RunPartition}",
+            (HttpContext http, string name, string job, [FromQuery] string? key) =>
+            {
+                // Model binding joins repeated parameters with commas, and the result could be another key.
+                var single = http.Request.Query[nameof(key)] is [var only] ? only : null;
+                return RunAsync(http, name, candidate =>
+                    AdminJobCommands.ExecuteAsync(http, candidate, AdminJobCommands.RunPartition, job, single));
+            });
+        commands.MapPost(
             $"/jobs/{{job}}/{AdminJobCommands.Retry}",
-            async (HttpContext http, string name, string job, [FromQuery] string? scheduledTime) =>
-                FindCandidate(http) is { } candidate
-                    ? (await AdminJobCommands.RetryAsync(http, candidate, job, scheduledTime)).ToResponse()
-                    : AdminCommands.UnknownElection(name));
+            (HttpContext http, string name, string job, [FromQuery] string? scheduledTime) =>
+                RunAsync(http, name, candidate => AdminJobCommands.RetryAsync(http, candidate, job, scheduledTime)));
     }
 
     /// <summary>
@@ -78,6 +83,19 @@ internal static class AdminEndpoints
     /// </summary>
     public static IResult WithCandidate(HttpContext http, Func<Candidate, IResult> command) =>
         FindCandidate(http) is { } candidate ? command(candidate) : AdminCommands.UnknownElection(ElectionName(http));
+
+    private static IResult Resign(HttpContext http, Candidate candidate)
+    {
+        if (candidate.IsLeader)
+            CommandAudit.Log(http, candidate, "resign");
+        return AdminCommands.Resign(candidate);
+    }
+
+    private static async Task<IResult> RunAsync(
+        HttpContext http, string election, Func<Candidate, Task<CommandResult>> command) =>
+        FindCandidate(http) is { } candidate
+            ? (await command(candidate)).ToResponse()
+            : AdminCommands.UnknownElection(election);
 
     private static bool IsAuthenticated(HttpContext http, AdminAuthenticator authenticator) =>
         authenticator.HasBearerToken(http.Request)
@@ -87,6 +105,4 @@ internal static class AdminEndpoints
         http.RequestServices.GetRequiredService<Elections>().Find(ElectionName(http));
 
     private static string ElectionName(HttpContext http) => $"{http.GetRouteValue("name")}";
-
-    private static string? KeyOf(HttpContext http) => http.Request.Query["key"] is [var key] ? key : null;
 }

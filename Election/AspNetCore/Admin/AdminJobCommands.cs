@@ -19,7 +19,7 @@ internal static class AdminJobCommands
     /// <summary>Shorter than common proxy timeouts, so that the caller receives the reason for a failure.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(25);
 
-    public static IReadOnlyList<string> All { get; } = [Run, Pause, Resume, Cancel, RunPartition];
+    public static IReadOnlyList<string> WithoutParameters { get; } = [Run, Pause, Resume, Cancel];
 
     /// <summary>Stores a command, and logs its user. Only <see cref="RunPartition"/> has a key.</summary>
     public static async Task<CommandResult> ExecuteAsync(

@@ -20,7 +20,7 @@ internal static class PageEndpoints
 
     public static RouteGroupBuilder MapPage(this IEndpointRouteBuilder app, string pattern, ElectionPage page)
     {
-        var group = app.MapGroup(pattern);
+        var group = app.MapGroup(pattern).ExcludeFromDescription();
         group.SecurePage(page.Get<PageSettings>());
         // An output cache of the application ignores Cache-Control, and could serve an admin's page to a reader.
         group.WithMetadata(new OutputCacheAttribute { NoStore = true });

@@ -18,8 +18,8 @@ namespace AspireElection;
 public sealed class ElectionOptions
 {
     /// <summary>
-    /// Gets or sets the name of the node: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The default is the host
-    /// name or, under Aspire, the replica name, such as <c>api-1</c>.
+    /// Gets or sets the name of the node: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The default is the
+    /// name of the Aspire replica, such as <c>api-1</c>, else the variable <c>POD_NAME</c>, else the host name.
     /// </summary>
     public string NodeId { get; set; } = DefaultNodeId.FromEnvironment(Environment.GetEnvironmentVariable);
 

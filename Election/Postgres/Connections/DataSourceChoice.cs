@@ -15,6 +15,9 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
 
     private NpgsqlDataSource? _chosen = findHostSource is null ? configured : null;
 
+    /// <summary>Called once if the host's data source is chosen.</summary>
+    public Action? OnReplaced { get; init; }
+
     public NpgsqlDataSource Current => Volatile.Read(ref _chosen) ?? configured;
 
     /// <summary>Such a login may be refused only briefly, while other replicas keep using it.</summary>
@@ -26,8 +29,12 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
     /// <summary>Makes <see cref="Current"/> final, or throws the error that prevents the choice.</summary>
     public async ValueTask ChooseAsync(LoginThrottle logins, CancellationToken cancellationToken)
     {
-        if (Volatile.Read(ref _chosen) is null)
-            Interlocked.CompareExchange(ref _chosen, await logins.RunAsync(() => LogInAsync(cancellationToken)), null);
+        if (Volatile.Read(ref _chosen) is not null)
+            return;
+
+        var choice = await logins.RunAsync(() => LogInAsync(cancellationToken));
+        if (Interlocked.CompareExchange(ref _chosen, choice, null) is null && choice != configured)
+            OnReplaced?.Invoke();
     }
 
     private async Task<NpgsqlDataSource> LogInAsync(CancellationToken cancellationToken)

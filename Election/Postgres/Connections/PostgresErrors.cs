@@ -91,11 +91,8 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
     /// <summary>Whether the server refused the credentials, or requires a password that the client lacks.</summary>
     public static bool IsLoginRefused(Exception exception) => exception switch
     {
-        PostgresException refused => refused.SqlState
-            is PostgresErrorCodes.InvalidPassword or PostgresErrorCodes.InvalidAuthorizationSpecification,
         NpgsqlException { InnerException: AggregateException hosts } => hosts.InnerExceptions.Any(IsLoginRefused),
-        // Npgsql has no error code for a missing password.
-        _ => exception.Message.StartsWith("No password has been provided", StringComparison.Ordinal),
+        _ => PostgresLogin.IsRefused(exception),
     };
 
     private static bool IsDenial(Exception exception) => IsLoginRefused(exception) ||
@@ -128,6 +125,9 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
         return exception switch
         {
             UnsuitableServerException => exception.Message,
+            _ when PostgresLogin.IsPasswordMissing(exception) =>
+                $"{root}; set one in the connection string or, if the application signs in with a token, " +
+                $"register an {nameof(NpgsqlDataSource)} that has it, or call UseDbContext instead of UsePostgres",
             _ when Causes(exception).Any(cause => cause is AuthenticationException) =>
                 $"the TLS handshake failed ({root}); " +
                 "check that the server's certificate is issued for this host name " +
@@ -145,7 +145,8 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
 
     private string? Advice(PostgresException refused) => refused.SqlState switch
     {
-        PostgresErrorCodes.InvalidPassword => "correct the password in the connection string or the data source",
+        _ when PostgresLogin.IsPasswordWrong(refused) =>
+            "correct the password in the connection string or the data source",
         PostgresErrorCodes.InvalidAuthorizationSpecification => "check the user name, SSL Mode and pg_hba.conf",
         PostgresErrorCodes.InvalidCatalogName => "create the database, or name another one",
         PostgresErrorCodes.TooManyConnections =>

@@ -1,3 +1,4 @@
+using AspireElection.Hosting;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
@@ -21,6 +22,9 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     private IConnectionMultiplexer? _hostClient;
     private volatile StoreUnavailableException? _refusal;
 
+    /// <summary>Called once if the host's client is chosen.</summary>
+    private Action? OnReplaced { get; init; }
+
     /// <summary>
     /// Looks up a named connection string. Used if the host has no Redis client with that name as its service key.
     /// </summary>
@@ -31,7 +35,10 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
             "a connection string of that name. Add one to the ConnectionStrings configuration section."),
         services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) == true
             ? services.GetRequiredService<IConnectionMultiplexer>
-            : null);
+            : null)
+    {
+        OnReplaced = HostClientLog.Create(services, "redis", nameof(IConnectionMultiplexer)),
+    };
 
     /// <summary>Connects to the server, blocking the caller. Can be called again after it throws.</summary>
     /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>
@@ -59,8 +66,7 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
                 throw error;
             }
 
-            lock (_lock)
-                return _client ?? (_hostClient = host);
+            return Adopt(host);
         }
     }
 
@@ -68,6 +74,19 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     {
         if (_client is { } client)
             await client.DisposeAsync();
+    }
+
+    private IConnectionMultiplexer Adopt(IConnectionMultiplexer host)
+    {
+        lock (_lock)
+        {
+            if ((_client ?? _hostClient) is { } chosen)
+                return chosen;
+            _hostClient = host;
+        }
+
+        OnReplaced?.Invoke();
+        return host;
     }
 
     /// <summary>Blocks, as the caller's thread does for a connection attempt.</summary>

@@ -39,6 +39,9 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
         var found = UntrustedText.Line(exception.Message.ReplaceLineEndings(" ")).TrimEnd('.', ' ');
         var remedy = failure switch
         {
+            SqlFailure.LoginFailed when PostgresLogin.IsPasswordMissing(exception) =>
+                "set one in the connection string or, if the application signs in with a token, pass its " +
+                "NpgsqlDataSource to UseSql, or call UseDbContext",
             SqlFailure.LoginFailed => "check the user, the password and the database in the connection string",
             SqlFailure.MissingDatabase when IsSqlite => "check that the file's folder exists and is writable",
             SqlFailure.MissingDatabase =>

@@ -65,7 +65,7 @@ internal sealed class PostgreSqlDialect : Dialect
         "23505" or "40001" or "40P01" or "42710" or "42P06" or "42P07" => SqlFailure.Conflict,
         "42P01" or "3F000" => SqlFailure.MissingTable,
         "3D000" => SqlFailure.MissingDatabase,
-        "28000" or "28P01" => SqlFailure.LoginFailed,
+        _ when PostgresLogin.IsRefused(exception) => SqlFailure.LoginFailed,
         "42501" => SqlFailure.PermissionDenied,
         "25006" => SqlFailure.ReadOnly,
         "25P01" or "25P02" => SqlFailure.TransactionEnded,

@@ -24,12 +24,10 @@ internal sealed class PartitionTables(Findings findings)
           duration after 8 s. Both include background JIT compilation, which is expensive in the first
           minute, and the spinning of idle thread pool threads. Memory is the whole live heap.
         - The **3 idle nodes** are hosts in one process, with an hourly job per tenant. A proxy counts bytes in both
-          directions, and Redis commands, for one minute after 45 s. PostgreSQL's requests are its transactions.
+          directions, and Redis commands, for one minute after 45 s. PostgreSQL's requests are its transactions,
+          excluding the empty one that [a waiting follower](stores/postgres.md) runs every 400 ms.
         - The **40 nodes** are hosts in one process, each with a separate client. They share the machine with the
           server, and a heap with a generation 0 budget of 512 MB.
-        - **Recovery** starts when four nodes resume after a freeze of 12 s, in which all leases have expired.
-          Instances that stop again include the moves that even out the counts afterwards. Each node then gets little
-          more CPU time than it needs when idle, so it can keep losing its leases.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
@@ -37,6 +35,12 @@ internal sealed class PartitionTables(Findings findings)
           keepalives that its PostgreSQL guide recommends. **Tuned**, it checks health and assignments every second,
           like a sample in its documentation, and a node is stale after 10 s instead of 60 s. The two run
           concurrently. Both send commands through PostgreSQL; its documentation expects a broker to be faster.
+        """;
+
+    private const string RecoveryMethod = """
+        - **Recovery** starts when four nodes resume after a freeze of 12 s, in which all leases have expired.
+          Instances that stop again include the moves that even out the counts afterwards.
+
         """;
 
     private static readonly string[] s_rows =
@@ -63,29 +67,46 @@ internal sealed class PartitionTables(Findings findings)
             "40 nodes",
             PartitionScale.NodeSubjects,
             [EvenTime, IdleMoves, StopMoves, JoinMoves, Connections, Overlaps]),
-        List("beside 60 busy processes", [Recovery.Subject], [RecoveryTime, RecoveryStops, RecoveryOverlaps]),
+        // An overlap is reported even if the nodes did not recover.
+        HasRecovered || Cell(Recovery.Subject, RecoveryOverlaps) != "0"
+            ? List("beside 60 busy processes", [Recovery.Subject], [RecoveryTime, RecoveryStops, RecoveryOverlaps])
+            : null,
     ]).OfType<string>());
 
     /// <summary>The section of the benchmark page followed by a blank line, or an empty string.</summary>
     public string Section => Tables is { Length: > 0 } tables
-        ? "## Partitions\n\nEach figure is from one round with four nodes. The last three tables have the worst of " +
-            $"three rounds.\n\n{tables}\n\n{UnsettledRounds}{Method}\n\n"
+        ? "## Partitions\n\nEach figure is from one round with four nodes. The last " +
+            $"{(HasRecovered ? "three" : "two")} tables have the worst of three rounds.\n\n{tables}\n\n" +
+            $"{UnsettledRounds}{Method}\n{(HasRecovered ? RecoveryMethod : "")}\n"
         : string.Empty;
 
+    private bool HasRecovered => Find(Recovery.Subject, RecoveryTime) is not null;
+
     private string UnsettledRounds => string.Concat(
-        PartitionScale.SqlSubjects.Concat(PartitionScale.NodeSubjects).Append(Recovery.Subject)
-            .Select(subject => (Subject: subject, Rounds: CountUnsettled(findings, subject.FigureName(Remaining))))
-            .Where(found => found.Rounds > 0)
-            .Select(found =>
-                (found.Subject == Recovery.Subject && Find(found.Subject, RecoveryTime) is null
-                    ? "**Recovery failed in every round:**"
-                    : $"In {found.Rounds} of the rounds") +
-                $" with {Numbers.Text(found.Subject.Count)} partitions on {found.Subject.Store}, the nodes did not " +
-                $"settle within {Numbers.Text(found.Subject.Timeout.TotalSeconds)} s. Later figures are missing.\n\n"));
+        from subject in PartitionScale.SqlSubjects.Concat(PartitionScale.NodeSubjects).Append(Recovery.Subject)
+        let rounds = CountUnsettled(findings, subject.FigureName(Remaining))
+        where rounds > 0
+        select $"{DescribeUnsettled(subject, rounds)}\n\n");
 
     /// <summary>Returns in how many rounds the nodes did not settle, so that the named figures are missing.</summary>
     public static int CountUnsettled(Findings findings, string name) => findings.Broken.Count(error =>
         error.Contains(name, StringComparison.Ordinal) && error.Contains(Unsettled, StringComparison.Ordinal));
+
+    private string DescribeUnsettled(Subject subject, int rounds)
+    {
+        var partitions = $"{Numbers.Text(subject.Count)} partitions on {subject.Store}";
+        var limit = $"{Numbers.Text(subject.Timeout.TotalSeconds)} s";
+        if (subject != Recovery.Subject || HasRecovered)
+        {
+            return $"In {rounds} of the rounds with {partitions}, the nodes did not settle within {limit}, so that " +
+                "round's remaining figures are missing.";
+        }
+
+        var overlaps = Cell(subject, RecoveryOverlaps) == "0" ? ", although no partition had two owners" : "";
+        return "**Nodes without spare CPU time may not recover from an outage:** after a freeze of 12 s, four nodes " +
+            $"with {partitions}, beside 60 busy processes, did not get all partitions running again within {limit} " +
+            $"in any of three rounds{overlaps}.";
+    }
 
     private string? Compare(string store, params NodeKind[] kinds)
     {

@@ -1,7 +1,9 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 using StackExchange.Redis;
 
@@ -26,7 +28,7 @@ public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, 
         _builder.AddRedisClient(
             "shop-cache", configureOptions: o => (o.Password, o.DefaultDatabase) = (redis.Password, database));
         _builder.AddElection(_election).UseRedis("shop-cache");
-        return AssertElectionAsync(leads);
+        return AssertElectionAsync(leads, usesHostClient: leads);
     }
 
     [Theory]
@@ -50,7 +52,20 @@ public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, 
             source.UsePasswordProvider(_ => postgres.Password, (_, _) => new(postgres.Password));
         });
         _builder.AddElection(_election).UsePostgres("shop-db");
-        return AssertElectionAsync(leads);
+        return AssertElectionAsync(leads, usesHostClient: leads);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Without_a_password_or_a_data_source_the_error_names_the_calls_that_work(bool usesSqlStore)
+    {
+        var connectionString = $"Host=127.0.0.1;Port={postgres.Port};Database=postgres";
+        _builder.Configuration["ConnectionStrings:db"] = connectionString;
+        var election = _builder.AddElection(_election);
+        _ = usesSqlStore ? election.UseSql(_ => new NpgsqlConnection(connectionString)) : election.UsePostgres("db");
+
+        Assert.Matches("NpgsqlDataSource.*UseDbContext", await AssertElectionAsync(leads: false));
     }
 
     [Fact]
@@ -75,8 +90,11 @@ public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, 
         await AssertElectionAsync(leads: true);
     }
 
-    private async Task AssertElectionAsync(bool leads)
+    /// <summary>Returns the node's error, or null if it leads.</summary>
+    private async Task<string?> AssertElectionAsync(bool leads, bool usesHostClient = false)
     {
+        var log = new CapturingLogger(LogLevel.Information);
+        _builder.Logging.AddProvider(log);
         using var host = _builder.Build();
         await host.StartAsync();
         var node = host.GetElection(_election);
@@ -86,6 +104,9 @@ public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, 
             () => $"{node.StoreError}",
             TimeSpan.FromMinutes(1));
         Assert.True(leads == node.IsLeader, node.StoreError);
+        var error = node.StoreError;
         await host.StopAsync();
+        Assert.Equal(usesHostClient ? 1 : 0, log.Lines.Count(line => line.Contains("uses the application's")));
+        return error;
     }
 }

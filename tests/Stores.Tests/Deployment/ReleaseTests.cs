@@ -33,6 +33,13 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    public void Duplicates_are_skipped_only_when_the_run_is_repeated()
+    {
+        var push = Assert.Single(Scalars(s_release["jobs"]), text => text.Contains("--skip-duplicate"));
+        Assert.Contains("${{ github.run_attempt != '1' && '--skip-duplicate' || '' }}", push, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Only_the_publishing_job_can_obtain_a_key_and_no_job_can_write_to_the_repository()
     {
         var jobs = (YamlMappingNode)s_release["jobs"];

@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Sql;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
@@ -30,6 +31,25 @@ public sealed class PoolerTests(PostgresServer server) : PostgresFacts(server)
         Assert.Contains("the connection goes through a pooler", refused, StringComparison.Ordinal);
         Assert.Contains(
             "or set BehindSessionPooler if the pooler runs in session mode", refused, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_password_that_the_pooler_refuses_is_reported_as_denied_access(bool usesSqlStore)
+    {
+        await using var pooler = await PgBouncer.StartAsync(Server, "session");
+        await using var source = NpgsqlDataSource.Create($"{pooler.ConnectionString};Password=outdated");
+        await using IElectionStore store = usesSqlStore
+            ? SqlStore.Create(source)
+            : new PostgresStore(source) { BehindSessionPooler = true };
+
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(
+            async () => await store.ListAsync(Election, default));
+
+        Assert.True(error.IsDenied, error.Message);
+        Assert.Matches("08P01.*the password", error.Message);
+        Assert.False(PostgresLogin.IsRefused(new PostgresException("query_wait_timeout", "FATAL", "FATAL", "08P01")));
     }
 
     [Theory]

@@ -25,11 +25,10 @@ internal static class WarningText
             .Except([.. failed, .. overdue, .. partitioned]).ToList();
         var unresponsive = FindUnresponsiveNodes(snapshot, now).Select(node => new TextPart(node));
         List<TextPart> parts = [];
-        var isOverdue = overdue.Count == 1 ? " is overdue" : " are overdue";
-        var areSameJobs = failed.SequenceEqual(overdue);
-        var article = failed.Count == 1 ? "the job " : "the jobs ";
-        Add(article, Link(failed), areSameJobs ? $" failed and{isOverdue}" : " failed");
-        Add("", areSameJobs ? [] : Link(overdue), isOverdue);
+        var alsoOverdue = failed.TrueForAll(overdue.Contains) ? $" and{IsOverdue(failed)}" : "";
+        var onlyOverdue = overdue.Except(failed).ToList();
+        Add(failed.Count == 1 ? "the job " : "the jobs ", Link(failed), $" failed{alsoOverdue}");
+        Add("", Link(onlyOverdue), IsOverdue(onlyOverdue));
         Add("the partitions of ", Link(partitioned), " need attention");
         Add("", Link(reported), reported.Count == 1 ? " needs attention" : " need attention");
         Add("", [.. unresponsive], " stopped sending heartbeats");
@@ -51,6 +50,8 @@ internal static class WarningText
         var nodes = snapshot.Members.ToLookup(member => snapshot.IsUnresponsive(member, now), m => m.Id.NodeId);
         return nodes[true].Except(nodes[false]);
     }
+
+    private static string IsOverdue(List<string> jobs) => jobs.Count == 1 ? " is overdue" : " are overdue";
 
     private static List<string> NamesOf(IEnumerable<JobStanding> standings) => [.. standings.Select(work => work.Job)];
 

@@ -31,7 +31,8 @@ internal sealed class JobRunsReader(PageSettings settings, TimeProvider clock, I
                 return last.Runs;
 
             var reader = last?.Reader ?? new(ReadTimeout);
-            var runs = Task.Run(() => ReadPartitionsAsync(job, map, reader));
+            var previous = last?.Runs.Result ?? JobRuns.None;
+            var runs = Task.Run(() => ReadPartitionsAsync(job, map, reader, previous));
             _reads[job.Link] = new(reader, runs, ExpireAsync(runs));
             return runs;
         }
@@ -43,7 +44,8 @@ internal sealed class JobRunsReader(PageSettings settings, TimeProvider clock, I
         await Task.Delay(MaxAge, clock);
     }
 
-    private async Task<JobRuns> ReadPartitionsAsync(JobLine job, PartitionMap map, TimedReader reader)
+    /// <summary>A read that fails returns the previous runs with its error.</summary>
+    private async Task<JobRuns> ReadPartitionsAsync(JobLine job, PartitionMap map, TimedReader reader, JobRuns previous)
     {
         // A service records nothing but its failures.
         var keys = map.Partitions.Where(partition => !job.IsService || partition.Status == PartitionStatus.Failed)
@@ -56,7 +58,7 @@ internal sealed class JobRunsReader(PageSettings settings, TimeProvider clock, I
         }
         catch (Exception exception)
         {
-            return JobRuns.None with { Error = StoreOutage.Describe(settings.StoreKindOf(job.Election), exception) };
+            return previous with { Error = StoreOutage.Describe(settings.StoreKindOf(job.Election), exception) };
         }
     }
 

@@ -34,6 +34,8 @@ internal sealed record JobSelection(List<JobLine> Visible, List<JobLine> Collaps
         { NeedsAttention: true } => 0,
         { State.Status: LeaderJobStatus.Removed } => 3,
         { State.IsPaused: true } or { State.UnfinishedRuns.Count: > 0 } => 1,
+        // Only its own page shows whether a partitioned job has unfinished runs.
+        { IsPartitioned: true, IsService: false } => 1,
         _ => 2,
     };
 

@@ -27,6 +27,9 @@ public sealed record RunRow(PastRun Run)
         _ => Run.Retries + 1L,
     };
 
+    /// <summary>Whether the start and duration are an attempt's, rather than those of the record of a miss.</summary>
+    public bool HasTimes => Attempts > 0 && Run.Outcome != PastRun.Missed;
+
     internal ErrorSite? Site { get; private init; }
 
     internal static RunRow Of(JobState job, PastRun run) => new(run) { Site = job.FindSite(run) };

@@ -57,8 +57,8 @@ public sealed record JobRetry
     public TimeSpan LongestPause { get => MaxDelay; init => MaxDelay = value; }
 
     /// <summary>
-    /// Gets the maximum duration of one run of the job, after which its cancellation token is canceled and the run
-    /// fails. The default is null, which means no limit.
+    /// Gets the maximum duration of one run of the job, after which its cancellation token is canceled. The run
+    /// fails if it then throws, and keeps its result if it returns. The default is null, which means no limit.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is zero or negative.</exception>
     public TimeSpan? TimeLimit { get; init => field = value is { } limit ? EnsurePositive(limit) : null; }

@@ -1,0 +1,23 @@
+using System.Data.Common;
+
+namespace AspireElection.Stores;
+
+/// <summary>Recognizes the ways in which a login to PostgreSQL fails, for the PostgreSQL and the SQL store.</summary>
+internal static class PostgresLogin
+{
+    /// <summary>Whether the server or a pooler refused the credentials, or the client has no password.</summary>
+    public static bool IsRefused(Exception exception) =>
+        IsPasswordWrong(exception) || IsPasswordMissing(exception) || exception is DbException { SqlState: "28000" };
+
+    /// <summary>PgBouncer reports it as a protocol violation, which is also the code of its other errors.</summary>
+    public static bool IsPasswordWrong(Exception exception) => (exception as DbException)?.SqlState switch
+    {
+        "28P01" => true,
+        "08P01" => exception.Message.Contains("authentication failed", StringComparison.Ordinal),
+        _ => false,
+    };
+
+    /// <summary>Npgsql has no error code for a missing password.</summary>
+    public static bool IsPasswordMissing(Exception exception) =>
+        exception.Message.StartsWith("No password has been provided", StringComparison.Ordinal);
+}
