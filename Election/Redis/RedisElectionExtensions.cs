@@ -161,7 +161,8 @@ public static class RedisElectionExtensions
     {
         var serviceKey = (typeof(RedisStore), name);
         election.Services.TryAddKeyedSingleton(serviceKey, (services, _) =>
-            NamedClient.FromConfiguration(services, name));
+            NamedClient.FromConfiguration(
+                services, name, HostClientLog.Create(services, "redis", nameof(IConnectionMultiplexer))));
         return services =>
             services.GetRequiredService<IServiceProviderIsKeyedService>()
                 .IsKeyedService(typeof(IConnectionMultiplexer), name)

@@ -1,4 +1,3 @@
-using AspireElection.Hosting;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
@@ -29,7 +28,7 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     /// Looks up a named connection string. Used if the host has no Redis client with that name as its service key.
     /// </summary>
     /// <exception cref="InvalidOperationException">The host has no connection string with that name.</exception>
-    public static NamedClient FromConfiguration(IServiceProvider services, string name) => new(
+    public static NamedClient FromConfiguration(IServiceProvider services, string name, Action onReplaced) => new(
         NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
             $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor " +
             "a connection string of that name. Add one to the ConnectionStrings configuration section."),
@@ -37,7 +36,7 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
             ? services.GetRequiredService<IConnectionMultiplexer>
             : null)
     {
-        OnReplaced = HostClientLog.Create(services, "redis", nameof(IConnectionMultiplexer)),
+        OnReplaced = onReplaced,
     };
 
     /// <summary>Connects to the server, blocking the caller. Can be called again after it throws.</summary>
