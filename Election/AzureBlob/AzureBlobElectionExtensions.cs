@@ -29,7 +29,7 @@ public static class AzureBlobElectionExtensions
     public static ElectionBuilder UseAzureBlob(
         this ElectionBuilder election, Action<AzureBlobStoreOptions>? configure = null) =>
         Use(election, configure, hasClient: false, (services, options) =>
-            new RegisteredClients(services, election.Election, options).Find(name: null));
+            FindContainer(services, election, options, name: null));
 
     /// <summary>Uses Azure Blob Storage as the store, through a named client or connection string.</summary>
     /// <param name="election">The election builder.</param>
@@ -50,7 +50,7 @@ public static class AzureBlobElectionExtensions
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         return Use(election, configure, hasClient: false, (services, options) =>
-            new RegisteredClients(services, election.Election, options).Find(name));
+            FindContainer(services, election, options, name));
     }
 
     /// <summary>Uses Azure Blob Storage as the store, through an existing client of an account.</summary>
@@ -133,5 +133,12 @@ public static class AzureBlobElectionExtensions
                     name, typeof(AzureBlobStoreOptions), [$"Election '{name}': {invalid.Message}"]);
             }
         });
+    }
+
+    private static BlobContainerClient FindContainer(
+        IServiceProvider services, ElectionBuilder election, AzureBlobStoreOptions options, string? name)
+    {
+        var log = HostClientLog.Create(services, "Azure Blob", "blob client");
+        return new RegisteredClients(services, election.Election, options, log).Find(name);
     }
 }

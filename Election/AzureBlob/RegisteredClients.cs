@@ -9,7 +9,12 @@ namespace AspireElection.Stores.AzureBlob;
 /// It never guesses, because nodes that use different containers would each elect a leader. A name therefore selects an
 /// unkeyed client only if the connection string of that name has the same endpoint.
 /// </remarks>
-internal sealed class RegisteredClients(IServiceProvider services, string election, AzureBlobStoreOptions options)
+/// <param name="services">The host's services.</param>
+/// <param name="election">The name of the election.</param>
+/// <param name="options">The store's options.</param>
+/// <param name="onReplaced">Called if a registered client replaces a connection string without credentials.</param>
+internal sealed class RegisteredClients(
+    IServiceProvider services, string election, AzureBlobStoreOptions options, Action? onReplaced = null)
 {
     /// <param name="name">A service key or the name of a connection string, or null for the unkeyed client.</param>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
@@ -47,11 +52,14 @@ internal sealed class RegisteredClients(IServiceProvider services, string electi
         if (BlobConnectionString.HasCredential(parsed))
             return parsed;
         var address = BlobErrors.GetAddress(parsed.Uri);
-        return ListUnkeyed(parsed.Name).FirstOrDefault(client => BlobErrors.GetAddress(client.Uri) == address)
+        var registered = ListUnkeyed(parsed.Name)
+            .FirstOrDefault(client => BlobErrors.GetAddress(client.Uri) == address)
             ?? throw CreateException(
                 $"the connection string for {address} has neither a key nor a SAS, and the host has no client for " +
                 $"that account; register a {nameof(BlobServiceClient)} with a credential, for example with " +
                 "AddAzureBlobServiceClient");
+        onReplaced?.Invoke();
+        return registered;
     }
 
     private IEnumerable<BlobContainerClient> ListUnkeyed(string container)

@@ -48,7 +48,7 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
         {
             // The server looks for the database only after it has accepted the login.
         }
-        catch (NpgsqlException refused) when (PostgresErrors.IsLoginRefused(refused))
+        catch (NpgsqlException refused) when (PostgresLogin.IsRefused(refused))
         {
             // A timer that the application's factory starts would otherwise inherit the untraced scope.
             Activity.Current = null;

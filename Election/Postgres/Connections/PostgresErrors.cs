@@ -88,14 +88,7 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
         };
     }
 
-    /// <summary>Whether the server refused the credentials, or requires a password that the client lacks.</summary>
-    public static bool IsLoginRefused(Exception exception) => exception switch
-    {
-        NpgsqlException { InnerException: AggregateException hosts } => hosts.InnerExceptions.Any(IsLoginRefused),
-        _ => PostgresLogin.IsRefused(exception),
-    };
-
-    private static bool IsDenial(Exception exception) => IsLoginRefused(exception) ||
+    private static bool IsDenial(Exception exception) => PostgresLogin.IsRefused(exception) ||
         exception is PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege };
 
     private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
@@ -127,7 +120,8 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
             UnsuitableServerException => exception.Message,
             _ when PostgresLogin.IsPasswordMissing(exception) =>
                 $"{root}; set one in the connection string or, if the application signs in with a token, " +
-                $"register an {nameof(NpgsqlDataSource)} that has it, or call UseDbContext instead of UsePostgres",
+                $"register an {nameof(NpgsqlDataSource)} with that token for the same database, or call UseDbContext " +
+                "instead of UsePostgres",
             _ when Causes(exception).Any(cause => cause is AuthenticationException) =>
                 $"the TLS handshake failed ({root}); " +
                 "check that the server's certificate is issued for this host name " +

@@ -37,7 +37,7 @@ internal sealed class PrimaryLocator : IDisposable
         _hosts = [.. (copies.CreateSettings().Host ?? "").Split(',', StringSplitOptions.TrimEntries).Distinct()];
         // Npgsql repeats a failed login without optional encryption.
         _logins = _hosts.ToDictionary(
-            host => host, _ => new LoginThrottle(PostgresErrors.IsLoginRefused, clock, loginsPerAttempt: 2));
+            host => host, _ => new LoginThrottle(PostgresLogin.IsRefused, clock, loginsPerAttempt: 2));
     }
 
     public bool HasSeveralHosts => _hosts.Length > 1;

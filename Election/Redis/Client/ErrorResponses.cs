@@ -12,7 +12,7 @@ internal static class ErrorResponses
         (["READONLY"], "is a read-only replica", "connect to its primary, or promote it"),
         (["NOAUTH"], NeedsPassword,
             "set it in the connection string or, if the application signs in with a token, register an "
-            + "IConnectionMultiplexer that has it"),
+            + "IConnectionMultiplexer with that token for the same server and database"),
         (["WRONGPASS", "invalid password"], WrongPassword,
             "correct the user and password in the connection string or the client"),
         (["without any password configured", "but no password is set"], "has no password",

@@ -11,7 +11,6 @@ internal static partial class HostClientLog
         () => UsesHostClient(NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(services)), store, client);
 
     [LoggerMessage(110, LogLevel.Information,
-        "The {Store} server refused the login of the named connection string, which has no password. The store uses " +
-        "the application's {Client} instead")]
+        "The connection string of the {Store} store has no credentials, so the store uses the application's {Client}")]
     private static partial void UsesHostClient(ILogger logger, string store, string client);
 }
