@@ -1,8 +1,11 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Formatting;
+using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Timing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Dashboard;
 
@@ -11,6 +14,7 @@ namespace AspireElection.Dashboard;
 public sealed class JobsTableTests : PageTestBase
 {
     private const string Frame = "Shop.Report.Save in Report.cs:42";
+    private const string TraceId = "514a672daf56cff1aa68917200d9fc75";
 
     [Fact]
     public async Task The_page_stays_current_while_its_application_shuts_down()
@@ -161,6 +165,31 @@ public sealed class JobsTableTests : PageTestBase
         }
     }
 
+    [Fact]
+    public async Task An_embedded_page_links_a_trace_to_the_dashboard_that_the_AppHost_has_named()
+    {
+        await RecordRunAsync(Memory, await LeadAsync(Memory), "report", error: null);
+        var builder = WebApplication.CreateBuilder(
+            ["--urls=http://127.0.0.1:0", "--ASPIRE_DASHBOARD_LINK=http://localhost:15080"]);
+        builder.Logging.ClearProviders();
+        builder.AddElection(Election, options => options.Observer = true).UseStore(Memory);
+        var app = Own(builder.Build());
+        app.MapElectionDashboard();
+        await app.StartAsync();
+        using var http = new HttpClient();
+
+        await Wait.UntilAsync(
+            async () =>
+            {
+                using var response = await http.GetAsync($"{app.Urls.Single()}/election{PageOf("report")}");
+                var page = await response.Content.ReadAsStringAsync();
+                return page.Contains($"href=\"http://localhost:15080/traces/detail/{TraceId}\"");
+            },
+            "the job's page links to the trace",
+            within: TimeSpan.FromSeconds(90));
+        await app.StopAsync();
+    }
+
     [Theory]
     [InlineData("every 1800s", "every 30 min")]
     [InlineData("every 90061s", "every 1 d 1 h 1 min 1 s")]
@@ -181,7 +210,7 @@ public sealed class JobsTableTests : PageTestBase
         var run = new PastRun { Started = now, Node = "n1", Term = 1, Outcome = outcome, Site = site?.Id };
         var state = new JobState { Job = job, Schedule = "every 1800s", State = outcome, LastError = error };
         await store.WriteAsync(term, $"jobs/{job}", state.ToJson(), default);
-        await store.WriteAsync(term, $"jobs/{job}/runs", PastRun.ToJson([run]), default);
+        await store.WriteAsync(term, $"jobs/{job}/runs", PastRun.ToJson([run with { TraceId = TraceId }]), default);
         if (site is not null)
             await store.WriteAsync(term, $"jobs/{job}/frames", ErrorSite.ToJson([site]), default);
     }

@@ -1,12 +1,7 @@
-using System.ComponentModel;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Formatting;
-
-/// <summary>A part of the banner's headline, and the page that it links to, if any.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TextPart(string Text, string? Link = null);
 
 /// <summary>Words the warnings of an election that has a leader. Each job's name links to its page.</summary>
 internal static class WarningText

@@ -9,9 +9,10 @@ namespace AspireElection.Dashboard.JobViews;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JobRuns(IReadOnlyList<RunRow> Unfinished, IReadOnlyList<RunRow> Recent)
 {
-    /// <summary>Each partition can have other unfinished times.</summary>
+    internal const int MaxFailures = 20;
+
+    /// <summary>Bounds the list, because each partition can have different unfinished times.</summary>
     private const int MaxTimes = 100;
-    private const int MaxFailures = 20;
 
     public static JobRuns None { get; } = new([], []);
 

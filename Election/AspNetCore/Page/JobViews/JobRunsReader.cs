@@ -47,10 +47,10 @@ internal sealed class JobRunsReader(PageSettings settings, TimeProvider clock, I
     /// <summary>A read that fails returns the previous runs with its error.</summary>
     private async Task<JobRuns> ReadPartitionsAsync(JobLine job, PartitionMap map, TimedReader reader, JobRuns previous)
     {
-        // A service records nothing but its failures.
-        var keys = map.Partitions.Where(partition => !job.IsService || partition.Status == PartitionStatus.Failed)
-            .Select(partition => partition.Key)
-            .ToHashSet();
+        // A service records nothing but its failures, of which the page shows only the first.
+        var failed = map.Partitions.Where(partition => partition.Status == PartitionStatus.Failed);
+        var needed = job.IsService ? failed.Take(JobRuns.MaxFailures) : map.Partitions;
+        var keys = needed.Select(partition => partition.Key).ToHashSet();
         try
         {
             return JobRuns.Of(await reader.ReadAsync(

@@ -7,17 +7,17 @@ internal static class ApplicationAssemblies
 {
     private static readonly Lazy<HashSet<string>> Projects = new(ReadProjects);
 
-    /// <summary>Returns those that the application's <c>deps.json</c> lists as the output of a project.</summary>
+    /// <summary>Returns the assemblies that the application's <c>deps.json</c> lists as projects.</summary>
     /// <param name="stack">The assembly of each frame of an exception, innermost first.</param>
     public static HashSet<string> Select(List<string> stack)
     {
         // This library is a project too if the application builds it from source.
-        var foreign = stack.Where(assembly => !assembly.StartsWith("AspireElection.", StringComparison.Ordinal));
+        var candidates = stack.Where(assembly => !assembly.StartsWith("AspireElection.", StringComparison.Ordinal));
         if (Projects.Value.Count > 0)
-            return [.. foreign.Where(Projects.Value.Contains)];
+            return [.. candidates.Where(Projects.Value.Contains)];
 
         // Without that file, the outermost frame is most likely the job's own.
-        return [.. foreign.Where(assembly => assembly.Split('.')[0] is not ("System" or "Microsoft")).TakeLast(1)];
+        return [.. candidates.Where(assembly => assembly.Split('.')[0] is not ("System" or "Microsoft")).TakeLast(1)];
     }
 
     /// <summary>Returns no names for an application that was published as a single file.</summary>

@@ -191,6 +191,33 @@ public sealed class AccountingTests
             Assert.Equal("5 failed", await job.UnfinishedAsync());
         });
 
+    [Fact]
+    public void A_full_ledger_keeps_the_unfinished_runs_if_dropping_the_stack_frames_makes_room() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
+            var store = new InterceptedStore(cluster.Store);
+            var replica = await cluster.StartAsync(
+                election => job.Add(election.AddJob("export", JobSchedule.Manual, () => { })), store: store);
+            await job.UntilAsync(5, 60);
+            var unfinished = await job.UnfinishedAsync();
+            Assert.NotEmpty((await job.StateAsync()).ErrorSites);
+            var isFull = true;
+            store.OnWriteEntry = (key, value) =>
+            {
+                isFull &= (key, value) != ("jobs/bill/frames", "[]");
+                if (isFull && key.StartsWith("jobs/export", StringComparison.Ordinal))
+                    throw new ArgumentException("The ledger is full.");
+            };
+
+            await replica.Node.RunJobAsync("export");
+            await cluster.DelayAsync(5);
+
+            Assert.Equal(1, (await replica.StateAsync("export"))!.Runs);
+            Assert.Empty((await job.StateAsync()).ErrorSites);
+            Assert.Equal(unfinished, await job.UnfinishedAsync());
+        });
+
     private static async Task<IReadOnlyDictionary<string, string>> ReadLedgerAsync(Deployment cluster) =>
         await cluster.Store.ReadAsync(cluster.Replicas[0].Node.Election, JobState.KeyPrefix, default);
 
