@@ -28,10 +28,11 @@ internal static class EarlierRelease
     /// <summary>The commit that defines version 1 of job plans, run requests and per-job records.</summary>
     public const string JobPlans = "7202d6c";
 
-    /// <summary>
-    /// The latest release, which defines version 1 of occurrences, cancel commands and per-key requests.
-    /// </summary>
-    public const string Latest = "3ea953a";
+    /// <summary>The commit that defines version 1 of occurrences, cancel commands and per-key requests.</summary>
+    public const string Occurrences = "3ea953a";
+
+    /// <summary>The latest release, which defines version 1 of unfinished runs, retries and stack frames.</summary>
+    public const string Latest = "c0a6234";
 
     private const string NodeProject = "tests/Apps/UpgradeNode";
 

@@ -146,6 +146,12 @@ public sealed class LatestReleaseOnPostgres() : PartitionedUpdateTests(EarlierRe
 
 public sealed class LatestReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Latest, "mariadb");
 
+public sealed class OccurrencesReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Occurrences, "redis");
+
+public sealed class OccurrencesReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Occurrences, "postgres");
+
+public sealed class OccurrencesReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Occurrences, "mariadb");
+
 public sealed class JobPlansReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.JobPlans, "redis");
 
 public sealed class JobPlansReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.JobPlans, "postgres");

@@ -11,9 +11,9 @@ public sealed class RetryTakeoverTests
     private const int TicksToProveIdle = 5;
 
     [Fact]
-    public async Task The_latest_release_starts_no_run_for_a_retry_and_the_current_build_then_finishes_it()
+    public async Task An_earlier_release_starts_no_run_for_a_retry_and_the_current_build_then_finishes_it()
     {
-        var earlier = await NodeBuild.OfReleaseAsync(EarlierRelease.Latest);
+        var earlier = await NodeBuild.OfReleaseAsync(EarlierRelease.Occurrences);
         await using var cluster = new MixedCluster("postgres");
         await cluster.StartAsync(NodeBuild.Current, count: 2);
         var term = await cluster.UntilBalancedAsync();
