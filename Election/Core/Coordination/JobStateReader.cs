@@ -10,8 +10,6 @@ internal sealed record StoredWork(IReadOnlyList<JobState> Jobs, JobCatalog? Cata
 /// <summary>Combines the main ledger with those of the migrations and the job commands, for display.</summary>
 internal static class JobStateReader
 {
-    private static readonly string[] ListSuffixes = [PastRun.KeySuffix, UnfinishedList.KeySuffix, ErrorSite.KeySuffix];
-
     public static async Task<IReadOnlyList<JobState>> ReadAllAsync(
         ILedger ledger, string election, IReadOnlyList<JobState> initial, CancellationToken cancellationToken)
     {
@@ -29,7 +27,7 @@ internal static class JobStateReader
     {
         var entries = await ledger.ReadAsync(election, JobState.KeyPrefix, cancellationToken);
         var states = entries.Keys.Select(key => key[JobState.KeyPrefix.Length..])
-            .Where(job => job != MigrationJob.JobName && !IsList(job))
+            .Where(job => job != MigrationJob.JobName && IsStateKey(job))
             .Select(job => RecordReader.Read(entries, job).ForDisplay(job))
             .OfType<JobState>()
             .ToList();
@@ -65,9 +63,8 @@ internal static class JobStateReader
             catalog.Jobs.ContainsKey(state.Job) ? state with { Listed = (catalog.Term, catalog.At) } : null;
     }
 
-    /// <summary>Parsing one of a job's lists as a state would throw, which is slow with hundreds of jobs.</summary>
-    private static bool IsList(string key) =>
-        Array.Exists(ListSuffixes, suffix => key.EndsWith(suffix, StringComparison.Ordinal));
+    /// <summary>The catalog and a job's other records have a slash in their keys, which no job's name has.</summary>
+    private static bool IsStateKey(string key) => !key.Contains('/', StringComparison.Ordinal);
 
     private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
     {
