@@ -52,7 +52,7 @@ tools_of() {
             faults-redis:* | faults-postgres:*) echo redis postgres ;;
             packaging-update:*) echo redis ;;
             packaging-partitioned:*) echo redis postgres mariadbd ;;
-            packaging-rollbacks:* | packaging-*-release:*) echo redis postgres etcd kube-apiserver ;;
+            packaging-rollbacks:* | packaging-occurrences:* | packaging-*-release:*) echo redis postgres etcd kube-apiserver ;;
             packaging-alerts:*) echo redis prometheus ;;
             packaging-newest:*) echo redis postgres mariadbd etcd kube-apiserver azurite-blob ;;
             packaging-wine:*) echo wine ;;

@@ -120,4 +120,9 @@ internal static partial class JobLog
         "Election '{Election}': the requested run of job '{Job}' ended as {Outcome}, so the wait for the job also " +
         "accepts the result of another run")]
     public static partial void RequestedRunEnded(ILogger logger, string election, string job, string outcome);
+
+    [LoggerMessage(111, LogLevel.Warning,
+        "Election '{Election}': service '{Job}' could not be stopped after an incomplete start, so what it has " +
+        "begun may still run. Make its stop methods accept that state")]
+    public static partial void IncompleteStartNotStopped(ILogger logger, string election, string job, Exception error);
 }

@@ -90,22 +90,8 @@ internal abstract class ElectionThreads
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>
             _deadlines.Watch(deadline, checkInterval);
 
-        public override void Cancel(CancellationTokenSource source)
-        {
-            _ = Task.Factory.StartNew(CancelNow, CancellationToken.None, Detached, _cancellations);
-
-            void CancelNow()
-            {
-                try
-                {
-                    source.Cancel();
-                }
-                catch (Exception error) when (error is AggregateException or ObjectDisposedException)
-                {
-                    // The token is canceled even if a callback throws, and a disposed source has nothing to cancel.
-                }
-            }
-        }
+        public override void Cancel(CancellationTokenSource source) =>
+            _ = Task.Factory.StartNew(source.CancelQuietly, CancellationToken.None, Detached, _cancellations);
 
         public override ConfiguredTaskAwaitable YieldAsync() =>
             Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

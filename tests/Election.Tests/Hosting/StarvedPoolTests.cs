@@ -28,6 +28,7 @@ public sealed class StarvedPoolTests
             Assert.Equal(
                 (HealthStatus.Degraded, isStarved, isStarved, !isStarved),
                 (during.Status, during.Description == StoreHealth.StarvedPool, Has("queued work"), Has("store is")));
+            Assert.Equal(isStarved, Has("UseDbContext and UseSql cannot"));
             Assert.Equal(HealthStatus.Healthy, (await check.CheckHealthAsync(new())).Status);
 
             bool Has(string text) => log.Lines.Any(line => line.Contains(text, StringComparison.Ordinal));

@@ -92,7 +92,7 @@ internal static class WorkMutants
             new Edit(
                 Instance,
                 "_ => term.Election.Threads.Cancel(_start)",
-                "_ => term.Election.Threads.Start(CancelStartAsync)")),
+                "_ => term.Election.Threads.Start(_start.CancelAsync)")),
         InHistories("writes of one term overtake each other", "a checkpoint moves backward",
             new Edit(
                 "Core/JobModel/PartitionContext.cs",
@@ -120,8 +120,8 @@ internal static class WorkMutants
             new("a lost lease cancels the cleanup", "a service that honors the token of StopAsync stops nothing",
                 new Edit(
                     Instance,
-                    "if (_needsStop) {",
-                    "if (!term.Leadership.IsTrusted) limit.Cancel(); if (_needsStop) {")),
+                    "if (WasCalled) {",
+                    "if (!term.Leadership.IsTrusted) limit.Cancel(); if (WasCalled) {")),
             typeof(ServiceTokenTests),
             nameof(ServiceTokenTests.A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure)),
         new(

@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -11,6 +12,10 @@ internal sealed class StoreHealth(ElectionContext context)
     public const string StarvedPool =
         "The thread pool is starved, which delays lease renewals. Limit the parallelism of blocking work, make it " +
         "asynchronous, move it to dedicated threads, or give the process more CPU time.";
+
+    private const string UnprotectedStore =
+        "This store cannot keep the lease of a job that fills the pool. Only UseRedis (without Sentinel or " +
+        "ConfirmByReplicas), UsePostgres and UseFile can; UseDbContext and UseSql cannot, even on PostgreSQL.";
 
     private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(1);
 
@@ -133,6 +138,9 @@ internal sealed class StoreHealth(ElectionContext context)
     {
         Interlocked.Exchange(ref _delayedAt, context.Clock.GetTimestamp());
         Interlocked.Exchange(ref _starvationReminder, context.Clock.After(ReminderInterval));
+        if (StoreCapabilities.Of(context.Store).RenewBlocking is null)
+            advice = $"{advice} {UnprotectedStore}";
+
         ElectionLog.PoolStarved(context.Logger, context.Election, ThreadPool.ThreadCount, advice);
     }
 

@@ -27,9 +27,6 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     /// <summary>Whether an operator has canceled the run before it finished.</summary>
     public bool IsCanceled { get; private set; }
 
-    /// <summary>Whether an operator's command has used up the token, even if it came too late.</summary>
-    public bool WasSignaled { get; private set; }
-
     /// <summary>Called when an operator's command cancels the token.</summary>
     public required Action OnCanceled { get; init; }
 
@@ -37,29 +34,31 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     public static void OnHostStopping() => Current.Value?._hasStoppedHost = true;
 
     /// <summary>Returns null if the run was interrupted, and throws if it failed.</summary>
-    /// <param name="shared">Ends with the term, and so also stops what an earlier run has left behind.</param>
-    public async Task<JobOutcome?> InvokeAsync(CancellationTokenSource shared)
+    public async Task<JobOutcome?> InvokeAsync(JobCancellation cancellation)
     {
         var limit = _policy.TimeLimit ?? Timeout.InfiniteTimeSpan;
         using var timeout = new CancellationTokenSource(limit.ForTimer(), term.Clock);
         using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
         using var whenDraining =
             _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => drain.CancelAfter(DrainTime), null) : default;
-        using var linked = _policy is { FinishOnHandover: false, TimeLimit: null } ? null
-            : CancellationTokenSource.CreateLinkedTokenSource(
-                _policy.FinishOnHandover ? term.Leadership.Lost : term.Stopping, drain.Token, timeout.Token);
-        var token = (linked ?? shared).Token;
-        // The callback that is registered last runs first, so the timeout has not yet canceled the run's token.
-        using var whenTimedOut = timeout.Token.Register(() => _hasTimedOutFirst = !token.IsCancellationRequested);
+        var source = cancellation.BeginRun(_policy);
+        using var whenEnded = new Undo(cancellation.EndRun);
+        var token = source.Token;
+        using var whenDrained = drain.Token.UnsafeRegister(_ => source.CancelQuietly(), null);
+        using var whenTimedOut = timeout.Token.Register(() =>
+        {
+            _hasTimedOutFirst = !token.IsCancellationRequested;
+            source.CancelQuietly();
+        });
         try
         {
             JobOutcome? outcome = null;
             var call = term.Election.Threads.StartLongRunning(async () => outcome = await CallAsync(token));
-            IsCanceled = WasSignaled = await WaitForCancelAsync(call);
-            if (WasSignaled)
+            IsCanceled = await WaitForCancelAsync(call);
+            if (IsCanceled)
             {
                 OnCanceled();
-                term.Election.Threads.Cancel(linked ?? shared);
+                cancellation.CancelRun();
             }
 
             await call;

@@ -9,12 +9,12 @@ internal sealed class ScheduledJob : ActiveWork
     private readonly JobDefinition _job;
     private readonly JobJournal _journal;
     private readonly ClosedRunReporter _reporter;
+    private readonly JobCancellation _cancellation;
     private readonly long _firstTerm;
     private readonly bool _takesCommands;
     private volatile bool _hasBegun;
     private JobAttempt? _attempt;
     private string? _lastError;
-    private CancellationTokenSource? _stopping;
 
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
     /// <param name="term">The current term.</param>
@@ -27,6 +27,7 @@ internal sealed class ScheduledJob : ActiveWork
         _job = (JobDefinition)slot.Definition;
         _journal = journal;
         _reporter = new(_job, term);
+        _cancellation = new(term);
         _takesCommands = existed is not null;
         _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
         var stored = journal.State;
@@ -131,16 +132,13 @@ internal sealed class ScheduledJob : ActiveWork
 
     private async Task<JobResult> AttemptAsync(JobRun run, RunReason reason, Func<double, Task> report)
     {
-        if (_stopping is null || _attempt!.WasSignaled)
-            _stopping = CancellationTokenSource.CreateLinkedTokenSource(Term.Stopping);
-
         var attempt = _attempt = new JobAttempt(_job, Term, run, report) { OnCanceled = Slot.OnCanceled };
         using var span = Term.Context.Main.Telemetry.StartJob(Name, Term.Leadership.Token, Key);
         span?.SetTag("election.job.scheduled_time", WorkLogScope.Format(attempt.ScheduledTime));
         span?.SetTag("election.job.attempt", run.Attempts);
         var scope = CreateLogScope().WithRun(attempt.ScheduledTime, run.Attempts);
         var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
-        var result = await ExecuteAsync(span, scope, () => attempt.InvokeAsync(_stopping), isRoutine);
+        var result = await ExecuteAsync(span, scope, () => attempt.InvokeAsync(_cancellation), isRoutine);
         return result with { ReturnedAfterCancellation = attempt.ReturnedAfterCancellation };
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using AspireElection.Telemetry;
+using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -24,8 +25,9 @@ internal enum ServicePhase
 /// </summary>
 /// <remarks>
 /// The token of the start phases means "stop now", and <see cref="BackgroundService"/> links its stopping token to it.
-/// It is canceled if the start is aborted, the lease is lost or the drain limit passes. The token of the stop phases
-/// means "stop waiting for cleanup", and is canceled only at the drain limit.
+/// It is canceled if the start fails or is aborted, the lease is lost or the drain limit passes, and otherwise after
+/// the disposal. The token of the stop phases means "stop waiting for cleanup", and is canceled only at the drain
+/// limit. The process outlives the instance, so the stop phases follow every start that was called, even a failed one.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and other threads cancel it.")]
 internal sealed class ServiceInstance(ServiceDefinition definition, TermContext term)
@@ -39,8 +41,9 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     private readonly CancellationTokenSource _start = new();
     private readonly List<Exception> _errors = [];
     private IHostedService? _service;
+    private Task? _earlierWork;
     private bool _isShared;
-    private bool _needsStop;
+    private bool _hasStarted;
     private volatile bool _isEndedByStopAsync;
 
     /// <summary>Whether the start may last for the whole term, or waits for the instance of an earlier term.</summary>
@@ -59,7 +62,9 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
 
     private IHostedLifecycleService? Lifecycle => _service as IHostedLifecycleService;
 
-    private Task? ExecuteTask => _needsStop ? (_service as BackgroundService)?.ExecuteTask : null;
+    /// <summary>The task of <c>ExecuteAsync</c>. Until it has started, a singleton may have its previous one.</summary>
+    private Task? ExecuteTask =>
+        _service is BackgroundService { ExecuteTask: { } work } && (_hasStarted || work != _earlierWork) ? work : null;
 
     /// <summary>Allows a phase and all earlier ones. Completes when that phase has ended or was skipped.</summary>
     public Task AdvanceAsync(ServicePhase phase)
@@ -92,8 +97,8 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         var wasStopped = IsStopping;
         if (!wasStopped)
             report((_errors.FirstOrDefault() ?? ExecuteTask?.Exception?.InnerException)?.Message ?? "it has ended");
-        // A service that has failed stops alone, and one that has not started is only disposed.
-        if (!wasStopped || !_needsStop)
+        // A service that has failed stops alone, and one that was never called is only disposed.
+        if (!wasStopped || !WasCalled)
             SetThrough(_allowed, ServicePhase.Dispose);
         await StopAsync();
         var isCancellationExpected = wasStopped || _errors.Count > 0;
@@ -126,23 +131,18 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     private async Task StartAsync(IServiceProvider? scope)
     {
         using var timeout = new CancellationTokenSource(definition.Host.StartupTimeout, term.Election.Clock);
-        await using var whenTimedOut = timeout.Token.Register(_start.Cancel);
+        await using var whenTimedOut = timeout.Token.Register(_start.CancelQuietly);
         var token = _start.Token;
         await CallAsync(ServicePhase.Create, () =>
         {
             PartitionScope.Enter(scope, term.Partition);
             (_service, _isShared) = definition.Create(
                 new(term.Leadership, term.Context.Ledger) { Services = scope, Partition = term.Partition });
+            _earlierWork = (_service as BackgroundService)?.ExecuteTask;
             return Task.CompletedTask;
         });
         await CallAsync(ServicePhase.Starting, Lifecycle is null ? null : () => Lifecycle.StartingAsync(token));
-        await CallAsync(ServicePhase.Start, async () =>
-        {
-            await _service!.StartAsync(token);
-            _needsStop = true;
-            if (!definition.RestartsAfterReturn && ExecuteTask is { } work)
-                _ = ReportReturnAsync(work);
-        });
+        await CallAsync(ServicePhase.Start, () => StartServiceAsync(token));
         await CallAsync(ServicePhase.Started, Lifecycle is null ? null : () => Lifecycle.StartedAsync(token));
         // As in the host, StopAsync ends a service that has started. One from AddLeaderService may instead run its
         // loop on the token of StartAsync.
@@ -163,6 +163,14 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
             if (phase != ServicePhase.Started)
                 _completed[(int)phase].TrySetResult();
         }
+    }
+
+    private async Task StartServiceAsync(CancellationToken token)
+    {
+        await _service!.StartAsync(token);
+        _hasStarted = true;
+        if (!definition.RestartsAfterReturn && ExecuteTask is { } work)
+            _ = ReportReturnAsync(work);
     }
 
     /// <summary>Only its age distinguishes a loop that has ended from a service that has subscribed.</summary>
@@ -196,44 +204,58 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         // The cleanup gets this time after a lost lease too, because many services stop nothing with a canceled token.
         using var limit = new CancellationTokenSource(drainLimit, term.Election.Clock);
         // Another node may lead after the drain limit, even if an overridden StopAsync never calls the base class.
-        await using var whenLimitReached = limit.Token.Register(_start.Cancel);
-        if (_needsStop)
+        await using var whenLimitReached = limit.Token.Register(_start.CancelQuietly);
+        // StopAsync may wait for work that only this token ends.
+        if (!_isEndedByStopAsync)
+            _start.CancelQuietly();
+
+        if (WasCalled)
         {
             await CallAsync(ServicePhase.Stopping, () => Lifecycle?.StoppingAsync(limit.Token) ?? Task.CompletedTask);
             await CallAsync(ServicePhase.Stop, () => _service!.StopAsync(limit.Token));
             await CallAsync(ServicePhase.Stopped, () => Lifecycle?.StoppedAsync(limit.Token) ?? Task.CompletedTask);
         }
 
-        // A StartAsync that threw may have begun its work. An ExecuteAsync that ignores its token is still awaited, so
-        // that the service never runs twice in this process.
-        if (!_isEndedByStopAsync || ExecuteTask is { IsCompleted: false })
-            await CollectAsync(CancelStartAsync);
-        await Task.WhenAny(ExecuteTask ?? Task.CompletedTask);
+        // An ExecuteAsync that ignores its token is awaited, so that the service never runs twice in this process.
+        if (ExecuteTask is { IsCompleted: false } work)
+        {
+            _start.CancelQuietly();
+            await Task.WhenAny(work);
+        }
+
         await CallAsync(ServicePhase.Dispose, () => new Disposal(_isShared ? null : _service).DisposeAsync().AsTask());
-        // In the generic host, the process exit ends a loop that runs on the token of StartAsync.
-        if (term.Leadership.StopReason != LossReason.Stopped)
-            await CollectAsync(CancelStartAsync);
+        // The generic host leaves a loop on the token of StartAsync to the process exit, but the lease moves earlier.
+        _start.CancelQuietly();
 
         async Task CallAsync(ServicePhase phase, Func<Task> call)
         {
             await _allowed[(int)phase].Task;
-            await CollectAsync(call, error => error is not OperationCanceledException || !limit.IsCancellationRequested
-                ? error
-                : new TimeoutException(
-                    FormattableString.Invariant(
-                        $"The service did not stop within the drain limit of {drainLimit.TotalSeconds} s."),
-                    error));
+            // Few services expect a stop in this state. It must neither block the restart nor hide the start's error.
+            var followsIncompleteStart = WasCalled && !_hasStarted;
+            try
+            {
+                await call().WaitAsync(followsIncompleteStart ? limit.Token : CancellationToken.None);
+            }
+            catch (Exception error) when (followsIncompleteStart)
+            {
+                JobLog.IncompleteStartNotStopped(term.Logger, term.Context.Main.Election, definition.Name, error);
+            }
+            catch (OperationCanceledException error) when (limit.IsCancellationRequested)
+            {
+                var message = FormattableString.Invariant(
+                    $"The service did not stop within the drain limit of {drainLimit.TotalSeconds} s.");
+                _errors.Add(new TimeoutException(message, error));
+            }
+            catch (Exception error)
+            {
+                _errors.Add(error);
+            }
+
             SetThrough(_completed, phase);
         }
     }
 
-    private Task CancelStartAsync()
-    {
-        _start.Cancel();
-        return Task.CompletedTask;
-    }
-
-    private async Task CollectAsync(Func<Task> call, Func<Exception, Exception>? translate = null)
+    private async Task CollectAsync(Func<Task> call)
     {
         try
         {
@@ -241,7 +263,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         }
         catch (Exception error)
         {
-            _errors.Add(translate?.Invoke(error) ?? error);
+            _errors.Add(error);
         }
     }
 }

@@ -94,16 +94,26 @@ public sealed class RunResultTests
         Assert.True(first.IsCancellationRequested);
     });
 
-    [Fact]
-    public void Work_that_a_finished_run_has_left_behind_is_canceled_with_the_term() => Deployment.Run(async cluster =>
-    {
-        CancellationToken kept = default;
-        var replica = await cluster.StartAsync(election =>
-            election.AddLeaderJob("subscribe", JobSchedule.Once("v1"), (_, token) => Task.FromResult(kept = token)));
-        Assert.False(kept.IsCancellationRequested);
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Work_that_a_finished_run_has_left_behind_is_canceled_with_the_term(bool hasLimit, bool finishes) =>
+        Deployment.Run(async cluster =>
+        {
+            CancellationToken kept = default;
+            var policy = new JobRetry
+            {
+                TimeLimit = hasLimit ? TimeSpan.FromSeconds(5) : null,
+                FinishOnHandover = finishes,
+            };
+            var replica = await cluster.StartAsync(election => election.AddLeaderJob(
+                "subscribe", JobSchedule.Once("v1"), (_, token) => Task.FromResult(kept = token), policy));
+            await cluster.DelayAsync(10);
+            Assert.False(kept.IsCancellationRequested);
 
-        await replica.Node.ResignAsync();
+            await replica.Node.ResignAsync();
 
-        Assert.True(kept.IsCancellationRequested);
-    });
+            Assert.True(kept.IsCancellationRequested);
+        });
 }
