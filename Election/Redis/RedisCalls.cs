@@ -1,4 +1,3 @@
-using System.Net;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
@@ -49,12 +48,14 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     public string LeaderChannel(Term term) =>
         _clientChannelPrefix + RedisKeys.LeaderChannel(ChannelPrefix(term.Election), term.Token);
 
-    /// <summary>The server that holds an election's lease, and the client's options. Blocks on a request.</summary>
-    public (EndPoint Server, ConfigurationOptions Options) ServerOf(string election)
+    /// <summary>Opens a separate connection for a subscription on the server that holds an election's lease.</summary>
+    public BlockingConnection OpenSubscriber(string election, TimeSpan timeout)
     {
         var key = RedisKeys.LeaseScriptKeys(election)[0].Prepend(KeyPrefix);
-        var server = _sentinel?.Last ?? connection.GetDatabase().IdentifyEndpoint(key) ?? throw new TimeoutException();
-        return (server, connection.CopyOptions());
+        var server = _sentinel?.Last
+            ?? KnownPrimaries.Find(connection, key).FirstOrDefault()
+            ?? throw new IOException("The client knows no primary.");
+        return BlockingConnection.Open(server, ClientSettings.Of(connection), database: 0, timeout);
     }
 
     /// <summary>Runs a script that is built on <c>Lease.lua</c>.</summary>
@@ -133,7 +134,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         RedisErrors.Unavailable(connection, problem, exception);
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>
-    public string LeaderConnectionError(string error) => RedisErrors.DescribeLeaderConnectionError(connection, error);
+    public string LeaderConnectionError(Exception error) =>
+        RedisErrors.DescribeLeaderConnectionError(connection, error);
 
     /// <summary>Whether the server is part of a cluster. The result is cached once a server has been reached.</summary>
     private bool IsCluster

@@ -140,6 +140,9 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
                 ? new LeaderConnection(_calls, grant.Term, candidacy)
                 : null;
             _held.Add(grant.Term, new HeldLease(candidacy, connection))?.Connection?.Dispose();
+            // The term's work can fill the pool from its first line.
+            if (_blockingRenewer is not null)
+                await _blockingRenewer.PrepareAsync(grant.Term, candidacy.LeaseDuration, cancellationToken);
             connection?.Start();
             return grant;
         }
@@ -180,6 +183,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         {
             if (replicationId is not null)
                 await _confirmation!.ConfirmAsync(replicationId, timeout, cancellationToken);
+            _ = _blockingRenewer?.PrepareAsync(term, leaseDuration, CancellationToken.None);
             return RenewAnswer.Renewed;
         }
 

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Redis;
 /// <summary>Refuses a client that can elect two leaders, and reports one on which a safeguard is unavailable.</summary>
 internal sealed class ClientCheck(IConnectionMultiplexer connection)
 {
-    private const string Remedy =
+    public const string Remedy =
         "pass the unwrapped result of ConnectionMultiplexer.Connect or a connection string to UseRedis, and if you " +
         "already do, update AspireElection.Redis";
 

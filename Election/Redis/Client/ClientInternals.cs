@@ -1,16 +1,26 @@
+using System.Net;
 using System.Net.Security;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Reads a multiplexer's live options, certificate callbacks and Sentinel connection, which StackExchange.Redis does
-/// not expose. They are unavailable if the application wraps the multiplexer, or if a later client version renames the
-/// members.
+/// Reads a multiplexer's live options, certificate callbacks, slot map and Sentinel connection, which
+/// StackExchange.Redis does not expose. They are unavailable if the application wraps the multiplexer, or if a later
+/// client version renames the members.
 /// </summary>
 internal static class ClientInternals
 {
+    private const string PhysicalConnection = "StackExchange.Redis.PhysicalConnection, StackExchange.Redis";
+    private const string SelectionStrategy = "StackExchange.Redis.ServerSelectionStrategy, StackExchange.Redis";
+    private const string ServerEndPoint = "StackExchange.Redis.ServerEndPoint, StackExchange.Redis";
+
+    /// <summary>An unsafe accessor cannot return a field whose type is inaccessible.</summary>
+    private static readonly FieldInfo? SlotMap =
+        Type.GetType(SelectionStrategy)?.GetField("map", BindingFlags.Instance | BindingFlags.NonPublic);
+
     /// <summary>The options instance that the client reads while it runs; null if it is inaccessible.</summary>
     public static ConfigurationOptions? LiveOptions(this IConnectionMultiplexer connection) =>
         Read(connection, static client => RawConfig(client));
@@ -18,6 +28,18 @@ internal static class ClientInternals
     /// <summary>The client's connection to the Sentinels; null unless it connected with a service name.</summary>
     public static ConnectionMultiplexer? Sentinels(this IConnectionMultiplexer connection) =>
         Read(connection, static client => SentinelConnection(client));
+
+    /// <summary>
+    /// The cluster node to which the client routes a key; null if there is no cluster or the map is inaccessible. The
+    /// public <c>GetServer</c> returns an arbitrary node while that one is disconnected.
+    /// </summary>
+    public static EndPoint? SlotOwner(this IConnectionMultiplexer connection, RedisKey key) =>
+        Read(connection, client =>
+        {
+            var owners = SlotMap?.GetValue(Strategy(client)) as object?[];
+            var owner = owners?.ElementAtOrDefault(client.GetHashSlot(key));
+            return owner is null ? null : EndPointOf(owner);
+        });
 
     /// <summary>
     /// A copy of the client's options. If it has to be parsed from the connection string, it lacks callbacks.
@@ -31,17 +53,43 @@ internal static class ClientInternals
             : ConfigurationOptions.Parse(connection.Configuration, ignoreUnknown: true);
     }
 
-    /// <summary>The callbacks that the options' certificate events and <c>TrustIssuer</c> have set.</summary>
-    public static CertificateCallbacks CertificateCallbacks(this ConfigurationOptions options)
+    /// <summary>
+    /// The callbacks that the options' certificate events, <c>TrustIssuer</c> or the <c>SERedis_</c> environment
+    /// variables have set; null if they are inaccessible.
+    /// </summary>
+    public static CertificateCallbacks? CertificateCallbacks(this ConfigurationOptions options)
     {
         try
         {
-            return new CertificateCallbacks(ValidationCallback(options), SelectionCallback(options));
+            var validation = ValidationCallback(options) ?? AmbientValidationCallback(null);
+            var selection = SelectionCallback(options) ?? AmbientSelectionCallback(null);
+            return new CertificateCallbacks(validation, selection);
         }
-        catch (MissingMemberException)
+        catch (Exception exception) when (IsInaccessible(exception))
         {
-            return new CertificateCallbacks(null, null);
+            return null;
         }
+    }
+
+    /// <summary>The name that the client expects in a server's certificate.</summary>
+    public static string TlsHost(this ConfigurationOptions options, EndPoint server)
+    {
+        // The rule depends on the version. Newer clients publish theirs, in a type that the oldest one lacks.
+        var tlsOptions = Type.GetType("StackExchange.Redis.Configuration.TlsOptions, StackExchange.Redis");
+        var constructor = tlsOptions?.GetConstructor([typeof(ConfigurationOptions)]);
+        var resolveHost = tlsOptions?.GetMethod("ResolveHost", [typeof(EndPoint)]);
+        if (constructor is not null && resolveHost is not null)
+            return (string)resolveHost.Invoke(constructor.Invoke([options]), [server])!;
+
+        if (!string.IsNullOrWhiteSpace(options.SslHost))
+            return options.SslHost;
+
+        return server switch
+        {
+            DnsEndPoint name => name.Host,
+            IPEndPoint address => address.Address.ToString(),
+            _ => "",
+        };
     }
 
     private static T? Read<T>(IConnectionMultiplexer connection, Func<ConnectionMultiplexer, T?> member)
@@ -51,11 +99,21 @@ internal static class ClientInternals
         {
             return connection is ConnectionMultiplexer client ? member(client) : null;
         }
-        catch (MissingMemberException)
+        catch (Exception exception) when (IsInaccessible(exception))
         {
             return null;
         }
     }
+
+    private static bool IsInaccessible(Exception exception) =>
+        exception is MissingMemberException or TypeLoadException or InvalidCastException;
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_ServerSelectionStrategy")]
+    [return: UnsafeAccessorType(SelectionStrategy)]
+    private static extern object Strategy(ConnectionMultiplexer client);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_EndPoint")]
+    private static extern EndPoint EndPointOf([UnsafeAccessorType(ServerEndPoint)] object server);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_RawConfig")]
     private static extern ConfigurationOptions RawConfig(ConnectionMultiplexer client);
@@ -68,6 +126,14 @@ internal static class ClientInternals
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_CertificateSelectionCallback")]
     private static extern LocalCertificateSelectionCallback? SelectionCallback(ConfigurationOptions options);
+
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "GetAmbientIssuerCertificateCallback")]
+    private static extern RemoteCertificateValidationCallback? AmbientValidationCallback(
+        [UnsafeAccessorType(PhysicalConnection)] object? declaringType);
+
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "GetAmbientClientCertificateCallback")]
+    private static extern LocalCertificateSelectionCallback? AmbientSelectionCallback(
+        [UnsafeAccessorType(PhysicalConnection)] object? declaringType);
 }
 
 /// <summary>How the client validates the server's certificate and selects its own. Null means the default.</summary>

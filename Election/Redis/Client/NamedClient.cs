@@ -1,4 +1,3 @@
-using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
 
@@ -92,8 +91,7 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     private static string? Diagnose(ConfigurationOptions options)
     {
         options.SetDefaultPorts();
-        return ServerDiagnosis.RunAsync(options.EndPoints[0], options, options.ServiceName, BootClock.Instance)
-            .GetAwaiter().GetResult();
+        return ServerDiagnosis.Run(options.EndPoints[0], new ClientSettings(options), options.ServiceName);
     }
 
     private static bool IsFor(IConnectionMultiplexer client, ConfigurationOptions named)

@@ -38,7 +38,7 @@ internal static class RedisErrors
     /// <summary>The error for a client that could not be created.</summary>
     /// <param name="exception">What the client threw.</param>
     /// <param name="options">The client's options, if they are known.</param>
-    /// <param name="diagnosis">The result of <see cref="ServerDiagnosis.RunAsync"/>, if any.</param>
+    /// <param name="diagnosis">The result of <see cref="ServerDiagnosis.Run"/>, if any.</param>
     public static StoreUnavailableException ForConnect(
         RedisConnectionException exception, ConfigurationOptions? options = null, string? diagnosis = null)
     {
@@ -49,14 +49,18 @@ internal static class RedisErrors
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>
     /// <param name="connection">The Redis client.</param>
-    /// <param name="error">An error response, starting with a minus sign, or the message of an exception.</param>
-    public static string DescribeLeaderConnectionError(IConnectionMultiplexer connection, string error)
+    /// <param name="error">The cause. A message that starts with a minus sign is an error response.</param>
+    public static string DescribeLeaderConnectionError(IConnectionMultiplexer connection, Exception error)
     {
         var options = connection.CopyOptions();
-        var problem = error is ['-', ..]
-            ? DescribeErrorResponse(error[1..], options)
-            : $"did not accept the leader's dedicated connection ({Quote(error, options)}); "
-                + "check maxclients, and that the server is reachable without a tunnel";
+        var problem = error switch
+        {
+            NotSupportedException => $"gets no dedicated connection, because {Quote(error.Message, options)}",
+            AuthenticationException tls => TlsFailed(tls, options),
+            { Message: ['-', .. var response] } => DescribeErrorResponse(response, options),
+            _ => $"did not accept the leader's dedicated connection ({Quote(error.Message, options)}); "
+                + "check maxclients, and that the server is reachable",
+        };
         return $"redis {Servers(connection)} {problem}";
     }
 

@@ -1,9 +1,7 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
-using System.Text;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
@@ -39,35 +37,36 @@ internal sealed class ServerDiagnosis
 
     /// <summary>
     /// Describes why the client cannot connect, and the fix; null if the server is unreachable or shows no problem.
+    /// Blocks the calling thread.
     /// </summary>
     /// <param name="server">The server to connect to.</param>
-    /// <param name="options">The client's options.</param>
+    /// <param name="settings">The client's settings.</param>
     /// <param name="service">The service name if the server is a Sentinel; otherwise null.</param>
-    /// <param name="clock">The clock for the timeout of each connection attempt.</param>
-    public static async Task<string?> RunAsync(
-        EndPoint server, ConfigurationOptions options, string? service, TimeProvider clock)
+    public static string? Run(EndPoint server, ClientSettings settings, string? service)
     {
+        var options = settings.Options;
         try
         {
             // The empty line after PING makes a web server respond, which reveals a wrong address.
-            var response = await SendAsync(server, "PING\r\n\r\n"u8.ToArray(), clock);
+            var response = Send(server, settings, "PING\r\n\r\n"u8.ToArray());
             if (options.Ssl)
-                return IsTls(response) ? await HandshakeAsync(server, options, clock) : Explain(response, options);
+                return IsTls(response) ? CheckHandshake(server, settings) : Explain(response, options);
             if (response is ['+', ..])
-                return await CheckSentinelAsync(server, options, service, clock);
+                return CheckSentinel(server, settings, service);
             // A Sentinel can have other credentials than the primary.
             if (response is ['-', ..] && service is not null)
                 return null;
             if (response is ['-', ..] && options.Password is { Length: > 0 })
-                response = await SendAsync(server, Resp.Handshake(options), clock);
+                response = Send(server, settings, Resp.Handshake(options));
             return Explain(response, options);
         }
         catch (SocketException exception) when (exception.SocketErrorCode is SocketError.HostNotFound)
         {
             return $"has a host name that does not resolve ({exception.Message}); correct the connection string";
         }
-        catch (Exception exception) when (exception is SocketException or ArgumentException)
+        catch (Exception)
         {
+            // The client's own error is reported instead. A certificate callback can throw any exception.
             return null;
         }
     }
@@ -80,73 +79,67 @@ internal sealed class ServerDiagnosis
         var next = Interlocked.Read(ref _nextAt);
         var now = _clock.GetTimestamp();
         if (now >= next && Interlocked.CompareExchange(ref _nextAt, _clock.After(Interval), next) == next)
-            _ = UpdateAsync();
+            StartUpdate();
         return _latest;
     }
 
-    private async Task UpdateAsync()
+    private void StartUpdate()
     {
         // With Sentinel, the options hold the addresses of the Sentinels and the client holds those of the servers.
         if (_connection.GetEndPoints(true) is [var server, ..])
-            _latest = await RunAsync(server, _connection.CopyOptions(), null, _clock);
+        {
+            _ = Task.Factory.StartNew(
+                () => Update(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+    }
+
+    private void Update(EndPoint server)
+    {
+        _latest = Run(server, ClientSettings.Of(_connection), service: null);
         if (_latest is { } problem && ErrorResponses.IsDenial(problem))
             Interlocked.Exchange(ref _nextAt, _clock.After(IntervalAfterDenial));
     }
 
     /// <summary>Detects a service name that is wrong, or missing although the server is a Sentinel.</summary>
-    private static async Task<string?> CheckSentinelAsync(
-        EndPoint server, ConfigurationOptions options, string? service, TimeProvider clock)
+    private static string? CheckSentinel(EndPoint server, ClientSettings settings, string? service)
     {
         if (service is not null)
-            return Explain(await SendAsync(server, Resp.Command("SENTINEL", "MASTER", service), clock), options);
-        var response = await SendAsync(server, Resp.Command("SENTINEL", "MASTERS"), clock);
+            return Explain(Send(server, settings, Resp.Command("SENTINEL", "MASTER", service)), settings.Options);
+        var response = Send(server, settings, Resp.Command("SENTINEL", "MASTERS"));
         return response is ['*', ..] ? RedisErrors.IsSentinel : null;
     }
 
     /// <summary>Sends a request without TLS. Returns null on a timeout, and "" if the server disconnects.</summary>
-    private static async Task<string?> SendAsync(EndPoint server, byte[] request, TimeProvider clock)
+    private static string? Send(EndPoint server, ClientSettings settings, byte[] request)
     {
-        using var limit = new CancellationTokenSource(StepTimeout, clock);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        // Socket.Connected is also false after a reset, so it cannot distinguish a failed connect from a disconnect.
-        var connected = false;
+        using var connection = BlockingConnection.Connect(server, settings, useTls: false, StepTimeout);
         try
         {
-            await socket.ConnectAsync(server, limit.Token);
-            connected = true;
-            await socket.SendAsync(request, limit.Token);
-            var buffer = new byte[256];
-            return Encoding.ASCII.GetString(buffer, 0, await socket.ReceiveAsync(buffer, limit.Token));
+            return connection.Probe(request);
         }
-        catch (OperationCanceledException)
+        catch (TimeoutException)
         {
-            return connected ? null : throw new SocketException((int)SocketError.TimedOut);
+            return null;
         }
-        catch (SocketException) when (connected)
+        catch (IOException)
         {
             return string.Empty;
         }
     }
 
     /// <summary>Tries a TLS handshake and describes its failure, or returns null if it succeeds.</summary>
-    private static async Task<string?> HandshakeAsync(EndPoint server, ConfigurationOptions options, TimeProvider clock)
+    private static string? CheckHandshake(EndPoint server, ClientSettings settings)
     {
-        using var limit = new CancellationTokenSource(StepTimeout, clock);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(server, limit.Token);
-            await using var secure = new SslStream(new NetworkStream(socket));
-            var host = options.SslHost ?? (server as DnsEndPoint)?.Host ?? (server as IPEndPoint)?.Address.ToString();
-            var tls = new SslClientAuthenticationOptions { TargetHost = host ?? "" };
-            await secure.AuthenticateAsClientAsync(tls, limit.Token);
+            using var connection = BlockingConnection.Connect(server, settings, useTls: true, StepTimeout);
             return null;
         }
         catch (AuthenticationException exception)
         {
-            return RedisErrors.TlsFailed(exception, options);
+            return RedisErrors.TlsFailed(exception, settings.Options);
         }
-        catch (Exception exception) when (exception is IOException or OperationCanceledException)
+        catch (Exception exception) when (exception is IOException or TimeoutException)
         {
             return "aborted the TLS handshake; check its log";
         }

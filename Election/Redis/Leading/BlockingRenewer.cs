@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using StackExchange.Redis;
@@ -5,8 +6,7 @@ using StackExchange.Redis;
 namespace AspireElection.Stores.Redis;
 
 /// <summary>
-/// Renews leases without the thread pool. It runs the ordinary script on one separate connection per server, which it
-/// opens when it is first needed and closes when it has been idle for a while.
+/// Renews leases without the thread pool. It runs the ordinary script on one separate connection per server.
 /// </summary>
 internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls calls, HeldTerms<HeldLease> held)
     : IDisposable
@@ -14,46 +14,50 @@ internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls 
     /// <summary>This many commands fit into the socket's buffer, so that sending them does not block.</summary>
     private const int PipelineDepth = 32;
 
-    private const int IdleLeaseDurations = 2;
+    private readonly ConcurrentDictionary<EndPoint, RenewalConnection> _connections = [];
 
-    private readonly Lock _gate = new();
-    private readonly Dictionary<EndPoint, BlockingConnection> _connections = [];
-    private ITimer? _idleTimer;
+    /// <summary>
+    /// Any TLS handshake can need the pool: to download a revocation list or an issuer, or in a certificate callback.
+    /// </summary>
+    private readonly bool _connectsInAdvance = client.LiveOptions() is { Ssl: true };
+
+    /// <summary>
+    /// Connects for a term while the pool has room, if a full pool could prevent that. It does not fail, and stops
+    /// waiting after a sixth of the lease duration or when canceled, because the term is valid without the connection.
+    /// </summary>
+    public async Task PrepareAsync(Term term, TimeSpan leaseDuration, CancellationToken cancellationToken)
+    {
+        if (!_connectsInAdvance || held.Find(term) is not { MayRenewBlocking: true })
+            return;
+        if (KnownPrimaries.Find(client, KeysOf(term)[0]) is not [var primary])
+            return;
+
+        var preparation = GetConnection(primary).PrepareAsync(leaseDuration);
+        await preparation.WaitAsync(RenewalConnection.TimeoutFor(leaseDuration), calls.Clock, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     /// <inheritdoc cref="BlockingRenewal"/>
     public IEnumerable<Task<RenewAnswer>> Renew(IReadOnlyList<Term> terms, TimeSpan leaseDuration)
     {
-        var servers = client.GetServers();
         var renewals = terms.Select(term => new Renewal(term)).ToList();
-        lock (_gate)
-        {
-            foreach (var ofServer in renewals.GroupBy(renewal => FindPrimary(servers, renewal.Term)))
-                RenewOn(ofServer.Key, [.. ofServer], leaseDuration);
-
-            _idleTimer?.Dispose();
-            _idleTimer = calls.Clock.CreateTimer(
-                _ => CloseUnlessBusy(), null, leaseDuration * IdleLeaseDurations, Timeout.InfiniteTimeSpan);
-        }
+        foreach (var ofServer in renewals.GroupBy(renewal => FindPrimary(renewal.Term)))
+            RenewOn(ofServer.Key, [.. ofServer], leaseDuration);
 
         return renewals.Select(renewal => renewal.Task);
     }
 
-    public void Dispose() => CloseUnlessBusy();
-
-    /// <summary>Returns the primary that the client last knew of, because asking it would need the pool.</summary>
-    private EndPoint FindPrimary(IServer[] servers, Term term)
+    public void Dispose()
     {
-        // A client that gets no pool thread may have dropped all its connections.
-        var known = Array.Exists(servers, server => server.IsConnected)
-            ? Array.FindAll(servers, server => server.IsConnected)
-            : servers;
-        var cluster = known.Select(server => server.ClusterConfiguration).FirstOrDefault(each => each is not null);
-        if (cluster?.GetBySlot(KeysOf(term)[0])?.EndPoint is { } owner)
-            return owner;
+        foreach (var connection in _connections.Values)
+            connection.Dispose();
+    }
 
-        var primaries = Array.FindAll(known, server => !server.IsReplica);
+    private EndPoint FindPrimary(Term term)
+    {
+        var primaries = KnownPrimaries.Find(client, KeysOf(term)[0]);
         if (primaries is [var primary])
-            return primary.EndPoint;
+            return primary;
 
         throw RedisErrors.Unavailable(
             client, $"has {primaries.Length} known primaries; list each server once, and only one primary");
@@ -63,37 +67,24 @@ internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls 
     {
         try
         {
-            var connection = GetConnection(server, leaseDuration);
+            var connection = GetConnection(server);
             foreach (var pipeline in renewals.Chunk(PipelineDepth))
             {
                 // Sending the script's text first ensures that the server knows its hash.
                 var commands = pipeline.Select((renewal, i) => CreateCommand(renewal.Term, leaseDuration, i == 0));
-                foreach (var (renewal, response) in pipeline.Zip(connection.Send([.. commands])))
+                foreach (var (renewal, response) in pipeline.Zip(connection.Send([.. commands], leaseDuration)))
                     Complete(renewal, response);
             }
         }
         catch (Exception exception)
         {
-            var error = CreateError(exception.Message);
+            var error = CreateError(exception);
             renewals.ForEach(renewal => renewal.TrySetException(error));
         }
-
-        // A late response would be taken for that of the next renewal, and the address may now name another server.
-        if (renewals.Exists(renewal => renewal.Task.IsFaulted) && _connections.Remove(server, out var failed))
-            failed.Dispose();
     }
 
-    private BlockingConnection GetConnection(EndPoint server, TimeSpan leaseDuration)
-    {
-        if (_connections.TryGetValue(server, out var open))
-            return open;
-
-        // The first attempt starts when half of the trust window has passed, and must leave time for a second one.
-        var timeout = RequestTimeout.ForLease(leaseDuration / 2);
-        var opened = BlockingConnection.Open(server, client.CopyOptions(), client.GetDatabase().Database, timeout);
-        _connections.Add(server, opened);
-        return opened;
-    }
+    private RenewalConnection GetConnection(EndPoint server) =>
+        _connections.GetOrAdd(server, _ => new RenewalConnection(client, server, calls.Clock));
 
     private byte[] CreateCommand(Term term, TimeSpan leaseDuration, bool includesScript)
     {
@@ -122,34 +113,15 @@ internal sealed class BlockingRenewer(IConnectionMultiplexer client, RedisCalls 
         else if (response == ":1")
             renewal.SetResult(RenewAnswer.Renewed);
         else
-            renewal.SetException(CreateError(response));
+            renewal.SetException(CreateError(new IOException(response)));
     }
 
-    private StoreUnavailableException CreateError(string problem) => new(calls.LeaderConnectionError(problem));
+    private StoreUnavailableException CreateError(Exception cause) => new(calls.LeaderConnectionError(cause));
 
     private string[] KeysOf(Term term) =>
         Array.ConvertAll(RedisKeys.LeaseScriptKeys(term.Election), key => calls.KeyPrefix + key.ToString());
 
     private static string Format(long number) => number.ToString(CultureInfo.InvariantCulture);
-
-    /// <summary>Does not wait for a renewal in progress, which restarts the idle timer.</summary>
-    private void CloseUnlessBusy()
-    {
-        if (!_gate.TryEnter())
-            return;
-
-        try
-        {
-            _idleTimer?.Dispose();
-            foreach (var connection in _connections.Values)
-                connection.Dispose();
-            _connections.Clear();
-        }
-        finally
-        {
-            _gate.Exit();
-        }
-    }
 
     private sealed class Renewal(Term term) : TaskCompletionSource<RenewAnswer>
     {

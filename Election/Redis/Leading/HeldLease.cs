@@ -10,6 +10,8 @@ internal sealed class HeldLease(Candidacy candidacy, LeaderConnection? connectio
 {
     public LeaderConnection? Connection => connection;
 
+    public bool MayRenewBlocking => candidacy.MayRenewBlocking;
+
     public void OnConnectionLost() => candidacy.RenewNow();
 
     public void OnConnectionRestored() => candidacy.RenewNow();

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Text;
 
 namespace AspireElection.Stores.Redis;
 
@@ -20,11 +19,10 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     /// </summary>
     private const int KeepAliveSeconds = 1, MinKeepAliveRetries = 3, MaxKeepAliveRetries = 100;
 
-    private const int HandshakeTimeoutMilliseconds = 2000;
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ManualResetEventSlim _disposed = new();
-    private readonly byte[] _buffer = new byte[512];
-    private Socket? _socket;
+    private BlockingConnection? _connection;
     private volatile bool _hasSubscribed;
     private volatile bool _hasClosed;
 
@@ -37,7 +35,7 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     public void Dispose()
     {
         _disposed.Set();
-        Volatile.Read(ref _socket)?.Dispose();
+        Volatile.Read(ref _connection)?.Interrupt();
     }
 
     /// <summary>
@@ -92,43 +90,38 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
     {
         try
         {
-            var (server, options) = calls.ServerOf(term.Election);
-            using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
-            var retries = Math.Clamp(
-                candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, MinKeepAliveRetries, MaxKeepAliveRetries);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, (int)retries);
-            // This must be a full memory fence. Dispose sets _disposed and then reads _socket, so at least one thread
-            // sees the other's write.
-            Interlocked.Exchange(ref _socket, socket);
+            // Log in before subscribing, so that a server that is at its connection limit or requires a password does
+            // not end the term.
+            using var connection = calls.OpenSubscriber(term.Election, HandshakeTimeout);
+            EnableKeepAlive(connection.Socket);
+            // This must be a full memory fence. Dispose sets _disposed and then reads _connection, so at least one
+            // thread sees the other's write.
+            Interlocked.Exchange(ref _connection, connection);
             if (_disposed.IsSet)
                 return "";
-            socket.Connect(server);
-            using var stream = BlockingStreams.Secure(new NetworkStream(socket), server, options);
-            // Complete the handshake before subscribing, so that a server that is at its connection limit or requires a
-            // password does not end the term.
-            stream.ReadTimeout = HandshakeTimeoutMilliseconds;
-            stream.Write(Resp.Handshake(options));
-            if (Read(stream) is not ['+', ..] and var response)
-                return calls.LeaderConnectionError(response);
-            stream.ReadTimeout = Timeout.Infinite;
-            _hasSubscribed = true;
-            stream.Write(Resp.Command("SUBSCRIBE", calls.LeaderChannel(term)));
-            while (Read(stream) is { Length: > 0 } message)
-            {
-                if (message[0] == '-')
-                    candidacy.CannotReplace(calls.LeaderConnectionError(message));
-            }
 
+            _hasSubscribed = true;
+            var subscribe = Resp.Command("SUBSCRIBE", calls.LeaderChannel(term));
+            var response = connection.Send([subscribe], Timeout.InfiniteTimeSpan)[0];
+            if (response.StartsWith('-'))
+                candidacy.CannotReplace(calls.LeaderConnectionError(new IOException(response)));
+
+            connection.WaitUntilClosed();
             return "";
         }
         catch (Exception exception)
         {
-            return calls.LeaderConnectionError(exception.Message);
+            return calls.LeaderConnectionError(exception);
         }
     }
 
-    private string Read(Stream stream) => Encoding.UTF8.GetString(_buffer, 0, stream.Read(_buffer));
+    private void EnableKeepAlive(Socket socket)
+    {
+        var retries = Math.Clamp(
+            candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, MinKeepAliveRetries, MaxKeepAliveRetries);
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, (int)retries);
+    }
 }

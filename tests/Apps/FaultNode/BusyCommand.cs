@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Net.Security;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using Microsoft.Extensions.Configuration;
@@ -22,6 +23,9 @@ internal static class BusyCommand
     /// <summary>The configuration key of a certificate file that only the application's Redis client trusts.</summary>
     public const string Issuer = "RedisIssuer";
 
+    /// <summary>The configuration key that makes each TLS handshake with Redis wait for a pool thread.</summary>
+    public const string ValidateOnPool = "RedisValidateOnPool";
+
     public static async Task<int> RunAsync(string[] arguments)
     {
         var builder = Host.CreateApplicationBuilder();
@@ -43,6 +47,12 @@ internal static class BusyCommand
                 var options = ConfigurationOptions.Parse(connectionString);
                 options.TrustIssuer(issuer);
                 election.UseRedis(await ConnectionMultiplexer.ConnectAsync(options));
+                break;
+            case "redis" when configuration[ValidateOnPool] is not null:
+                var validating = ConfigurationOptions.Parse(connectionString);
+                validating.CertificateValidation += (_, _, _, errors) =>
+                    Task.Run(() => errors == SslPolicyErrors.None).GetAwaiter().GetResult();
+                election.UseRedis(await ConnectionMultiplexer.ConnectAsync(validating));
                 break;
             case "redis":
                 election.UseRedis("store");

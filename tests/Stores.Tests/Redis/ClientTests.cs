@@ -65,7 +65,7 @@ public sealed class ClientTests(RedisServer server) : RedisTests(server)
         Assert.Equal("third", (await direct.ReadAsync(Election, "key", default))["key"]);
     }
 
-    private static IConnectionMultiplexer Wrap(IConnectionMultiplexer inner, string settings = "")
+    internal static IConnectionMultiplexer Wrap(IConnectionMultiplexer inner, string settings = "")
     {
         var wrapper = Substitute.For<IConnectionMultiplexer>();
         wrapper.Configuration.Returns(inner.Configuration + settings);

@@ -148,6 +148,7 @@ public sealed class ClusterTests : IAsyncLifetime
         await MigrateSlotAsync(slot, from, to);
         Assert.Equal(RenewAnswer.Renewed, await RenewAsync());
         Assert.False(waiting.IsCompleted);
+        await UntilBlockingRenewalSucceedsAsync();
 
         await using var replica = await ReplicaOfAsync(to);
         // Clients learn of the replica from the surviving primaries, which learn of it by gossip.
@@ -161,9 +162,15 @@ public sealed class ClusterTests : IAsyncLifetime
         using (var client = await ConnectAsync(replica))
             await client.GetServers()[0].ExecuteAsync("CLUSTER", "FAILOVER", "TAKEOVER");
         Assert.Equal(RenewAnswer.Renewed, await RenewAsync());
+        await UntilBlockingRenewalSucceedsAsync();
         await first.ReleaseAsync(held, CancellationToken.None);
         var next = (await waiting).Term;
         Assert.True(next.Token > held.Token);
+
+        Task UntilBlockingRenewalSucceedsAsync() => Wait.UntilAsync(
+            () => StoreCapabilities.Of(first).RenewBlocking!([held], leaseDuration).Single()
+                is { Exception: null, Result: RenewAnswer.Renewed },
+            "a blocking renewal reaches the slot's new owner");
 
         async Task<Grant> CampaignAsync()
         {
@@ -221,6 +228,19 @@ public sealed class ClusterTests : IAsyncLifetime
             using var client = await ConnectAsync(server);
             await client.GetServers()[0].ExecuteAsync("CLUSTER", "SETSLOT", slot, "NODE", toId);
         }
+    }
+
+    [Fact]
+    public async Task The_owner_of_a_slot_is_found_after_the_client_has_lost_all_its_connections()
+    {
+        using var client = await ConnectionMultiplexer.ConnectAsync(ConnectionString);
+        var keys = Enumerable.Range(0, Elections).Select(i => (RedisKey)$"key-{i}").ToList();
+        var owners = keys.ConvertAll(key => client.GetDatabase().IdentifyEndpoint(key));
+
+        _servers.ForEach(server => server.Kill());
+        await Wait.UntilAsync(() => !client.IsConnected, "the client is disconnected");
+
+        Assert.Equal(owners, keys.Select(key => client.SlotOwner(key)));
     }
 
     [Fact]

@@ -42,11 +42,22 @@ public sealed class RedisServer : RealServer
 
     /// <summary>Creates a server that also accepts TLS connections, on a second port.</summary>
     /// <param name="tlsPort">The second port.</param>
-    /// <param name="pemFile">The server's self-signed certificate and its private key.</param>
-    public static RedisServer CreateWithTls(int tlsPort, string pemFile) => new(() => Locate() with
+    /// <param name="pemFile">The server's certificate and its private key.</param>
+    public static RedisServer CreateWithTls(int tlsPort, string pemFile) =>
+        new(() => Locate() with { Flags = TlsFlags(tlsPort, pemFile) });
+
+    /// <summary>Creates a cluster node with a second port for TLS, which it announces under a host name.</summary>
+    public static RedisServer CreateNamedClusterNode(int tlsPort, string pemFile, string issuerFile)
     {
-        Flags = $"--tls-port {tlsPort} --tls-cert-file {pemFile} --tls-key-file {pemFile} --tls-auth-clients no",
-    });
+        var bus = FreePorts.Next();
+        var flags = $"{TlsFlags(tlsPort, pemFile)} --tls-ca-cert-file {issuerFile} --tls-cluster yes "
+            + $"--cluster-enabled yes --cluster-port {bus} "
+            + "--cluster-announce-hostname localhost --cluster-preferred-endpoint-type hostname";
+        return new RedisServer(() => Locate() with { Password = "same-on-every-node", Flags = flags })
+        {
+            BusPort = bus,
+        };
+    }
 
     internal override async Task ProbeAsync(CancellationToken cancellation)
     {
@@ -59,6 +70,9 @@ public sealed class RedisServer : RealServer
         // Redis responds with -LOADING while it loads its data.
         if (!reply.Contains("+PONG", StringComparison.Ordinal)) throw new IOException(reply);
     }
+
+    private static string TlsFlags(int port, string pemFile) =>
+        $"--tls-port {port} --tls-cert-file {pemFile} --tls-key-file {pemFile} --tls-auth-clients no";
 
     private static LocalServer Locate() => Programs.Require("redis", () => LocalServer.Redis(FreePorts.Next()));
 

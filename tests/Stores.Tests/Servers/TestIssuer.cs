@@ -1,0 +1,54 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace AspireElection.Stores.Tests.Servers;
+
+/// <summary>A certificate authority that publishes no revocation list.</summary>
+internal sealed class TestIssuer : IDisposable
+{
+    // Unlike a private temporary folder, this one is readable by a server that root starts under another account.
+    private readonly DirectoryInfo _folder =
+        Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"issuer-{Guid.NewGuid():N}"));
+
+    private readonly X509Certificate2 _root;
+
+    public TestIssuer()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={_folder.Name}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        _root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        File.WriteAllText(CertificateFile, _root.ExportCertificatePem());
+    }
+
+    public string CertificateFile => Path.Combine(_folder.FullName, "issuer.pem");
+
+    /// <summary>The environment variable with which a process on Linux trusts this issuer like a public one.</summary>
+    public string TrustSetting => $"SSL_CERT_FILE={CertificateFile}";
+
+    /// <summary>Issues a certificate for localhost, and returns a file that holds it and its private key.</summary>
+    public string Issue(bool includesAddress = false)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName("localhost");
+        if (includesAddress)
+            names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+
+        var serial = Guid.NewGuid();
+        using var certificate = request.Create(_root, _root.NotBefore, _root.NotAfter, serial.ToByteArray());
+        using var withKey = certificate.CopyWithPrivateKey(key);
+        var file = Path.Combine(_folder.FullName, $"{serial:N}.pem");
+        File.WriteAllText(file, withKey.ExportPemWithKey());
+        return file;
+    }
+
+    public void Dispose()
+    {
+        _root.Dispose();
+        _folder.Delete(recursive: true);
+    }
+}
