@@ -29,12 +29,12 @@ internal sealed class HeldLease(Candidacy candidacy, long token, long expiresAt)
 
     public void SetReleased() => _released.TrySetResult();
 
-    /// <summary>Makes the leader renew immediately, so that it discovers that the term has ended.</summary>
+    /// <summary>Makes the leader step down on this thread, because another node can acquire the lease.</summary>
     public void NotifyLeader()
     {
         try
         {
-            Candidacy.RenewNow();
+            Candidacy.Disconnected(Term);
         }
         catch (Exception)
         {

@@ -95,14 +95,9 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
 
     public void Disconnected(Term term)
     {
-        var leadership = context.Node.LeaderLoop?.Leadership;
-        if (leadership is null || leadership.Term != term)
-            return;
-
         // A successor is about to lead, so step down on this thread. The leader loop may be waiting for a response.
-        var hasSteppedDown = leadership.End(LossReason.Lost);
-        if (hasSteppedDown)
-            ElectionLog.Disconnected(context.Logger, context.Store.Kind, context.Election, term.Token);
+        if (context.Node.LeaderLoop is { } loop && loop.Leadership.Term == term)
+            loop.Renewer.OnDisconnected();
     }
 
     public bool MayReplace(Leader leader)

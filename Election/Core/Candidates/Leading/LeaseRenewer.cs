@@ -32,6 +32,9 @@ internal sealed class LeaseRenewer(
 
     private TimeProvider Clock => context.Clock;
 
+    private bool LeaseEndsWithSession =>
+        StoreCapabilities.Of(context.Store).DisconnectFailover == DisconnectFailover.OptOut;
+
     /// <summary>Makes the next renewal due immediately.</summary>
     public void Doubt()
     {
@@ -83,6 +86,19 @@ internal sealed class LeaseRenewer(
             events.Renewed(leadership);
     }
 
+    /// <summary>Steps down on the calling thread, because the connection that holds the term has closed.</summary>
+    public void OnDisconnected()
+    {
+        // A process that was frozen also finds its connection closed, but its term had expired before.
+        if (!leadership.IsTrusted)
+            return;
+
+        if (LeaseEndsWithSession)
+            StepDownAsLost();
+        else if (leadership.End(LossReason.Lost))
+            ElectionLog.Disconnected(context.Logger, context.Store.Kind, context.Election, leadership.Token);
+    }
+
     private void StepDownAsLost()
     {
         var trustLeft = leadership.TrustLeft;
@@ -121,9 +137,10 @@ internal sealed class LeaseRenewer(
         var election = leadership.Term.Election;
         try
         {
-            var usesSessions = StoreCapabilities.Of(context.Store).DisconnectFailover == DisconnectFailover.OptOut;
-            if (usesSessions && context.Node.Purpose != CandidatePurpose.Partition)
+            if (LeaseEndsWithSession && context.Node.Purpose != CandidatePurpose.Partition)
             {
+                // The caller may still have to end the session's other terms.
+                await context.Threads.YieldAsync();
                 await context.Store.ListAsync(election, CancellationToken.None)
                     .WithTimeout(Times.MembershipTimeout, Clock);
             }
