@@ -15,6 +15,7 @@ internal sealed class DedicatedSession(
 {
     private static readonly TimeSpan MinProbeDelay = TimeSpan.FromMilliseconds(500);
 
+    private readonly SessionInput _input = new(connection);
     private Task _call = Task.CompletedTask;
     private volatile SessionThread? _thread;
 
@@ -51,14 +52,14 @@ internal sealed class DedicatedSession(
 
     /// <summary>Moves all further calls to a dedicated thread. No call may be pending.</summary>
     public void StartThread(TimeSpan renewPeriod, Action notify) =>
-        _thread = new SessionThread(connection, renewPeriod, notify, clock);
+        _thread = new SessionThread(connection, _input, renewPeriod, notify, clock);
 
     /// <summary>Makes further calls asynchronous again.</summary>
     public void StopThread() => Interlocked.Exchange(ref _thread, null)?.Stop();
 
     /// <summary>
-    /// Waits until the signal is set, the deadline passes, or the server sends a message. A read stays pending during
-    /// the wait, so a closed session is detected immediately. A <see cref="Thread"/> must be woken separately.
+    /// Waits until the signal is set, the deadline passes, or the server sends a message. A closed session is detected
+    /// immediately. A <see cref="Thread"/> must be woken separately.
     /// </summary>
     /// <returns>The error that ended the session, or null if the session is still open.</returns>
     public Task<Exception?> IdleAsync(WakeSignal wakeSignal, long until) =>
@@ -86,18 +87,29 @@ internal sealed class DedicatedSession(
         var signaled = wakeSignal.WaitUntilAsync(until).AsTask();
         if (signaled.IsCompleted)
             return primary.Failure;
-        using var idle = new CancellationTokenSource();
-        var read = connection.State == ConnectionState.Open
-            ? connection.WaitAsync(idle.Token)
-            : Task.FromException(new NpgsqlException("the session has ended"));
-        var first = await Task.WhenAny(signaled, read, primary.Replaced);
-        if (first != signaled)
+
+        var interrupted = Task.WhenAny(signaled, primary.Replaced);
+        await Task.WhenAny(interrupted, _input.WaitAsync());
+        var error = _input.IsAvailable ? await ReadMessageAsync(interrupted) : null;
+        if (!signaled.IsCompleted)
             wakeSignal.Set();
+        await signaled;
+        return error ?? primary.Failure;
+    }
+
+    /// <summary>Reads one message unless it is interrupted, and returns the error if the session has ended.</summary>
+    private async Task<Exception?> ReadMessageAsync(Task interrupted)
+    {
+        if (connection.State != ConnectionState.Open)
+            return new NpgsqlException("the session has ended");
+
+        using var idle = new CancellationTokenSource();
+        var read = connection.WaitAsync(idle.Token);
         // This cancels only the pending read on the connection. The PostgreSQL session stays open.
-        if (first != read)
+        if (await Task.WhenAny(read, interrupted) != read)
             idle.Cancel();
-        await Task.WhenAll(signaled, read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return read.Exception?.InnerException ?? primary.Failure;
+        await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return read.Exception?.InnerException;
     }
 
     /// <summary>

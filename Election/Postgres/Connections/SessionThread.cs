@@ -24,6 +24,7 @@ internal sealed class SessionThread
     private static bool t_isRunningCall;
 
     private readonly NpgsqlConnection _connection;
+    private readonly SessionInput _input;
     private readonly Action _notify;
     private readonly TimeProvider _clock;
     private readonly TimeSpan _maxWait;
@@ -35,12 +36,15 @@ internal sealed class SessionThread
     private long _waitEndsAt = long.MinValue;
 
     /// <param name="connection">An open connection on which no call is pending.</param>
+    /// <param name="input">The input of that connection.</param>
     /// <param name="renewPeriod">How often the session's leases are renewed.</param>
     /// <param name="notify">Sends a notification to this session from another one. Must not block.</param>
     /// <param name="clock">The clock of the timestamps.</param>
-    public SessionThread(NpgsqlConnection connection, TimeSpan renewPeriod, Action notify, TimeProvider clock)
+    public SessionThread(
+        NpgsqlConnection connection, SessionInput input, TimeSpan renewPeriod, Action notify, TimeProvider clock)
     {
         _connection = connection;
+        _input = input;
         _notify = notify;
         _clock = clock;
         _maxWait = renewPeriod / 3 < LongestWait ? renewPeriod / 3 : LongestWait;
@@ -124,7 +128,7 @@ internal sealed class SessionThread
         {
             var timeout = BeginWait(until);
             // Npgsql takes a timeout of zero for no limit.
-            if (timeout > TimeSpan.Zero)
+            if (timeout > TimeSpan.Zero && _input.Wait(timeout.ForTimer()))
                 _connection.Wait(timeout.ForTimer());
             return null;
         }

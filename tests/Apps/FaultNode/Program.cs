@@ -10,8 +10,8 @@ namespace AspireElection.FaultNodes;
 /// <summary>
 /// The worker for fault tests. It is the regular worker plus extra jobs, one of which writes continuously, and
 /// endpoints that starve the thread pool. The first argument can select another mode: <c>crowd</c> hosts many
-/// candidates, <c>leaders</c> leads many elections, <c>shop</c> runs a typical user application, and <c>busy</c> one
-/// whose work blocks the pool.
+/// candidates, <c>leaders</c> leads many elections, <c>shop</c> runs a typical user application, <c>busy</c> one
+/// whose work blocks the pool, and <c>idle</c> one that prints its exceptions.
 /// </summary>
 internal static class Program
 {
@@ -26,6 +26,8 @@ internal static class Program
             return await ShopCommand.RunAsync(shopArguments);
         if (arguments is [BusyCommand.CommandName, .. var busyArguments])
             return await BusyCommand.RunAsync(busyArguments);
+        if (arguments is [IdleCommand.CommandName, var store, var work])
+            return await IdleCommand.RunAsync(store, work);
         if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
         await using var output = Console.OpenStandardOutput();
