@@ -52,9 +52,10 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
     public BlockingConnection OpenSubscriber(string election, TimeSpan timeout)
     {
         var key = RedisKeys.LeaseScriptKeys(election)[0].Prepend(KeyPrefix);
-        var server = _sentinel?.Last
-            ?? KnownPrimaries.Find(connection, key).FirstOrDefault()
-            ?? throw new IOException("The client knows no primary.");
+        var primaries = _sentinel?.Last is { } last ? [last] : KnownPrimaries.Find(connection, key);
+        if (primaries is not [var server])
+            throw new IOException($"The client knows {primaries.Length} primaries.");
+
         return BlockingConnection.Open(server, ClientSettings.Of(connection), database: 0, timeout);
     }
 

@@ -27,14 +27,15 @@ internal sealed class RenewalConnection(IConnectionMultiplexer client, EndPoint 
     public static TimeSpan TimeoutFor(TimeSpan leaseDuration) => RequestTimeout.ForLease(leaseDuration / 2);
 
     /// <summary>
-    /// Opens the connection or keeps it alive, on a dedicated thread and at most once per lease duration. Completes
+    /// Opens the connection, or keeps it alive once per lease duration, on a dedicated thread. Completes
     /// when it is open or the attempt has failed.
     /// </summary>
     public Task PrepareAsync(TimeSpan leaseDuration)
     {
         lock (_preparationGate)
         {
-            if (_preparation.IsCompleted && _preparedAt <= clock.After(-leaseDuration))
+            var interval = _connection is null ? TimeoutFor(leaseDuration) : leaseDuration;
+            if (_preparation.IsCompleted && _preparedAt <= clock.After(-interval))
             {
                 _preparedAt = clock.GetTimestamp();
                 _preparation = Task.Factory.StartNew(
