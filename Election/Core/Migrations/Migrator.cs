@@ -22,7 +22,7 @@ internal sealed class Migrator
     private readonly Lock _gate = new();
     private TaskCompletionSource _runAgain = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource? _requestsServed;
-    private string? _mismatch;
+    private volatile string? _mismatch;
     private Task? _loop;
     private IDisposable? _suspension;
     private int _waiters;
@@ -68,6 +68,9 @@ internal sealed class Migrator
     public bool HasFailed => LastError is not null;
 
     public string? LastError { get; private set; }
+
+    /// <summary>After <see cref="Succeeded"/>, completes when <see cref="Failure"/> includes any mismatch.</summary>
+    public Task MismatchCheck { get; private set; } = Task.CompletedTask;
 
     /// <summary>Why the migrations are failing, or null. A mismatch with the application holds nothing back.</summary>
     public string? Failure => Succeeded.IsCompleted ? _mismatch : LastError;
@@ -187,7 +190,7 @@ internal sealed class Migrator
                     continue;
                 Reader.MarkRecorded();
                 if (!Succeeded.IsCompleted)
-                    _mismatch = _job.ReportMismatch();
+                    MismatchCheck = _context.Threads.StartLongRunning(ReportMismatchAsync);
 
                 LastError = null;
                 _succeeded.TrySetResult();
@@ -274,6 +277,21 @@ internal sealed class Migrator
         }
 
         return false;
+    }
+
+    /// <summary>Comparing a large model takes seconds, for which neither the start nor a shutdown waits.</summary>
+    private Task ReportMismatchAsync()
+    {
+        try
+        {
+            _mismatch = _job.ReportMismatch();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The host was disposed first.
+        }
+
+        return Task.CompletedTask;
     }
 
     private void CompleteRequests()

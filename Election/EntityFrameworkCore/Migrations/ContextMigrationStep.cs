@@ -123,7 +123,8 @@ internal sealed class ContextMigrationStep : IMigrationStep
 
         var warnings = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
         var behavior = warnings?.WarningsConfiguration.GetBehavior(RelationalEventId.PendingModelChangesWarning);
-        if (behavior == WarningBehavior.Ignore)
+        // With either setting, the application has allowed EF Core to migrate despite a changed model.
+        if (behavior is WarningBehavior.Ignore or WarningBehavior.Log)
             return false;
 
         try

@@ -10,10 +10,16 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
 {
     private const int BatchSize = 500;
 
+    /// <summary>
+    /// The application's queries queue behind a statement that waits for a lock, so the file gives up and is retried.
+    /// The limit is above the default deadlock_timeout, after which the server cancels a blocking autovacuum.
+    /// </summary>
+    private const string ShortLockWait = "SET LOCAL lock_timeout = '2s'";
+
     /// <summary>Runs the statements inside the connection's transaction, in as few round trips as possible.</summary>
     public async Task RunInTransactionAsync(IEnumerable<SqlStatement> statements, CancellationToken cancellationToken)
     {
-        List<NpgsqlBatchCommand> batch = [];
+        List<NpgsqlBatchCommand> batch = [new(ShortLockWait)];
         foreach (var statement in statements)
         {
             if (statement.CopyData is null)

@@ -73,10 +73,7 @@ internal sealed class SqlMigrationStep(
             }
             catch (PostgresException refused)
             {
-                var advice = refused.SqlState is PostgresErrorCodes.ActiveSqlTransaction or UnsafeNewEnumValue &&
-                    script.IsTransactional
-                    ? $". {SqlScript.MarkerAdvice}."
-                    : null;
+                var advice = script.IsTransactional ? AdviceFor(refused) : null;
                 throw new InvalidOperationException(
                     $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){advice}", refused);
             }
@@ -85,6 +82,15 @@ internal sealed class SqlMigrationStep(
             await context.ReportAsync((index + 1.0) / scripts.Count);
         }
     }
+
+    private static string? AdviceFor(PostgresException refused) => refused.SqlState switch
+    {
+        PostgresErrorCodes.ActiveSqlTransaction or UnsafeNewEnumValue => $". {SqlScript.MarkerAdvice}.",
+        PostgresErrorCodes.LockNotAvailable =>
+            ". Another session, such as a backup, holds the lock. The file is retried; to wait longer, begin it with " +
+            "SET LOCAL lock_timeout.",
+        _ => null,
+    };
 
     /// <summary>
     /// Rejects different migration files with the same name, because all SQL migration steps share one table whose key

@@ -115,16 +115,21 @@ public sealed class ContextMigrationTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_model_that_has_changed_without_a_migration_starts_and_is_reported(bool ignoresWarning)
+    [InlineData(WarningBehavior.Throw)]
+    [InlineData(WarningBehavior.Log)]
+    [InlineData(WarningBehavior.Ignore)]
+    public async Task A_model_that_has_changed_without_a_migration_is_reported_if_EF_Core_would_throw(
+        WarningBehavior behavior)
     {
+        var ignoresWarning = behavior != WarningBehavior.Throw;
         await using var host = new ShopHost(election => election.UseDbContext<ForeignContext>()
             .AddMigrations<ForeignContext>()
             .Services.AddDbContext<ForeignContext>(options =>
             {
                 UseFile(options);
-                if (ignoresWarning)
+                if (behavior == WarningBehavior.Log)
+                    options.ConfigureWarnings(all => all.Log(RelationalEventId.PendingModelChangesWarning));
+                if (behavior == WarningBehavior.Ignore)
                     options.ConfigureWarnings(all => all.Ignore(RelationalEventId.PendingModelChangesWarning));
             }));
         await using var scope = host.Services.CreateAsyncScope();
@@ -135,6 +140,7 @@ public sealed class ContextMigrationTests : IDisposable
 
         await host.MigrateAsync();
         await host.LeadAsync();
+        await host.Services.GetRequiredService<Elections>().Candidates[0].Work.Workload.Migrator!.MismatchCheck;
 
         var health = await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
         var descriptions = string.Concat(health.Entries.Values.Select(check => check.Description));

@@ -231,6 +231,37 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
             "2.sql runs outside a transaction and needs one server session", error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_file_that_waits_behind_a_backup_gives_way_to_queries_and_is_applied_afterwards()
+    {
+        await MigrateAsync(Prices);
+        await using var backup = new NpgsqlConnection(ConnectionString);
+        await backup.OpenAsync();
+        await using var reading = await backup.BeginTransactionAsync();
+        await using (var read = new NpgsqlCommand("SELECT * FROM prices", backup))
+            await read.ExecuteNonQueryAsync();
+
+        await using var replica = CreateReplica(_store, Prices, "ALTER TABLE prices ADD currency text DEFAULT 'EUR'");
+        var migrated = replica.WaitForAsync();
+        await Wait.UntilAsync(
+            async () => await QueryAsync("SELECT bool_or(NOT granted) FROM pg_locks") is true, "the file waits");
+
+        Assert.Equal(100, await QueryAsync("SET lock_timeout = '8s'; SELECT cents FROM prices"));
+        await reading.CommitAsync();
+        await migrated;
+        Assert.Equal("EUR", await QueryAsync("SELECT currency FROM prices"));
+    }
+
+    [Theory]
+    [InlineData("SET LOCAL lock_timeout = '1min';", "1min")]
+    [InlineData("-- aspire-election:no-transaction", "0")]
+    public async Task A_file_can_wait_longer_for_its_locks(string firstLine, string expected)
+    {
+        await MigrateAsync($"{firstLine}\nCREATE TABLE seen AS SELECT current_setting('lock_timeout')");
+
+        Assert.Equal(expected, await QueryAsync("SELECT * FROM seen"));
+    }
+
     private async Task MigrateAsync(params string[] files)
     {
         await using var replica = CreateReplica(_store, files);
