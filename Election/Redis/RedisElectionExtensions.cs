@@ -144,7 +144,10 @@ public static class RedisElectionExtensions
         {
             StoreOptionsErrors.ThrowIfAny<RedisStoreOptions>(election.Election, options.Validate(hasClient: false));
             return new LazyRedisStore(
-                findClient(services), client => CreateStore(client, options), options.ConfirmByReplicas);
+                findClient(services), client => CreateStore(client, options), options.ConfirmByReplicas)
+            {
+                KeyPrefix = options.KeyPrefix,
+            };
         });
     }
 
@@ -156,7 +159,7 @@ public static class RedisElectionExtensions
         return services => services.GetRequiredKeyedService<NamedClient>(serviceKey).Connect;
     }
 
-    private static Func<IServiceProvider, Func<IConnectionMultiplexer>> AddNamedClient(
+    internal static Func<IServiceProvider, Func<IConnectionMultiplexer>> AddNamedClient(
         ElectionBuilder election, string name)
     {
         var serviceKey = (typeof(RedisStore), name);

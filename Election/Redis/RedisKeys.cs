@@ -37,6 +37,11 @@ internal static class RedisKeys
     /// <summary>The last <see cref="WriteStamp"/> of each ledger key.</summary>
     public static RedisKey Stamps(string election) => Key(election, "stamps");
 
+    public static RedisKey Cache(string election, string name) => Key(election, "cache:" + name);
+
+    /// <summary>The name of a cache has no colon, so this is not the key of another cache.</summary>
+    public static RedisKey CacheVersion(string election, string name) => Key(election, $"cache:{name}:version");
+
     public static RedisKey Log(string election, string log) => Key(election, "log:" + log);
 
     /// <summary>

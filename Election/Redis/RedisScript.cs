@@ -41,6 +41,8 @@ internal sealed class RedisScript
 
     public static RedisScript FencedSet { get; } = new("Fence", "FencedSet");
 
+    public static RedisScript ReadCache { get; } = new("ReadCache");
+
     public static RedisScript HoldKey { get; } = new("HoldKey");
 
     /// <summary>

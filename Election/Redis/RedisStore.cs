@@ -25,9 +25,10 @@ namespace AspireElection.Stores.Redis;
 /// that the client replaces a dead connection sooner.
 /// </para>
 /// </remarks>
-public sealed class RedisStore : IElectionStore, IStoreCapabilities
+public sealed class RedisStore : IElectionStore, IStoreCapabilities, IRedisLocation
 {
     private readonly TimeProvider _clock;
+    private readonly IConnectionMultiplexer _multiplexer;
     private readonly ConnectionWatch _connection;
     private readonly ClientCheck _client;
     private readonly RedisCalls _calls;
@@ -72,6 +73,7 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
         ArgumentNullException.ThrowIfNull(clock);
         ArgumentOutOfRangeException.ThrowIfNegative(confirmByReplicas);
         _clock = clock;
+        _multiplexer = connection;
         _client = new ClientCheck(connection);
         _calls = new RedisCalls(connection, clock);
         _members = new RedisMembers(_calls);
@@ -105,6 +107,8 @@ public sealed class RedisStore : IElectionStore, IStoreCapabilities
 
     /// <inheritdoc/>
     public string Kind => "redis";
+
+    RedisLocation IRedisLocation.Location => new(() => _multiplexer, KeyPrefix);
 
     StoreCapabilities IStoreCapabilities.Capabilities => field ??= StoreCapabilities.OfKind(Kind) with
     {

@@ -92,6 +92,21 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         return request;
     }
 
+    /// <summary>Requests a run of a leader job, unless the store has a later request than the given one.</summary>
+    public Task RunUnlessRequestedAsync(string job, long seenRequest, CancellationToken cancellationToken)
+    {
+        return WriteAsync("run", job, Create, cancellationToken);
+
+        List<(string Key, string Value)> Create(Term term, JobCommands commands)
+        {
+            if (commands.RunRequestOf(job)?.Id > seenRequest)
+                return [];
+
+            var request = new RunRequest(NextId(job, term, seenRequest), null) { At = Now };
+            return [JobCommands.ToEntry(job, request), JobCommands.ToIdEntry(job, request)];
+        }
+    }
+
     /// <inheritdoc cref="ILeaderElection.RunPartitionAsync"/>
     public async Task RunPartitionAsync(string job, string key, CancellationToken cancellationToken)
     {

@@ -25,13 +25,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private readonly WaitLog _log = new(job.Name, node.Election, node.Context.Clock, node.Context.Logger);
 
     // Earlier run-once jobs run before the awaited job, so their failure also blocks it.
-    private readonly WorkDefinition[] _required =
-    [
-        .. runner.Slots.Select(slot => slot.Definition)
-            .TakeWhile(other => other != job)
-            .Where(other => other.Schedule is { HoldsBackOtherWork: true }),
-        job,
-    ];
+    private readonly WorkDefinition[] _required = runner.ListRequiredFor(job);
     private AwaitedRequest? _request = request is { } id ? new(id) : null;
     private IDisposable? _handoverRequest;
     private Task _yielding = Task.CompletedTask;
@@ -61,7 +55,6 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        work.Admission.Admit([.. _required.Select(required => required.Name)]);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {

@@ -49,7 +49,7 @@ internal sealed class TestWaitLimit(Candidate node, WorkloadController controlle
             if (Clock.GetElapsedTime(leaderlessSince) >= MaxTimeWithoutLeader)
                 return $"The job '{job.Name}' of election '{node.Election}' is awaited before the host has started, " +
                     "but no node leads until the test calls LeadAsync. Skip the wait in tests " +
-                    "through an application setting, as the guide 'Keep a cache warm' shows.";
+                    "through an application setting.";
         }
 
         return null;

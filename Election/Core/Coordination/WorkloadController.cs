@@ -102,6 +102,22 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
             : WaitAsync(run, request, token);
     }
 
+    /// <summary>
+    /// Starts the candidate if its host has not, waits for the migrations, and then lets a job and its prerequisites
+    /// run ahead of the host.
+    /// </summary>
+    public async Task StartForAsync(WorkDefinition job, CancellationToken cancellationToken)
+    {
+        // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
+        // node never appears to campaign.
+        var isMigration = job == Migrator?.Slot.Definition;
+        var migrated = Migrator?.WaitAsync(mustCheckDatabase: isMigration, cancellationToken);
+        candidate.Lifetime.TryStart(prepare: Admission!.Restrict);
+        await (migrated ?? Task.CompletedTask);
+        if (!isMigration)
+            Admission.Admit([.. Workload.Leader!.ListRequiredFor(job).Select(required => required.Name)]);
+    }
+
     /// <summary>Waits for a term in which the migrations are done, and holds it for the caller.</summary>
     public async Task<Leadership> CampaignAsync(CancellationToken cancellationToken)
     {
@@ -155,14 +171,9 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
 
     private async Task WaitAsync(WorkDefinition run, long? request, CancellationToken cancellationToken)
     {
-        // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
-        // node never appears to campaign.
-        var isMigration = run == Migrator?.Slot.Definition;
-        var migrated = Migrator?.WaitAsync(mustCheckDatabase: isMigration, cancellationToken);
-        candidate.Lifetime.TryStart(prepare: Admission!.Restrict);
-        await (migrated ?? Task.CompletedTask);
+        await StartForAsync(run, cancellationToken);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, candidate.Lifetime.Stopping);
-        if (!isMigration)
+        if (run != Migrator?.Slot.Definition)
             await new JobWait(candidate, Workload.Context!, Workload.Leader!, run, request).RunAsync(end.Token);
         else if (request is not null)
             await Migrator!.WaitForRequestsAsync(end.Token);

@@ -33,6 +33,15 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
 
     public WorkSlot? Find(string name) => Slots.FirstOrDefault(slot => slot.Definition.Name == name);
 
+    /// <summary>Returns the run-once jobs that run before a job, followed by that job.</summary>
+    public WorkDefinition[] ListRequiredFor(WorkDefinition job) =>
+    [
+        .. Slots.Select(slot => slot.Definition)
+            .TakeWhile(other => other != job)
+            .Where(other => other.Schedule is { HoldsBackOtherWork: true }),
+        job,
+    ];
+
     /// <summary>Whether the work may run on request. A paused job may, but a paused service may not.</summary>
     public bool AcceptsRequests(WorkSlot slot) => context.Commands.For(slot.Definition) is { IsDisabled: false } known
         && !(known.IsPaused && slot.Definition is ServiceDefinition);

@@ -9,7 +9,8 @@ namespace AspireElection.Timing;
 internal static class DetachedTask
 {
     /// <summary>Runs the function synchronously up to its first await.</summary>
-    public static Task Start(Func<Task> loop)
+    public static TTask Start<TTask>(Func<TTask> loop)
+        where TTask : Task
     {
         var span = Activity.Current;
         if (span is not null)

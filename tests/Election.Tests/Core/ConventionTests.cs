@@ -118,7 +118,8 @@ public sealed partial class ConventionTests
     /// applications regardless of the store that runs the election.
     /// </summary>
     private static IEnumerable<string> StoreSources(string folder) =>
-        Sources(folder).Where(f => Path.GetFileName(Path.GetDirectoryName(f)) is not ("Fencing" or "Migrations"));
+        Sources(folder).Where(f => Path.GetRelativePath(folder, f).Split(Path.DirectorySeparatorChar)[0]
+            is not ("Fencing" or "Migrations" or "Caching"));
 
     private static IEnumerable<string> Sources(string folder) =>
         Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);

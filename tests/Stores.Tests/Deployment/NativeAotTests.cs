@@ -52,7 +52,8 @@ public sealed class NativeAotTests(PackageFeed feed) : IClassFixture<PackageFeed
             _ => new EtcdServer(),
         };
         await server.StartAsync();
-        await FailOverAsync(store, server.ConnectionString);
+        var output = await FailOverAsync(store, server.ConnectionString);
+        Assert.Equal(store == "redis", output.Contains("The shared catalog has tea."));
     }
 
     [Fact]

@@ -24,5 +24,7 @@ internal static class StoreOptionsErrors
         new(
             election,
             typeof(TOptions),
-            [.. problems.Select(problem => $"Election '{election}': {typeof(TOptions).Name}.{problem}")]);
+            [.. problems.Select(problem => $"Election '{election}': {NameOf(typeof(TOptions))}.{problem}")]);
+
+    private static string NameOf(Type options) => options.Name.Split('`')[0];
 }

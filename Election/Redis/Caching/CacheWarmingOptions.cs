@@ -1,0 +1,45 @@
+using System.Text.Json.Serialization.Metadata;
+using AspireElection.Jobs;
+
+namespace AspireElection.Caching;
+
+/// <summary>Options of a <see cref="WarmCache{T}"/>.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+public sealed class CacheWarmingOptions<T>
+{
+    /// <summary>
+    /// How long a value is served after its load, from two periods to ten years. The default, null, is six periods and
+    /// at least five minutes.
+    /// </summary>
+    public TimeSpan? MaxAge { get; set; }
+
+    /// <summary>
+    /// How long a read without a value waits for the migrations and the leader's load, at most one day. The replica
+    /// then loads for itself, or throws if the migrations have not succeeded. The default is 30 seconds.
+    /// </summary>
+    public TimeSpan ReadTimeout { get; set; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// The job's retry policy. Its <see cref="JobRetry.TimeLimit"/> also applies if a replica loads for itself. The
+    /// default, null, is <see cref="JobRetry.Default"/>.
+    /// </summary>
+    public JobRetry? Retry { get; set; }
+
+    /// <summary>
+    /// The JSON contract of the value, which a trimmed application must set. The default, null, uses reflection with
+    /// the web defaults.
+    /// </summary>
+    public JsonTypeInfo<T>? JsonTypeInfo { get; set; }
+
+    /// <summary>
+    /// The service key of a Redis client, or else the name of a connection string. The default, null, uses the host's
+    /// client, or else that of the election.
+    /// </summary>
+    public string? ConnectionName { get; set; }
+
+    /// <summary>
+    /// The prefix of the cache's keys and its fence, such as <c>shop:</c>. The default, null, is the prefix of an
+    /// election on Redis, and otherwise none.
+    /// </summary>
+    public string? KeyPrefix { get; set; }
+}

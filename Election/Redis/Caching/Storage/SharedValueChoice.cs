@@ -1,0 +1,47 @@
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Stores;
+using AspireElection.Stores.Redis;
+using AspireElection.Timing;
+using Microsoft.Extensions.DependencyInjection;
+using StackExchange.Redis;
+
+namespace AspireElection.Caching;
+
+/// <summary>Chooses the Redis client and the key prefix of a cache, without connecting.</summary>
+internal static class SharedValueChoice
+{
+    /// <summary>Registers the client of a named connection. Returns the function that chooses in the host.</summary>
+    public static Func<IServiceProvider, ISharedValue> Register(
+        ElectionBuilder builder, string name, string? connectionName, string? keyPrefix)
+    {
+        var election = builder.Election;
+        var findNamed = connectionName is null ? null : RedisElectionExtensions.AddNamedClient(builder, connectionName);
+        return services =>
+        {
+            var clock = ElectionRuntime.Of(services).Clock;
+            // At build time the application may lack its connection strings.
+            if (BuildTool.IsRunning)
+                return new InMemorySharedValue(clock);
+
+            var store = services.GetKeyedService<IElectionStore>(election);
+            var own = (store as IRedisLocation)?.Location;
+            var connect = findNamed?.Invoke(services) ?? FindHostClient(services) ?? own?.Connect;
+            if (connect is not null)
+                return new RedisSharedValue(new(connect, keyPrefix ?? own?.KeyPrefix ?? ""), election, name);
+
+            if (store is not null && StoreCapabilities.Of(store).IsLedByTest)
+                return InMemorySharedValue.Of(store, election, name, clock);
+
+            throw new InvalidOperationException(
+                $"Election '{election}': the cache '{name}' needs Redis, but the host has no " +
+                $"{nameof(IConnectionMultiplexer)} and the election uses another store. Register a client, for " +
+                "example with AddRedisClient, or set the cache's option ConnectionName.");
+        };
+    }
+
+    private static Func<IConnectionMultiplexer>? FindHostClient(IServiceProvider services) =>
+        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(IConnectionMultiplexer))
+            ? services.GetRequiredService<IConnectionMultiplexer>
+            : null;
+}
