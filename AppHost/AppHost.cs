@@ -1,25 +1,29 @@
-using AspireElection.AppHost;
+using AspireElection.DemoPlumbing.AppHost;
 
-// In a copy, leave out DemoPlumbing, and replace each use of "demo" with your own value or the usual call.
-if (!Demo.TryCreate(args, out var demo, out var exitCode)) return exitCode;
-
-var builder = DistributedApplication.CreateBuilder(demo.AspireArguments);
-if (builder.ExecutionContext.IsPublishMode) return await demo.PublishAsync(builder);
+if (!Demo.TryReadFlags(ref args, out var flags)) return;
+var builder = DistributedApplication.CreateBuilder(args);
 
 var redis = builder.AddRedis("redis");
 var postgres = builder.AddPostgres("postgres");
 
+var election = builder.Configuration["LOCK_NAME"] ?? "leader-election-demo";
+var store = redis; // Or postgres, to elect through an advisory lock.
+
 var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: null)
     .WithHttpEndpoint().WithHttpHealthCheck("/health")
-    .WithReference(postgres).WaitFor(postgres)
-    .WithReplicas(demo.Replicas)
-    .WithElection(demo.Election, redis);
-
-var page = builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName: null)
-    .WithHttpEndpoint().WithHttpHealthCheck("/health")
-    .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
     .WithReference(redis).WaitFor(redis)
+    .WithReference(postgres).WaitFor(postgres)
+    .WithEnvironment("ELECTION_STORE", store.Resource.Name)
+    .WithReplicas(3)
+    .WithElection(election);
+
+builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName: null)
+    .WithHttpEndpoint().WithHttpHealthCheck("/health").WithExternalHttpEndpoints()
+    .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
+    .WithReference(store).WaitFor(store)
+    .WithEnvironment("ELECTION_STORE", store.Resource.Name)
     .WithReference(worker);
 
-// Like builder.Build().RunAsync(), after it has applied the flags and replaced containers that cannot run here.
-return await demo.RunAsync(builder, [redis, postgres], worker, page);
+await Demo.ApplyAsync(flags, builder, store); // Also replaces containers that cannot run here.
+await using var app = builder.Build();
+await app.RunAsync();

@@ -1,32 +1,23 @@
-using AspireElection.Dashboard;
-using AspireElection.DemoPlumbing.Settings;
+using AspireElection.DemoPlumbing.Page;
+using AspireElection.Hosting;
+using AspireElection.ServiceDefaults;
 
-var problems = new List<string>();
-var settings = DashboardSettings.Read(args, Environment.GetEnvironmentVariable, problems);
-if (settings is null)
-{
-    problems.ForEach(Console.Error.WriteLine);
-    if (problems.Count > 0)
-        return 2;
-    Console.Write(DashboardSettings.Help);
-    return 0;
-}
+var flags = Demo.ReadFlags(ref args);
+var builder = WebApplication.CreateBuilder(args);
+builder.AddServiceDefaults();
 
-await using var app = DashboardApp.Create(settings, settings.Open);
-try
-{
-    await app.StartAsync();
-}
-catch (Exception exception)
-    when (ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line)
-{
-    // A failure to bind the port exits with code 1, as in the workers. Code 2 is reserved for invalid settings.
-    Console.Error.WriteLine(line);
-    return 1;
-}
+// An observer follows the workers' election, and never leads.
+var name = builder.Configuration["LOCK_NAME"] ?? "leader-election-demo";
+var election = builder.AddElection(name, options => options.Observer = true);
+if (builder.Configuration["ELECTION_STORE"] == "postgres")
+    election.UsePostgres("postgres");
+else
+    election.UseRedis("redis");
 
-Console.WriteLine(
-    $"Election page for {string.Join(", ", settings.Elections)} ({settings.Store.Description}): " +
-    $"{string.Join(" ", app.Urls)}");
-await app.WaitForShutdownAsync();
-return 0;
+Demo.Apply(flags, builder); // Other stores, several elections and failover tests.
+
+var app = builder.Build();
+Demo.UseHostSettings(app); // Accepted host names and console output.
+app.MapDefaultEndpoints();
+app.MapElectionDashboard("/");
+await app.RunAsync();

@@ -10,6 +10,11 @@ using OpenTelemetry.Trace;
 namespace AspireElection.ServiceDefaults;
 
 /// <summary>Configures the telemetry and health checks that all services of this application share.</summary>
+/// <remarks>
+/// Unlike Aspire's template, it has no service discovery or HTTP resilience, because no service calls another by name,
+/// and no instrumentation packages, because .NET emits these spans and metrics itself. The health endpoints exist in
+/// every environment, because the deployments probe them.
+/// </remarks>
 public static class Extensions
 {
     /// <summary>The tag of liveness checks, as opposed to readiness checks.</summary>

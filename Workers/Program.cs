@@ -1,39 +1,35 @@
-using System.Data.Common;
+using AspireElection.DemoPlumbing.Worker;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.ServiceDefaults;
-using AspireElection.Workers;
 using AspireElection.Workers.Jobs;
 using AspireElection.Workers.Products;
-using Microsoft.Data.Sqlite;
 
-// In a copy, leave out DemoPlumbing, and replace each use of "demo" with your own value or the usual call.
-using var demo = await DemoNode.FromArgumentsAsync(args);
-
-var builder = demo.CreateBuilder(); // WebApplication.CreateBuilder(args), with the flags applied
+var flags = Demo.ReadFlags(ref args);
+var builder = WebApplication.CreateBuilder(args);
 builder.AddServiceDefaults();
-if (builder.Configuration.GetConnectionString("redis") is not null) builder.AddRedisClient("redis");
-if (builder.Configuration.GetConnectionString("postgres") is not null) builder.AddNpgsqlDataSource("postgres");
-builder.Services.AddSingleton<ProductCache>();
+builder.AddRedisClient("redis");
+builder.AddNpgsqlDataSource("postgres");
 
-var election = builder.AddElection(demo.Election).UseRedis();
-if (builder.Configuration.GetConnectionString("sqlite") is { } sqlite)
-{
-    builder.Services.AddSingleton(_ => SqliteFactory.Instance.CreateDataSource(sqlite));
-    election.AddMigrations<DbDataSource>(SqliteSchema.MigrateAsync);
-}
+var election = builder.AddElection(builder.Configuration["LOCK_NAME"] ?? "leader-election-demo");
+if (builder.Configuration["ELECTION_STORE"] == "postgres")
+    election.UsePostgres(); // An advisory lock.
 else
-{
-    election.AddSqlMigrations(_ => SqlMigration.InAssembly(typeof(Product).Assembly, "Migrations/"));
-}
+    election.UseRedis(); // A lease, acquired with SET NX.
 
-election.AddLeaderJob<CacheWarming>()
+election.AddSqlMigrations(_ => SqlMigration.InAssembly(typeof(Product).Assembly, "Migrations/"))
+    .AddCacheWarming("cache-warming", TimeSpan.FromSeconds(10), ProductQuery.LoadNewestAsync)
     .AddLeaderJob<StaleMembers>()
     .AddLeaderJob<Alerts>()
-    .AddLeaderJob("report", JobSchedule.Cron("* * * * *"), Report.WriteAsync);
-demo.Configure(election); // replaces Redis with the store of --store, and adds the partitioned service Counters
+    .AddLeaderJob("report", JobSchedule.Cron("* * * * *"), Report.WriteAsync)
+    .AddHostedService<ReplicaWatcher>("replica-watcher");
+Demo.Apply(flags, builder, election); // Other stores, console output and a partitioned service.
 
 var app = builder.Build();
 app.MapDefaultEndpoints();
 app.MapProducts();
-return await demo.RunAsync(app); // app.RunAsync(), with the status endpoints and the failover tests
+Demo.MapEndpoints(app); // Status endpoints and failover tests.
+
+// The cache loads nothing before the migrations, so the worker can listen and report its health while they run. If an
+// endpoint queries the database directly, await WaitForJobAsync("migrations") here.
+await app.RunAsync();

@@ -6,7 +6,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # Services and containers may not set HOME. Fall back to the system's user database, as .NET does.
 : "${HOME:=$(unset HOME && echo ~)}"
 export HOME
-# The per-user cache for downloaded tools. AppHost/DemoPlumbing/Servers/ServerCache.cs uses the same path.
+# The per-user cache for downloaded tools. DemoPlumbing/AppHost/Servers/ServerCache.cs uses the same path.
 # shellcheck disable=SC2034 # used by the scripts that source this one
 cache=$HOME/.cache/aspire-election
 

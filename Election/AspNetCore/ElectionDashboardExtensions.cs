@@ -27,6 +27,10 @@ public static class ElectionDashboardExtensions
         this IEndpointRouteBuilder app, string pattern = "/election", string? policy = null)
     {
         ArgumentNullException.ThrowIfNull(app);
+        // The demo registers a page for elections in which its host takes no part.
+        if (app.ServiceProvider.GetService<ElectionPage>() is { } registered)
+            return app.MapPage(pattern, registered);
+
         var candidates = app.ServiceProvider.GetService<Elections>()?.Candidates ?? [];
         if (candidates.Count == 0)
             throw new InvalidOperationException(

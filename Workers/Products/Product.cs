@@ -1,4 +1,4 @@
 namespace AspireElection.Workers.Products;
 
-/// <summary>A row of the table <c>products</c>, with the fencing token of the term that cached it.</summary>
-internal sealed record Product(long Id, string Name, int PriceCents, DateTime Updated, long Term);
+/// <summary>A row of the table <c>products</c>.</summary>
+internal sealed record Product(long Id, string Name, int PriceCents, DateTime Updated);

@@ -1,29 +1,31 @@
-using StackExchange.Redis;
+using System.Data.Common;
+using System.Net.Sockets;
+using AspireElection.Caching;
+using Microsoft.AspNetCore.Mvc;
 
 namespace AspireElection.Workers.Products;
 
-/// <summary>Serves the cached products from any replica.</summary>
+/// <summary>Serves the cached products from any replica, with the term of the leader that loaded them.</summary>
 internal static class ProductEndpoints
 {
     public static void MapProducts(this IEndpointRouteBuilder app) => app.MapGet("/products", GetAsync);
 
     private static async Task<IResult> GetAsync(
-        ProductCache cache, ILeaderElection election, CancellationToken cancellationToken)
+        [FromServices] WarmCache<Product[]> cache, CancellationToken cancellationToken)
     {
-        if (!cache.IsConfigured)
-            return Unavailable("This worker has no cache; set ConnectionStrings__redis");
         try
         {
-            return await cache.ReadJsonAsync(election.Election, cancellationToken) is { } json
-                ? Results.Text(json, "application/json")
-                : Unavailable("The cache is not warm yet; see the job cache-warming");
+            var cached = await cache.GetEntryAsync(cancellationToken);
+            var products = cached.Value.Select(p => new { p.Id, p.Name, p.PriceCents, p.Updated, cached.Term });
+            return Results.Ok(new { cached.Term, Products = products });
         }
-        catch (Exception exception) when (exception is RedisException or TimeoutException)
+        catch (Exception exception)
+            when (exception is DbException or SocketException or TimeoutException or OperationCanceledException)
         {
-            return Unavailable("The cache cannot be read, because Redis is unavailable");
+            // The database is unavailable or not migrated yet, or the worker is stopping.
+            return Results.Text(
+                "The cache is not warm yet; see the job cache-warming\n",
+                statusCode: StatusCodes.Status503ServiceUnavailable);
         }
     }
-
-    private static IResult Unavailable(string reason) =>
-        Results.Text($"{reason}\n", statusCode: StatusCodes.Status503ServiceUnavailable);
 }

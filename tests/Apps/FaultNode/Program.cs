@@ -1,7 +1,9 @@
+using AspireElection.DemoPlumbing.Worker;
 using AspireElection.FaultNodes.Registers;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Workers;
+using AspireElection.Workers.Output;
 using AspireElection.Workers.Settings;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -30,12 +32,12 @@ internal static class Program
             return await IdleCommand.RunAsync(store, work);
         if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
-        await using var output = Console.OpenStandardOutput();
-        using var demo = new DemoNode(settings, output);
-        var app = TestWorker.Build(demo, settings, Extend);
+        var app = TestWorker.Build(settings, new LineWriter(Console.OpenStandardOutput()), Extend);
         Starvation.Map(app);
         WritingJob.MapDrain(app);
-        return await demo.RunAsync(app);
+        Demo.MapEndpoints(app);
+        await app.RunAsync();
+        return Environment.ExitCode;
     }
 
     private static void Extend(ElectionBuilder election)

@@ -1,10 +1,11 @@
+using AspireElection.DemoPlumbing.Worker;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.ServiceDefaults;
 using AspireElection.Workers.Jobs;
+using AspireElection.Workers.Output;
 using AspireElection.Workers.Products;
 using AspireElection.Workers.Settings;
-using AspireElection.Workers.Stores;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -17,19 +18,22 @@ namespace AspireElection.Workers;
 /// </summary>
 internal static class TestWorker
 {
-    public static WebApplication Build(DemoNode demo, WorkerSettings settings, Action<ElectionBuilder>? extend = null)
+    public static WebApplication Build(
+        WorkerSettings settings, LineWriter lines, Action<ElectionBuilder>? extend = null)
     {
-        var builder = demo.CreateBuilder().AddServiceDefaults();
+        var builder = WebApplication.CreateBuilder(Demo.ToHostArguments(settings)).AddServiceDefaults();
         if (settings.Store.Addresses.Redis is not null)
             builder.AddRedisClient("redis");
         if (settings.Store.Addresses.Postgres is not null)
             builder.AddNpgsqlDataSource("postgres");
-        builder.Services.AddSingleton<ProductCache>()
-            .AddSingleton(SqlMigration.InAssembly(typeof(Product).Assembly, "Migrations/"));
+        builder.Services.AddSingleton(SqlMigration.InAssembly(typeof(Product).Assembly, "Migrations/"));
 
-        var election = builder.AddElection(demo.Election).UseChosenStore(settings)
+        var election = builder.AddElection(settings.LockName);
+        (settings.Store.Kind == "postgres" ? election.UsePostgres() : election.UseRedis())
             .AddSqlMigrations(services => services.GetRequiredService<IReadOnlyList<SqlMigration>>())
-            .AddLeaderJob<CacheWarming>().AddLeaderJob<StaleMembers>().AddLeaderJob<Alerts>();
+            .AddCacheWarming("cache-warming", TimeSpan.FromSeconds(10), ProductQuery.LoadNewestAsync)
+            .AddLeaderJob<StaleMembers>().AddLeaderJob<Alerts>();
+        Demo.ApplySettings(settings, builder, election, lines);
         extend?.Invoke(election);
 
         var app = builder.Build();

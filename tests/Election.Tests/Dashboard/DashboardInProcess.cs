@@ -1,5 +1,8 @@
 using AspireElection.Dashboard.Live;
-using AspireElection.DemoPlumbing.Stores;
+using AspireElection.DemoPlumbing;
+using AspireElection.DemoPlumbing.Page;
+using AspireElection.Hosting;
+using AspireElection.ServiceDefaults;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -12,8 +15,17 @@ internal sealed class DashboardInProcess : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    private DashboardInProcess(DashboardSettings settings, IElectionStore? store) =>
-        _app = DashboardApp.Create(settings, () => store ?? settings.Store.Open());
+    private DashboardInProcess(DashboardSettings settings, IElectionStore? store)
+    {
+        var builder = WebApplication.CreateBuilder(StartArguments.DisableConfigReload).AddServiceDefaults();
+        Demo.Apply(settings, builder);
+        if (store is not null)
+            builder.Services.AddSingleton(_ => store);
+
+        _app = builder.Build();
+        Demo.UseHostSettings(_app);
+        _app.MapDefaultEndpoints().MapElectionDashboard("/");
+    }
 
     public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(20) };
 

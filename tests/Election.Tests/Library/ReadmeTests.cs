@@ -61,14 +61,12 @@ public sealed class ReadmeTests
     public void A_copy_of_the_worker_compiles_without_the_demo_plumbing_and_without_internals()
     {
         var worker = Path.Combine(SourceFolder.Root, "Workers");
-        var program = File.ReadAllText(Path.Combine(worker, "Program.cs"))
-            .Replace("demo.CreateBuilder()", "WebApplication.CreateBuilder(args)", StringComparison.Ordinal)
-            .Replace("demo.Election", "\"shop\"", StringComparison.Ordinal);
+        var program = File.ReadAllText(Path.Combine(worker, "Program.cs"));
         var parts = new[] { "Jobs", "Products" }.SelectMany(folder => Directory.GetFiles(Path.Combine(worker, folder)))
             // The logging generator does not run here, and only a partial method without a modifier may lack a body.
             .Select(file => Regex.Replace(File.ReadAllText(file), "private (?=static partial)", ""));
 
-        Assert.Empty(Compile("copy", [Regex.Replace(program, @".*\bdemo\b.*", ""), .. parts], Stream.Null));
+        Assert.Empty(Compile("copy", [Regex.Replace(program, ".*Demo.*", ""), .. parts], Stream.Null));
     }
 
     [Fact]

@@ -103,7 +103,7 @@ public sealed partial class DemoTests
         Assert.StartsWith("Unknown demo 'tricks'. Available demos:", unknown.Errors[0], StringComparison.Ordinal);
         await using var help = new WorkerProcess("demo --help");
         Assert.Equal(0, await help.WaitForExitAsync());
-        Assert.Equal(Demo.HelpText().TrimEnd().ReplaceLineEndings("\n").Split('\n'), help.Output);
+        Assert.Equal(DemoCommand.HelpText().TrimEnd().ReplaceLineEndings("\n").Split('\n'), help.Output);
     }
 
     private static int IndexOfLine(IReadOnlyList<string> lines, string text)

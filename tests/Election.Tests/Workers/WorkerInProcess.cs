@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using AspireElection.DemoPlumbing.Worker;
+using AspireElection.Workers.Output;
 using AspireElection.Workers.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -13,14 +15,14 @@ internal sealed class WorkerInProcess : IAsyncDisposable
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly DemoNode _demo;
+    private readonly LineWriter _lines;
     private readonly WebApplication _app;
 
     private WorkerInProcess(WorkerSettings settings)
     {
-        _demo = new DemoNode(settings, Output);
-        _app = TestWorker.Build(_demo, settings);
-        _demo.Prepare(_app);
+        _lines = new LineWriter(Output);
+        _app = TestWorker.Build(settings, _lines);
+        Demo.Prepare(_app);
     }
 
     public CapturedOutput Output { get; } = new();
@@ -99,7 +101,7 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     {
         await _app.StopAsync();
         await _app.DisposeAsync();
-        _demo.Dispose();
+        _lines.Dispose();
         Http.Dispose();
         await Output.DisposeAsync();
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Mutants;
 using AspireElection.Workers;
@@ -21,12 +22,18 @@ public sealed class ManifestTests : IDisposable
 
     private static readonly string[] s_workers = ["worker-1", "worker-2", "worker-3"];
 
+    private static readonly string[] s_workerVariables =
+    [
+        "ELECTION_STORE", "NODE_ADDRESS", "NODE_ID", "ConnectionStrings__redis", "ConnectionStrings__postgres",
+        "PGGSSENCMODE",
+    ];
+
     private readonly string _folder = Directory.CreateTempSubdirectory("election-manifest-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData("postgres", "ConnectionStrings__postgres")]
+    [InlineData("postgres", "ConnectionStrings__postgres", "PGGSSENCMODE")]
     [InlineData("quorum", "PEERS", "DATA_DIR", "ELECTION_CLUSTER_KEY")]
     public Task The_containers_of_a_postgres_or_quorum_manifest_elect_a_leader(
         string store, params string[] requiredVariables) => ElectAsync(store, requiredVariables);
@@ -48,29 +55,29 @@ public sealed class ManifestTests : IDisposable
                 file, "--store", store,
             ]);
         var text = await File.ReadAllTextAsync(file);
-        await using RealServer? server = store switch
-        {
-            "redis" => new RedisServer(),
-            "postgres" => new PostgresServer(),
-            "etcd" => new EtcdServer(),
-            _ => null,
-        };
-        if (server is not null)
-            await server.StartAsync();
+        await using var redis = new RedisServer();
+        await using var postgres = new PostgresServer();
+        await using var etcd = store == "etcd" ? new EtcdServer() : null;
+        await Task.WhenAll(redis.StartAsync(), postgres.StartAsync(), etcd?.StartAsync() ?? Task.CompletedTask);
         var endpoints = s_workers.Append("dashboard").ToDictionary(c => c, _ => ("127.0.0.1", FreePorts.Next()));
-        endpoints[store] = ("127.0.0.1", server?.Port ?? 0);
+        endpoints["redis"] = ("127.0.0.1", redis.Port);
+        endpoints["postgres"] = ("127.0.0.1", postgres.Port);
+        if (etcd is not null)
+            endpoints["etcd"] = ("127.0.0.1", etcd.Port);
+
         var manifest = new PublishedManifest(
             text,
             endpoints,
             new Dictionary<string, string>
             {
-                [$"{store}-password"] = server?.Password ?? "",
+                ["redis-password"] = redis.Password,
+                ["postgres-password"] = postgres.Password,
                 ["cluster-key"] = Secret,
             });
 
         Assert.All(manifest.Types, type => Assert.Contains(type, new[] { "container.v0", "parameter.v0", "value.v0" }));
-        Assert.Equal(
-            server is null ? [.. s_workers, "dashboard"] : [.. s_workers, "dashboard", store], manifest.Containers);
+        Assert.Equal(endpoints.Keys.Order(), manifest.Containers.Order());
+        AssertServersKeepTheirData(text);
         Assert.All(s_workers, w => Assert.Equal($"{Images.Worker}:latest", manifest.Image(w)));
         Assert.Equal($"{Images.Dashboard}:latest", manifest.Image("dashboard"));
         manifest.ResolveAll();
@@ -81,7 +88,7 @@ public sealed class ManifestTests : IDisposable
         })
             Assert.DoesNotContain(detail, text, StringComparison.OrdinalIgnoreCase);
         Assert.Equal(
-            ["ELECTION_STORE", "NODE_ADDRESS", "NODE_ID", .. requiredVariables],
+            Ordered(s_workerVariables.Union(requiredVariables)),
             Ordered(manifest.Environment("worker-1").Keys));
         Assert.Equal(
             [
@@ -104,6 +111,9 @@ public sealed class ManifestTests : IDisposable
             "all workers see the leader",
             started.GetOutput,
             s_timeout);
+        using var http = new HttpClient();
+        var products = await http.GetStringAsync($"{started[0].Address}/products");
+        Assert.Contains("Ballot box", products, StringComparison.Ordinal);
         started.Add(Start(manifest, "dashboard", "Dashboard"));
         await Wait.UntilAsync(
             () => started[^1].Output.Any(l => l.StartsWith("Election page for ", StringComparison.Ordinal)),
@@ -146,6 +156,34 @@ public sealed class ManifestTests : IDisposable
             ]);
         Assert.Equal(1, exitCode);
     }
+
+    [Fact]
+    public async Task Publishing_without_a_store_yields_the_declared_projects_and_servers()
+    {
+        var file = Path.Combine(_folder, "manifest.json");
+        await Command.SucceedAsync(
+            "dotnet",
+            [
+                Command.AssemblyPath("AppHost"), "--operation", "publish", "--publisher", "manifest", "--output-path",
+                file,
+            ]);
+
+        var text = await File.ReadAllTextAsync(file);
+        var resources = JsonNode.Parse(text)!["resources"]!.AsObject();
+        Assert.Equal(["worker", "dashboard"], NamesOf("project.v0"));
+        Assert.Equal(["redis", "postgres"], NamesOf("container.v0"));
+        var worker = resources["worker"]!["env"]!;
+        Assert.Equal("redis", (string?)worker["ELECTION_STORE"]);
+        Assert.Equal("{postgres.connectionString}", (string?)worker["ConnectionStrings__postgres"]);
+        AssertServersKeepTheirData(text);
+
+        IEnumerable<string> NamesOf(string type) =>
+            resources.Where(resource => (string?)resource.Value!["type"] == type).Select(resource => resource.Key);
+    }
+
+    private static void AssertServersKeepTheirData(string manifest) => Assert.All(
+        ["\"redis-data\"", "\"postgres-data\"", "--appendonly yes --appendfsync always"],
+        setting => Assert.Contains(setting, manifest, StringComparison.Ordinal));
 
     /// <summary>
     /// Starts a process with only the environment variables of the Aspire manifest and the container image.

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using AspireElection.Stores.Tests.Servers;
-using StackExchange.Redis;
 
 namespace AspireElection.Workers;
 
@@ -26,13 +25,10 @@ public sealed class WorkerOnServersTests(PostgresServer postgres, RedisServer re
         var applied = await postgres.QueryAsync(
             "SELECT string_agg(file || ' ' || applied, ',' ORDER BY file) FROM applied_migrations");
         Assert.Equal(4L, await postgres.QueryAsync("SELECT count(*) FROM products"));
-        using (var client = await ConnectionMultiplexer.ConnectAsync(redis.ConnectionString))
-        {
-            string? cached = await client.GetDatabase().StringGetAsync($"election:{{jobs-{store}}}:product:1");
-            using var product = JsonDocument.Parse(cached!);
-            Assert.Equal("Ballot box", product.RootElement.GetProperty("name").GetString());
-            Assert.Equal(term, product.RootElement.GetProperty("term").GetInt64());
-        }
+        var product = (await first.JsonAsync("/products")).GetProperty("products")[0];
+        Assert.Equal(["id", "name", "priceCents", "updated", "term"], product.EnumerateObject().Select(p => p.Name));
+        Assert.Equal("Ballot box", product.GetProperty("name").GetString());
+        Assert.Equal(term, product.GetProperty("term").GetInt64());
 
         await using var second = await StartAsync($"{flags} --node-id n2");
         await second.WaitForMembersAsync(2);

@@ -64,7 +64,7 @@ internal static class FileDemo
             succeeded
                 ? "All workers exited cleanly, and their folder was deleted."
                 : "The demo failed; see the output above.");
-        return succeeded ? 0 : WorkerRunner.StartupFailedExitCode;
+        return succeeded ? 0 : WorkerExit.StartupFailedExitCode;
     }
 
     private static bool TryDelete(DirectoryInfo folder, DemoScreen screen)

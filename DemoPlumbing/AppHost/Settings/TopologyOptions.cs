@@ -20,6 +20,12 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
     private const string OpenFlag = "--open";
     private const int MaxReplicas = 100;
 
+    /// <summary>Whether <c>--store</c> was specified.</summary>
+    public bool HasStore { get; private init; }
+
+    /// <summary>Whether <c>--replicas</c> was specified.</summary>
+    public bool HasReplicas { get; private init; }
+
     /// <summary>Whether to open the election page and the Aspire dashboard in a browser.</summary>
     public bool Open { get; private init; }
 
@@ -63,10 +69,14 @@ internal sealed record TopologyOptions(string Store, int Replicas, string Server
         problems.ForEach(errors.WriteLine);
         options = problems.Count == 0 ? new TopologyOptions(store!, count, servers!)
         {
+            HasStore = Has("--store"),
+            HasReplicas = Has("--replicas"),
             Open = args.Contains(OpenFlag),
             AspireArguments = aspireArguments,
         } : null;
         return options is not null;
+
+        bool Has(string flag) => args.Any(argument => argument.Split('=')[0] == flag);
 
         string? Read(string flag, string defaultValue, string allowed)
         {

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.AppHost.Publishing;
 
 /// <summary>
-/// The topology for deployment: the store's server, one named container per replica, and the election page. Nothing in
-/// it depends on the publishing machine, and each container gets only the settings that it needs.
+/// Prepares the declared topology for deployment. With <c>--store</c>, one named container per replica replaces the
+/// projects, because a quorum needs stable names and the file store a volume. Nothing in those containers depends on
+/// the publishing machine, and each gets only the settings that it needs.
 /// </summary>
 internal static class PublishedTopology
 {
@@ -14,26 +14,33 @@ internal static class PublishedTopology
 
     public const string Http = "http";
 
-    /// <summary>Writes the deployment topology to the output path that the command line specifies.</summary>
-    /// <returns>The exit code.</returns>
-    public static async Task<int> PublishAsync(this IDistributedApplicationBuilder builder, TopologyOptions options)
+    public static void PrepareToPublish(
+        this IDistributedApplicationBuilder builder, DeclaredTopology declared, TopologyOptions options)
     {
         if (builder.Configuration["Publishing:Publisher"] == "manifest" &&
             string.IsNullOrEmpty(builder.Configuration["Pipeline:OutputPath"]))
             throw new DistributedApplicationException(
                 "--output-path is required; specify the file to write, such as manifest.json");
-        builder.AddPublishedTopology(options);
-        await using var app = builder.Build();
-        await app.RunAsync();
-        // Aspire logs a publishing failure but then exits normally.
-        return app.Services.GetServices<IHostedService>().OfType<BackgroundService>()
-            .Any(s => s.ExecuteTask is { IsFaulted: true })
-            ? 1
-            : 0;
+
+        builder.Services.AddHostedService<PublishingExitCode>();
+        declared.Redis.WithDataVolume("redis-data").WithDurableWrites();
+        declared.Postgres.WithDataVolume("postgres-data");
+        if (options.HasStore)
+        {
+            builder.ReplaceProjects(declared, options);
+            return;
+        }
+
+        declared.Worker.WithoutKerberos();
+        declared.Page.WithoutKerberos()
+            .WithEnvironment("DASHBOARD_HOSTS", declared.Page.GetEndpoint(Http).Property(EndpointProperty.Host));
     }
 
-    private static void AddPublishedTopology(this IDistributedApplicationBuilder builder, TopologyOptions options)
+    private static void ReplaceProjects(
+        this IDistributedApplicationBuilder builder, DeclaredTopology declared, TopologyOptions options)
     {
+        builder.Resources.Remove(declared.Worker.Resource);
+        builder.Resources.Remove(declared.Page.Resource);
         var workers = Enumerable.Range(1, options.Replicas)
             .Select(number => builder.AddImage($"worker-{number}", "aspire-election-worker"))
             .ToList();
@@ -42,6 +49,7 @@ internal static class PublishedTopology
         {
             var host = worker.GetEndpoint(Http).Property(EndpointProperty.Host);
             worker.WithEnvironment("NODE_ID", worker.Resource.Name).WithEnvironment("NODE_ADDRESS", host);
+            worker.WithServer(declared.Redis).WithServer(declared.Postgres).WithoutKerberos();
             if (worker != workers[0]) hosts.AppendLiteral(",");
             hosts.Append($"{host}");
         }
@@ -51,7 +59,7 @@ internal static class PublishedTopology
             .WithEnvironment("DASHBOARD_HOSTS", dashboard.GetEndpoint(Http).Property(EndpointProperty.Host))
             .WithEnvironment("DASHBOARD_WORKER_HOSTS", hosts.Build());
 
-        var configureStore = builder.AddPublishedStore(options.Store, workers);
+        var configureStore = builder.AddPublishedStore(declared, options.Store, workers);
         foreach (var container in workers.Append(dashboard)) configureStore(
             container.WithEnvironment("ELECTION_STORE", options.Store));
     }

@@ -12,16 +12,17 @@ internal static class PublishedStore
     private const string Home = "/home/app";
 
     /// <summary>
-    /// Adds the store's server, if it has one, and returns an action that configures a container for the store.
+    /// Adds the store's server, unless it is declared, and returns an action that configures a container for the store.
     /// </summary>
     public static Action<IResourceBuilder<ContainerResource>> AddPublishedStore(
         this IDistributedApplicationBuilder builder,
+        DeclaredTopology declared,
         string store,
         IReadOnlyList<IResourceBuilder<ContainerResource>> workers) => store switch
         {
-            "redis" => UseConnectionString(builder.AddRedis(store).WithDataVolume("redis-data").WithDurableWrites()),
-            "postgres" => UseConnectionString(builder.AddPostgres(store).WithDataVolume("postgres-data")),
-            "etcd" => UseConnectionString(builder.AddEtcdContainer().WithDataVolume()),
+            "redis" => container => container.WithServer(declared.Redis),
+            "postgres" => container => container.WithServer(declared.Postgres).WithoutKerberos(),
+            "etcd" => UseEtcd(builder),
             "file" => container => container.WithVolume("election", Home).WithEnvironment("LOCK_DIR", Home),
             "quorum" => UseQuorum(builder, workers),
             _ => throw new InvalidOperationException($"Unknown store '{store}'."),
@@ -31,20 +32,29 @@ internal static class PublishedStore
     /// Passes only the server's connection string to a container. An Aspire reference would also pass the host, port
     /// and password separately.
     /// </summary>
-    private static Action<IResourceBuilder<ContainerResource>> UseConnectionString<T>(IResourceBuilder<T> server)
-        where T : IResourceWithConnectionString =>
-        container =>
-            container.WithEnvironment(
-                $"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
+    public static IResourceBuilder<ContainerResource> WithServer(
+        this IResourceBuilder<ContainerResource> container, IResourceBuilder<IResourceWithConnectionString> server) =>
+        container.WithEnvironment(
+            $"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
+
+    /// <summary>The .NET images have no Kerberos library, and Npgsql's attempt to load it prints an error.</summary>
+    public static IResourceBuilder<T> WithoutKerberos<T>(this IResourceBuilder<T> resource)
+        where T : IResourceWithEnvironment => resource.WithEnvironment("PGGSSENCMODE", "disable");
 
     /// <summary>
     /// Makes Redis sync every write to disk. If Redis lost a lease in a restart, it would grant that lease a second
     /// time.
     /// </summary>
-    private static IResourceBuilder<RedisResource> WithDurableWrites(this IResourceBuilder<RedisResource> redis) =>
+    public static IResourceBuilder<RedisResource> WithDurableWrites(this IResourceBuilder<RedisResource> redis) =>
         redis
             // Aspire starts Redis through a shell, so the last argument is the whole Redis command line.
             .WithArgs(context => context.Args[^1] = $"{context.Args[^1]} --appendonly yes --appendfsync always");
+
+    private static Action<IResourceBuilder<ContainerResource>> UseEtcd(IDistributedApplicationBuilder builder)
+    {
+        var etcd = builder.AddEtcdContainer().WithDataVolume();
+        return container => container.WithServer(etcd);
+    }
 
     /// <summary>
     /// Adds a data volume to etcd, as Aspire does for Redis and PostgreSQL, and makes etcd advertise its endpoint's

@@ -5,7 +5,7 @@ using AspireElection.Workers.Output;
 namespace AspireElection.Workers.Demos;
 
 /// <summary>The <c>demo</c> command of the worker.</summary>
-internal static class Demo
+internal static class DemoCommand
 {
     public const string Verb = "demo";
 
@@ -36,7 +36,7 @@ internal static class Demo
 
     public static string HelpText()
     {
-        using var text = new StreamReader(typeof(Demo).Assembly.GetManifestResourceStream("Demos/help.txt")!);
+        using var text = new StreamReader(typeof(DemoCommand).Assembly.GetManifestResourceStream("Demos/help.txt")!);
         return text.ReadToEnd();
     }
 
@@ -46,7 +46,7 @@ internal static class Demo
         if (error is not null)
             writer.WriteLine(error);
         writer.Write(HelpText());
-        return error is null ? 0 : WorkerRunner.InvalidSettingsExitCode;
+        return error is null ? 0 : WorkerExit.InvalidSettingsExitCode;
     }
 
     private static PosixSignalRegistration StopOn(PosixSignal signal, CancellationTokenSource stopping) =>

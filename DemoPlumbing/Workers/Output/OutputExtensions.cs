@@ -12,9 +12,21 @@ namespace AspireElection.Workers.Output;
 /// </summary>
 internal static class OutputExtensions
 {
+    /// <summary>The worker and the election report the errors of these categories in fewer words.</summary>
+    private static readonly string[] s_silencedCategories =
+    [
+        "Microsoft.Extensions.Hosting.Internal.Host", "Microsoft.Extensions.Diagnostics.HealthChecks", "Npgsql",
+        "StackExchange.Redis",
+    ];
+
     public static void AddOutput(this WebApplicationBuilder builder, WorkerSettings settings, LineWriter lines)
     {
         builder.WebHost.Listen(settings.Urls);
+        var levels = builder.Configuration.GetSection("Logging:Console:LogLevel");
+        levels["Default"] ??= nameof(LogLevel.Warning);
+        foreach (var category in s_silencedCategories)
+            levels[category] ??= nameof(LogLevel.None);
+
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         // A suspended terminal must not block threads that log.
         builder.Services.Configure<ConsoleLoggerOptions>(console =>

@@ -11,7 +11,7 @@ internal static class SettingsLoader
     /// <summary>Returns the settings, or null if the process must exit with <paramref name="exitCode"/>.</summary>
     public static WorkerSettings? Read(string[] arguments, out int exitCode)
     {
-        exitCode = WorkerRunner.InvalidSettingsExitCode;
+        exitCode = WorkerExit.InvalidSettingsExitCode;
         IConfiguration appSettings;
         try
         {

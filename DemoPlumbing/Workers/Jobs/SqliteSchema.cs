@@ -1,6 +1,6 @@
 using System.Data.Common;
 
-namespace AspireElection.Workers.Products;
+namespace AspireElection.Workers.Jobs;
 
 /// <summary>Creates in SQLite what the files in <c>Migrations</c> create in PostgreSQL.</summary>
 internal static class SqliteSchema

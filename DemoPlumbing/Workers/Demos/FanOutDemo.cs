@@ -75,7 +75,7 @@ internal static class FanOutDemo
         catch (TimeoutException)
         {
             screen.Narrate($"No node took over within {WaitTimeout.TotalSeconds:0} s.");
-            return WorkerRunner.StartupFailedExitCode;
+            return WorkerExit.StartupFailedExitCode;
         }
         finally
         {

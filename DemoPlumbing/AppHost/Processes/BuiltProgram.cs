@@ -44,7 +44,7 @@ internal static class BuiltProgram
     }
 
     /// <summary>
-    /// Returns whether no file of the project or of its referenced projects is newer than <paramref name="time"/>.
+    /// Returns whether no file of the project or of its references and imports is newer than <paramref name="time"/>.
     /// Returns false if a project file is not found, which leaves it to the build to report the problem.
     /// </summary>
     public static bool IsUnchanged(string project, DateTime time)
@@ -53,9 +53,20 @@ internal static class BuiltProgram
         var folder = Path.GetDirectoryName(project)!;
         return Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories)
             .All(file => File.GetLastWriteTimeUtc(file) <= time)
-            && XDocument.Load(project).Descendants("ProjectReference")
-                .Select(reference => reference.Attribute("Include")?.Value.Replace('\\', '/'))
+            && XDocument.Load(project).Descendants()
+                .Select(FindReference)
                 .OfType<string>()
                 .All(reference => IsUnchanged(Path.GetFullPath(reference, folder), time));
+    }
+
+    private static string? FindReference(XElement element)
+    {
+        var path = element.Name.LocalName switch
+        {
+            "ProjectReference" => element.Attribute("Include"),
+            "Import" => element.Attribute("Project"),
+            _ => null,
+        };
+        return path?.Value.Replace("$(MSBuildThisFileDirectory)", "", StringComparison.Ordinal).Replace('\\', '/');
     }
 }

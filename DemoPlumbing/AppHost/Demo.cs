@@ -1,0 +1,99 @@
+using System.Diagnostics.CodeAnalysis;
+using AspireElection.AppHost;
+using AspireElection.AppHost.Publishing;
+using Microsoft.Extensions.Configuration;
+
+namespace AspireElection.DemoPlumbing.AppHost;
+
+/// <summary>
+/// Adapts the topology of <c>AppHost.cs</c> to the demo's flags and to this machine. A test runs the AppHost inside
+/// the test's process, so these methods never exit.
+/// </summary>
+internal static class Demo
+{
+    private const int InvalidSettingsExitCode = 2;
+    private const string ElectionVariable = "LOCK_NAME";
+
+    /// <summary>Reads the flags, and leaves the arguments for Aspire. Returns false after the help or errors.</summary>
+    public static bool TryReadFlags(ref string[] args, [NotNullWhen(true)] out TopologyOptions? flags)
+    {
+        flags = null;
+        if (args.Contains("--help"))
+        {
+            Console.WriteLine(TopologyOptions.Help);
+            return false;
+        }
+
+        if (!TopologyOptions.TryParse(args, Console.Error, out flags))
+        {
+            Environment.ExitCode = InvalidSettingsExitCode;
+            return false;
+        }
+
+        ProxyBypass.Apply();
+        StartupErrors.ExitOn(exception =>
+            exception is DistributedApplicationException ? new(InvalidSettingsExitCode, exception.Message) : null);
+        args = [$"--{ElectionVariable}={ReadElectionName()}", .. flags.AspireArguments];
+        return true;
+    }
+
+    /// <param name="flags">The demo's flags.</param>
+    /// <param name="builder">The builder, with the declared topology.</param>
+    /// <param name="store">The declared store, which applies unless a flag selects another.</param>
+    /// <exception cref="DistributedApplicationException">A setting is invalid.</exception>
+    public static async Task ApplyAsync(
+        TopologyOptions flags, IDistributedApplicationBuilder builder, IResourceBuilder<IResource> store)
+    {
+        var declared = new DeclaredTopology(builder);
+        var options = flags with
+        {
+            Store = flags.HasStore ? flags.Store : store.Resource.Name,
+            Replicas = flags.HasReplicas ? flags.Replicas : declared.Worker.Resource.GetReplicaCount(),
+        };
+        declared.Worker.WithAnnotation(
+            new ReplicaAnnotation(options.Replicas), ResourceAnnotationMutationBehavior.Replace);
+        if (builder.ExecutionContext.IsPublishMode)
+            builder.PrepareToPublish(declared, options);
+        else
+            await PrepareToRunAsync(builder, declared, options);
+    }
+
+    private static async Task PrepareToRunAsync(
+        IDistributedApplicationBuilder builder, DeclaredTopology declared, TopologyOptions options)
+    {
+        var worker = declared.Worker;
+        var page = declared.Page;
+        builder.ValidateInheritedSettings();
+        builder.UseFreeDashboardPorts();
+        builder.WaitForProcessesOnShutdown();
+
+        var store = await builder.ChooseStoreAsync(options, [declared.Redis, declared.Postgres]);
+        foreach (var (project, port) in new[] { (worker, 5081), (page, 5080) })
+        {
+            project.WithEndpoint("http", http => http.Port = builder.FixedOrFreePort(project.Resource.Name, port))
+                .WithPrebuiltAssembly()
+                .WithStore(store)
+                .WithoutTelemetryRetries();
+        }
+
+        if (store.Sqlite is not null) worker.WithEnvironment("ConnectionStrings__sqlite", store.Sqlite);
+        var admin = await AdminAccess.GrantAsync(page.WithAspireLinks(), worker);
+        builder.PrintAddresses(admin, options.Open);
+        builder.ReportUnhealthyServers(store);
+        builder.RestartOnExit(worker);
+        builder.DisableHttpsCertificates();
+    }
+
+    /// <summary>Uses the same sources and the same default as the worker.</summary>
+    private static string ReadElectionName() =>
+        new[] { Environment.GetEnvironmentVariable(ElectionVariable), ReadWorkerSetting(ElectionVariable) }
+            .FirstOrDefault(name => !string.IsNullOrWhiteSpace(name))?.Trim() ?? "leader-election-demo";
+
+    private static string? ReadWorkerSetting(string key)
+    {
+        var file = Path.Combine(Path.GetDirectoryName(new Projects.Workers().ProjectPath)!, "appsettings.json");
+        // The worker reports an invalid file.
+        return new ConfigurationBuilder().SetFileLoadExceptionHandler(failure => failure.Ignore = true)
+            .AddJsonFile(file, optional: true).Build()[key];
+    }
+}
