@@ -14,8 +14,8 @@ internal sealed class StoreHealth(ElectionContext context)
         "asynchronous, move it to dedicated threads, or give the process more CPU time.";
 
     private const string UnprotectedStore =
-        "This store cannot keep the lease of a job that fills the pool. Only UseRedis (without Sentinel or " +
-        "ConfirmByReplicas), UsePostgres and UseFile can; UseDbContext and UseSql cannot, even on PostgreSQL.";
+        "UseRedis (without Sentinel or ConfirmByReplicas), UsePostgres and UseFile can keep the lease of a job that " +
+        "fills the pool. UseDbContext and UseSql cannot, even on PostgreSQL, and neither can other stores.";
 
     private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(1);
 
