@@ -1,4 +1,5 @@
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using Microsoft.AspNetCore.Mvc;
 
 namespace AspireElection.AspNetCore.Admin;
@@ -64,16 +65,16 @@ internal static class AdminEndpoints
         }
 
         commands.MapPost(
-            $"/jobs/{{job}}/{AdminJobCommands.RunPartition}",
+            $"/jobs/{{job}}/{OperatorCommand.RunPartition}",
             (HttpContext http, string name, string job, [FromQuery] string? key) =>
             {
                 // Model binding joins repeated parameters with commas, and the result could be another key.
                 var single = http.Request.Query[nameof(key)] is [var only] ? only : null;
                 return RunAsync(http, name, candidate =>
-                    AdminJobCommands.ExecuteAsync(http, candidate, AdminJobCommands.RunPartition, job, single));
+                    AdminJobCommands.ExecuteAsync(http, candidate, OperatorCommand.RunPartition, job, single));
             });
         commands.MapPost(
-            $"/jobs/{{job}}/{AdminJobCommands.Retry}",
+            $"/jobs/{{job}}/{OperatorCommand.Retry}",
             (HttpContext http, string name, string job, [FromQuery] string? scheduledTime) =>
                 RunAsync(http, name, candidate => AdminJobCommands.RetryAsync(http, candidate, job, scheduledTime)));
     }

@@ -61,7 +61,7 @@ internal sealed class JobDemand(Candidate node, string job)
         var commands = await JobCommands.ReadOrNoneAsync(Context.Store, Context.Election, cancellationToken);
         var outlook = IsRunning(entries)
             ? RunOutlook.Running
-            : FindOutlook(RecordReader.Read(entries, job), commands.For(job)(null));
+            : FindOutlook(new(RecordReader.Read(entries, job), commands.For(job)(null)));
         return new(outlook, commands.RunRequestOf(job)?.Id ?? 0);
     }
 
@@ -74,21 +74,21 @@ internal sealed class JobDemand(Candidate node, string job)
         .Select(work => RecordReader.Read(entries, work.Name).State)
         .Any(state => state?.Status == LeaderJobStatus.Running && state.LastTerm == node.Work.LeaderTerm);
 
-    private RunOutlook FindOutlook(JobRecord record, Commands commands)
+    private RunOutlook FindOutlook(ObservedJob observed)
     {
-        var state = record.ForDisplay(job);
         // The next leader repeats a run that its predecessor has left open.
-        if (state?.Status == LeaderJobStatus.Running)
+        if (observed.IsRunning)
             return RunOutlook.Expected;
 
-        if (record.Control.IsDisabled || PauseCommand.Later(record.Control.Pause, commands.Pause) is { IsPaused: true })
+        if (observed.Record.Control.IsDisabled || observed.IsPaused)
             return RunOutlook.Suspended;
 
-        if (state?.Status == LeaderJobStatus.Failed)
+        if (observed.IsDown)
             return RunOutlook.Failing;
 
+        var state = observed.Record.State;
         // The leader polls for requests once per retry period, so a request would only repeat an earlier run.
         var isDue = state is null || state.NextRun <= Workload.Context!.Clock.GetUtcNow() + Context.Times.RetryPeriod;
-        return isDue || OpenRuns.HasWaitingRequest(new(state, commands)) ? RunOutlook.Expected : RunOutlook.Idle;
+        return isDue || observed.HasWaitingRequest ? RunOutlook.Expected : RunOutlook.Idle;
     }
 }

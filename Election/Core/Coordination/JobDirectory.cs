@@ -46,10 +46,17 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     {
         var commandsFor = commands.For(job.Job);
         if (!isPartitioned)
-            return [new(job, commandsFor(null)) { IsAttended = job.LastTerm == controller.LeaderTerm }];
+        {
+            var observed = ObservedJob.Of(job, commandsFor(null));
+            // A new leader writes its catalog only after a moment, and an earlier one's may have another version.
+            if (job.View.Listed is null || job.View.Listed.Term != controller.LeaderTerm)
+                observed = observed with { LeaderVersion = Workload.Find(job.Job)?.Schedule?.Version };
+
+            return [observed with { IsAttended = job.LastTerm == controller.LeaderTerm }];
+        }
 
         var partitions = await ReadPartitionsAsync(job.Job, _ => true, cancellationToken);
-        return partitions.ConvertAll(each => new ObservedJob(each.State, commandsFor(each.Partition.Key))
+        return partitions.ConvertAll(each => ObservedJob.Of(each.State, commandsFor(each.Partition.Key)) with
         {
             IsAttended = each.Partition.Owner is { } owner && owner.NodeId == each.State?.LastNode,
         });
@@ -61,7 +68,7 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
     {
         var listed = keys.Select(stored.Find).ToHashSet();
         var partitions = await ReadPartitionsAsync(job, key => stored.Find(key) is not null, cancellationToken);
-        var started = partitions.Select(each => each.State?.Position.KeyRequest).ToHashSet();
+        var started = partitions.Select(each => each.State?.View.Record.KeyRequest).ToHashSet();
         return [.. stored.Requests.Where(request => !listed.Contains(request) || started.Contains(request.Id))];
     }
 

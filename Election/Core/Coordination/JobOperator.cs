@@ -153,15 +153,14 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         var stored = await Store.ReadAsync(cancellationToken);
         var observed = await Jobs.ObserveAsync(state, isPartitioned, stored, cancellationToken);
         var now = Now;
-        var runs = RunRequest.Describe(OpenRuns.FindCancelable(observed, now));
+        var runs = RunRequest.Describe(ObservedJob.FindCancelable(observed, now));
         if (runs.Length > 0)
             await WriteAsync("cancel", job, Create, cancellationToken);
 
-        var foreign = observed.Find(each =>
-            each.State is { Status: LeaderJobStatus.Running, Position.HasActiveRun: false });
-        return foreign?.State is { } running
-            ? throw new InvalidOperationException($"The job {refusal} on {running.LastNode}, whose release is too old.")
-            : runs.Length > 0;
+        if (observed.Find(each => each.HasUnnamedRun)?.Record.State is { } running)
+            throw new InvalidOperationException($"The job {refusal} on {running.LastNode}, whose release is too old.");
+
+        return runs.Length > 0;
 
         List<(string Key, string Value)> Create(Term term, JobCommands commands)
         {
@@ -186,11 +185,11 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         var observed = await Jobs.ObserveAsync(state, isPartitioned, earlier, cancellationToken);
         var schedule = FindCronSchedule(job, observed);
         ThrowIfDisabled(state);
-        if (!observed.Exists(each => OpenRuns.MayBeUnfinished(each, schedule, scheduledTime, now)))
+        if (!observed.Exists(each => each.CanRetry(schedule, scheduledTime, now)))
             return false;
 
         var served = earlier.RetriesOf(job).Requests
-            .Where(retry => !observed.Exists(each => OpenRuns.Awaits(each, retry, now)));
+            .Where(retry => !observed.Exists(each => each.Awaits(retry, now)));
         RunRequest? request = null;
         await WriteAsync(FormattableString.Invariant($"retry {scheduledTime:u} of"), job, Add, cancellationToken);
         return true;
@@ -216,7 +215,7 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
     private JobSchedule? FindCronSchedule(string job, List<ObservedJob> observed)
     {
         var own = Jobs.FindOwn(job)?.Work ?? Workload.Find(job);
-        var stored = observed.Select(each => each.State).OfType<JobState>().ToList();
+        var stored = observed.Select(each => each.Record.State).OfType<JobState>().ToList();
         if (own?.Schedule is { Expression: not null } cron)
             return stored.TrueForAll(state => state.Schedule == cron.ToString()) ? cron : null;
 

@@ -36,9 +36,9 @@ internal static class JobStateReader
         if (catalog is not null && states.TrueForAll(state => state.LastTerm <= catalog.Term))
         {
             // No run is expected of a job that only a later build has.
-            initial = [.. initial.Select(state => Listed(state) ?? state with { IsInitial = false })];
+            initial = [.. initial.Select(state => Listed(state) ?? state with { View = JobView.None })];
             states = states.ConvertAll(state =>
-                Listed(state) ?? state with { State = JobState.Removed, NextRun = null, Deadline = null });
+                Listed(state) ?? state.WithoutDeadline() with { State = JobState.Removed, NextRun = null });
         }
 
         // A read makes quorum peers create a Raft group, which an election without work does not need.
@@ -50,7 +50,7 @@ internal static class JobStateReader
             .ForDisplay(MigrationJob.JobName);
         List<JobState> jobs =
         [
-            .. states.Append(migrations is null ? null : migrations with { Deadline = null })
+            .. states.Append(migrations?.WithoutDeadline())
                 .OfType<JobState>()
                 .Concat(initial)
                 .DistinctBy(state => state.Job)
@@ -60,7 +60,7 @@ internal static class JobStateReader
         return new(jobs, catalog, commands);
 
         JobState? Listed(JobState state) =>
-            catalog.Jobs.ContainsKey(state.Job) ? state with { Listed = (catalog.Term, catalog.At) } : null;
+            catalog.Jobs.ContainsKey(state.Job) ? state with { View = state.View with { Listed = catalog } } : null;
     }
 
     /// <summary>The catalog and a job's other records have a slash in their keys, which no job's name has.</summary>
@@ -71,11 +71,11 @@ internal static class JobStateReader
         var stored = commands.PauseOf(state.Job);
         var pause = PauseCommand.Later(applied.Pause, stored);
         // No leader may have applied the resume yet.
-        var deadline = pause == applied.Pause ? state.Deadline : state.Deadline?.NotBefore(pause?.At);
+        var deadline = pause == applied.Pause ? state.View.Deadline : state.View.Deadline?.NotBefore(pause?.At);
         DateTimeOffset?[] resumes = [applied.ResumedAt, pause is { IsPaused: false } ? pause.At : null];
         // A leader of an earlier release records a pause without its user.
         var current = pause is { IsPaused: true } ? PauseCommand.Later(stored, pause) : null;
-        return (state with { Deadline = deadline, ResumedAt = resumes.Max(), Pause = current })
-            .WithControl(pause?.IsPaused == true, applied.IsDisabled);
+        var view = state.View with { Deadline = deadline, ResumedAt = resumes.Max(), Pause = current };
+        return (state with { View = view }).WithControl(pause?.IsPaused == true, applied.IsDisabled);
     }
 }

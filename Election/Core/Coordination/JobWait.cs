@@ -26,7 +26,8 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
 
     // Earlier run-once jobs run before the awaited job, so their failure also blocks it.
     private readonly WorkDefinition[] _required = runner.ListRequiredFor(job);
-    private AwaitedRequest? _request = request is { } id ? new(id) : null;
+    private long? _request = request;
+    private ObservedJob? _lastObserved;
     private IDisposable? _handoverRequest;
     private Task _yielding = Task.CompletedTask;
     private CancellationTokenSource? _obstacle;
@@ -113,26 +114,34 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     /// <exception cref="InvalidOperationException">The job was skipped.</exception>
     private bool ShowsSuccess(JobRecord record)
     {
-        if (Schedule.Version is { } version && record.Versions.Contains(version))
-            return true;
-        if (record.IsSkipped)
+        var hasSucceeded = new ObservedJob(record, default).HasSucceeded(Schedule);
+        var isVersionDone = hasSucceeded && Schedule.Version is not null;
+        if (record.IsSkipped && !isVersionDone)
             throw new InvalidOperationException(
                 $"The job '{job.Name}' of election '{Context.Election}' was {record.State!.State}{SkipAdvice}");
-        var hasFailed = record.State?.Status == LeaderJobStatus.Failed;
-        return Schedule.Version is null && !hasFailed && PastRun.LastResultOf(record.Runs) is { HasSucceeded: true };
+
+        return hasSucceeded;
     }
 
     /// <summary>Forgets the request once it has an outcome, so that the ordinary wait continues.</summary>
     private async Task FollowRequestAsync(JobRecord record, CancellationToken cancellationToken)
     {
-        if (_request is null)
+        if (_request is not { } id)
             return;
 
-        var state = record.ForDisplay(job.Name);
-        var commands = _request.IsUnanswered(state)
-            ? await JobCommands.TryReadAsync(Context.Store, Context.Election, cancellationToken)
-            : JobCommands.None;
-        if (commands is null || _request.FindOutcome(new(state, commands.For(job.Name)(null))) is not { } outcome)
+        var observed = new ObservedJob(record, default);
+        if (!observed.HasServed(id))
+        {
+            var commands = await JobCommands.TryReadAsync(Context.Store, Context.Election, cancellationToken);
+            if (commands is null)
+                return;
+
+            observed = observed with { Commands = commands.For(job.Name)(null) };
+        }
+
+        var outcome = observed.FindOutcome(id, _lastObserved);
+        _lastObserved = observed;
+        if (outcome is null)
             return;
 
         _request = null;
@@ -176,8 +185,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         CancellationToken cancellationToken)
     {
         var failed = _required.Select(required => required.Name).FirstOrDefault(name =>
-            RecordReader.Read(entries, name).Runs.Any(run =>
-                run is { HasFailed: true, IsRetry: false } && run.Term == leadership.Token));
+            new ObservedJob(RecordReader.Read(entries, name), default).HasFailedIn(leadership.Token));
         if ((failed is not null || IsDueMuchLater(record)) && ShouldYield)
         {
             WithdrawRequest();
@@ -239,12 +247,17 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     /// </summary>
     private bool IsDueMuchLater(JobRecord record) => NextRun(record) - work.Clock.GetUtcNow() > HandoverTime;
 
-    private DateTimeOffset? NextRun(JobRecord record) =>
-        _request is not null ? null
-        : Schedule.Version is not null || record.State?.Status == LeaderJobStatus.Running ? null
-        : record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString() ? planned
-        : Schedule.Expression is null ? null
-        : Schedule.NextAfter(work.Clock.GetUtcNow());
+    private DateTimeOffset? NextRun(JobRecord record)
+    {
+        var isRunning = record.State?.Status == LeaderJobStatus.Running;
+        if (_request is not null || Schedule.Version is not null || isRunning)
+            return null;
+
+        if (record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString())
+            return planned;
+
+        return Schedule.Expression is null ? null : Schedule.NextAfter(work.Clock.GetUtcNow());
+    }
 
     private string Describe(JobRecord record) =>
         IsDueMuchLater(record)

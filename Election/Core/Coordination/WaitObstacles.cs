@@ -13,42 +13,33 @@ internal sealed class WaitObstacles(ElectionContext context, IReadOnlyList<WorkD
     public async Task<string?> FindAsync(
         IReadOnlyDictionary<string, string> entries, CancellationToken cancellationToken)
     {
+        if (Find(entries, JobCommands.None) is null)
+            return null;
+
         // A leader that lacks a job records neither its resume nor a request for it, so the commands decide.
-        JobCommands? commands = null;
+        return Find(entries, await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken));
+    }
+
+    private string? Find(IReadOnlyDictionary<string, string> entries, JobCommands commands)
+    {
         foreach (var job in required)
         {
-            var record = RecordReader.Read(entries, job.Name);
-            var isPaused = record.Control.IsPaused && (job == Awaited || Awaited.Schedule?.Version is not null);
-            var outcome = FindFinalOutcome(job, record);
-            if (IsSettled(job, record) || (!isPaused && outcome is null))
+            var observed = new ObservedJob(RecordReader.Read(entries, job.Name), commands.For(job.Name)(null));
+            if (job != Awaited && IsSettled(job, observed))
                 continue;
 
-            commands ??= await JobCommands.ReadOrNoneAsync(context.Store, context.Election, cancellationToken);
-            var observed = new ObservedJob(record.ForDisplay(job.Name), commands.For(job.Name)(null));
             var subject = job == Awaited ? "it" : $"job '{job.Name}', which runs before it,";
-            if (isPaused && observed.Commands.Pause is not { IsPaused: false })
+            var pauseHoldsBack = job == Awaited || Awaited.Schedule?.Version is not null;
+            if (observed.IsPaused && pauseHoldsBack)
                 return $"{subject} is paused";
 
-            if (outcome is not null && !OpenRuns.HasWaitingRequest(observed))
+            if (observed.DescribeFinalOutcome(job.Schedule) is { } outcome)
                 return $"{subject} {outcome}, and runs again only on request";
         }
 
         return null;
     }
 
-    private bool IsSettled(WorkDefinition job, JobRecord record) => job != Awaited &&
-        (record.Versions.Contains(job.Schedule!.Version) || record.IsSkipped || job.Override.IsDisabled);
-
-    /// <summary>Describes how the job's last run ended if nothing starts it again, or returns null.</summary>
-    private static string? FindFinalOutcome(WorkDefinition job, JobRecord record)
-    {
-        if (job.Schedule?.Version is { } version)
-            return CanceledVersion.Contains(record.CanceledVersions, version) ? "was canceled" : null;
-
-        var isIdle = record.State is { NextRun: null, Status: not LeaderJobStatus.Running };
-        if (job.Schedule is not { IsManual: true } || !isIdle || record.Runs is not [.., var last])
-            return null;
-
-        return last.HasFailed ? $"failed on {last.Node}: {last.Error}" : $"was {last.Outcome}";
-    }
+    private static bool IsSettled(WorkDefinition job, ObservedJob observed) =>
+        observed.HasSucceeded(job.Schedule!) || observed.Record.IsSkipped || job.Override.IsDisabled;
 }

@@ -23,7 +23,8 @@ internal sealed record Workload(
     public IEnumerable<WorkDefinition> Unpartitioned => Slots.Select(slot => slot.Definition);
 
     /// <summary>The states to report until a leader has recorded the work.</summary>
-    public List<JobState> InitialStates => [.. Unpartitioned.Select(w => w.InitialState with { IsInitial = true })];
+    public List<JobState> InitialStates =>
+        [.. Unpartitioned.Select(work => work.InitialState with { View = JobView.None with { IsInitial = true } })];
 
     public IEnumerable<WorkDefinition> All =>
         Unpartitioned.Concat(Partitions?.Definitions.Select(definition => definition.Work) ?? []);

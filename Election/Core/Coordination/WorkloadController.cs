@@ -34,7 +34,7 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
 
     private Migrator? Migrator => Workload.Migrator;
 
-    /// <summary>By job, the ID of the last run request of this process that no wait has followed.</summary>
+    /// <summary>By job, the ID of the last run request of this process after which no wait has returned.</summary>
     private ConcurrentDictionary<string, long> UnawaitedRequests =>
         LazyInitializer.EnsureInitialized(ref _unawaitedRequests);
 
@@ -91,11 +91,14 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         if (run is JobDefinition { Job: MigrationJob, Override.IsDisabled: true })
             return;
 
-        long? request = UnawaitedRequests.TryRemove(job, out var id) ? id : null;
+        long? request = UnawaitedRequests.TryGetValue(job, out var id) ? id : null;
         if (Startup is { } startup)
             await startup.SuperviseAsync(candidate, Wait, cancellationToken);
         else
             await Wait(cancellationToken);
+
+        // A wait that is canceled leaves the request to the next one.
+        UnawaitedRequests.TryRemove(KeyValuePair.Create(job, id));
 
         Task Wait(CancellationToken token) => StoreCapabilities.Of(candidate.Store).IsLedByTest
             ? new TestWaitLimit(candidate, this, run).RunAsync(limited => WaitAsync(run, request, limited), token)
@@ -112,7 +115,7 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         // node never appears to campaign.
         var isMigration = job == Migrator?.Slot.Definition;
         var migrated = Migrator?.WaitAsync(mustCheckDatabase: isMigration, cancellationToken);
-        candidate.Lifetime.TryStart(prepare: Admission!.Restrict);
+        candidate.Lifetime.TryStartRestricted(Admission!.Restrict, campaignsLast: !isMigration);
         await (migrated ?? Task.CompletedTask);
         if (!isMigration)
             Admission.Admit([.. Workload.Leader!.ListRequiredFor(job).Select(required => required.Name)]);

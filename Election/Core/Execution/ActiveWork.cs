@@ -43,16 +43,16 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
         term.Context.OnRunEnded?.Invoke(new(Name, Key, outcome, result, request, scheduledTime));
 
     /// <summary>Reports the crashes that a plan has counted, and the wait that they cause.</summary>
-    protected void ReportCrashes(RetryState retry, DueTime? heldUntil, Moment now)
+    protected void ReportCrashes(BackoffState backoff, DueTime? heldUntil, Moment now)
     {
-        var (crashes, delay) = (retry.Crashes, heldUntil is { } due ? now.Until(due) : default);
+        var (crashes, delay) = (backoff.Crashes, heldUntil is { } due ? now.Until(due) : default);
         if (delay > TimeSpan.Zero && !_isHeld)
         {
             Error = FormattableString.Invariant($"it waits, because {crashes} nodes in a row failed while running it");
             JobLog.Held(term.Logger, term.Context.Main.Election, Name, crashes, delay.TotalSeconds);
         }
 
-        (_isHeld, IsSuspect) = (delay > TimeSpan.Zero, retry.ExcessCrashes > 0);
+        (_isHeld, IsSuspect) = (delay > TimeSpan.Zero, backoff.ExcessCrashes > 0);
     }
 
     /// <summary>Runs the application's code, and reports the result to the log and the telemetry.</summary>

@@ -110,8 +110,19 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         if (slot.Definition.IsService)
             return new SupervisedService(slot, term, new(slot.Definition, term, entries), position, OnServiceChanged);
         var record = RecordReader.Read(entries!, slot.Definition.Name);
-        return new ScheduledJob(
+        var job = new ScheduledJob(
             slot, term, new(slot.Definition, term, record, entries), position, existed: record.State is not null);
+        if (record.State is null && term.Partition is null && !MayHaveLostRecord(slot, term, entries!))
+            job.ListEarlierOccurrences();
+
+        return job;
+    }
+
+    /// <summary>A store that has lost its ledger has also lost the lease, so the last term had no handover.</summary>
+    private static bool MayHaveLostRecord(WorkSlot slot, TermContext term, IReadOnlyDictionary<string, string> entries)
+    {
+        var followsFailover = term.Leadership.Succession is { Previous: not null, WasHandedOver: false };
+        return slot.HasSeenRecord || (entries.Count == 0 && followsFailover);
     }
 
     private async Task<IReadOnlyDictionary<string, string>?> PrepareLeaderAsync(TermContext term)

@@ -74,6 +74,8 @@ internal sealed class WorkSlot(WorkDefinition definition)
             Volatile.Write(ref _hasLostRecord, 1);
     }
 
+    public bool HasSeenRecord => Volatile.Read(ref _firstTerm) >= 0;
+
     public bool TakeRecordLoss() => Interlocked.Exchange(ref _hasLostRecord, 0) == 1;
 
     /// <summary>Completes when no run is active, or when the term's work must stop.</summary>

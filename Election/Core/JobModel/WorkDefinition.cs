@@ -19,7 +19,7 @@ internal abstract class WorkDefinition(string name)
 
     public JobState InitialState => new() { Job = name, Schedule = ScheduleText };
 
-    public abstract JobRetry Retry { get; }
+    public abstract JobRetry Policy { get; }
 
     /// <summary>The work's configuration. After a change, call <see cref="CommandFeed.NotifyChanged"/>.</summary>
     public virtual JobOverride Override { get; set; } = JobOverride.None;

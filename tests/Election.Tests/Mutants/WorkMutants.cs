@@ -17,7 +17,7 @@ internal static class WorkMutants
     private const string Requests = "Core/Execution/Jobs/Rules/JobRules.Commands.cs";
     private const string Failures = "Core/Execution/Jobs/Rules/FailureState.cs";
     private const string Converter = "Core/Execution/Jobs/Rules/PlanConverter.cs";
-    private const string Retry = "Core/JobModel/Schedules/RetryState.cs";
+    private const string Retry = "Core/JobModel/Schedules/BackoffState.cs";
     private const string Known = "Core/JobModel/Commands/KnownCommands.cs";
     private const string Commands = "Core/JobModel/Commands/Commands.cs";
     private const string Pause = "Core/JobModel/Commands/PauseCommand.cs";

@@ -1,4 +1,4 @@
-using AspireElection.AspNetCore.Admin;
+using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Drills;
 
@@ -13,14 +13,14 @@ internal sealed record DrillKind(string Name, string Title, bool HasDuration)
     public static readonly DrillKind Cut = new("cut", "Disconnect from store", HasDuration: true);
     public static readonly DrillKind Kill = new("kill", "Kill process", HasDuration: false);
 
-    public static readonly DrillKind RunJob = ForJob(AdminJobCommands.Run, "Run now");
-    public static readonly DrillKind PauseJob = ForJob(AdminJobCommands.Pause, "Pause");
-    public static readonly DrillKind ResumeJob = ForJob(AdminJobCommands.Resume, "Resume");
-    public static readonly DrillKind CancelJob = ForJob(AdminJobCommands.Cancel, "Cancel run");
-    public static readonly DrillKind RetryJob = ForJob(AdminJobCommands.Retry, "Retry");
+    public static readonly DrillKind RunJob = ForJob(OperatorCommand.Run, "Run now");
+    public static readonly DrillKind PauseJob = ForJob(OperatorCommand.Pause, "Pause");
+    public static readonly DrillKind ResumeJob = ForJob(OperatorCommand.Resume, "Resume");
+    public static readonly DrillKind CancelJob = ForJob(OperatorCommand.Cancel, "Cancel run");
+    public static readonly DrillKind RetryJob = ForJob(OperatorCommand.Retry, "Retry");
 
     public static readonly DrillKind RunPartition =
-        new("run-partition", "Run this partition", HasDuration: false) { JobCommand = AdminJobCommands.RunPartition };
+        new("run-partition", "Run this partition", HasDuration: false) { JobCommand = OperatorCommand.RunPartition };
 
     /// <summary>The job commands. They inject no fault, but are submitted with the failover test form.</summary>
     public static readonly IReadOnlyList<DrillKind> JobCommands =

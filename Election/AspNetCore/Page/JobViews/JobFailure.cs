@@ -11,12 +11,12 @@ internal sealed record JobFailure(string Message, string? Type, ErrorSite? Site)
     /// <summary>Returns null if the job has no such error.</summary>
     public static JobFailure? Of(JobState? job)
     {
-        if ((job?.LastError ?? job?.Outcomes.Error) is not { } message)
+        if ((job?.LastError ?? job?.View.Outcomes.Error) is not { } message)
             return null;
 
         var run = PastRun.LastFailureOf(job!.LastRuns);
         // The partition of a service records no runs, and only the site of its last failure.
-        var site = job is { LastRuns: [], ErrorSites: [var only] } ? only : job.FindSite(run);
+        var site = job is { LastRuns: [], View.ErrorSites: [var only] } ? only : job.View.FindSite(run);
         return new(message, run?.ErrorType ?? site?.Type, site);
     }
 }

@@ -92,7 +92,7 @@ public sealed record JobLine(string Election, JobState State)
             Schedule = work.IsService ? JobState.ServiceSchedule : work.Sample?.Schedule ?? "",
             Status = statuses.Contains(PartitionStatus.Failed) ? LeaderJobStatus.Failed : status,
             NextRun = work.Sample?.NextRun,
-            Pause = work.Map?.Pause,
+            View = JobView.None with { Pause = work.Map?.Pause },
         };
         return state.WithControl(work.Map?.IsPaused == true, work.Map?.IsDisabled == true);
     }

@@ -32,5 +32,5 @@ public sealed record RunRow(PastRun Run)
 
     internal ErrorSite? Site { get; private init; }
 
-    internal static RunRow Of(JobState job, PastRun run) => new(run) { Site = job.FindSite(run) };
+    internal static RunRow Of(JobState job, PastRun run) => new(run) { Site = job.View.FindSite(run) };
 }

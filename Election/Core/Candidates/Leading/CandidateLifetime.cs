@@ -27,9 +27,12 @@ internal sealed class CandidateLifetime(
     private Task _campaigning = Task.CompletedTask;
     private Task _monitoring = Task.CompletedTask;
     private Task? _stopped;
+    private bool _isRestricted;
 
     /// <summary>Canceled when the candidate stops, after its last term has ended.</summary>
     public CancellationToken Stopping => _stopping.Token;
+
+    private bool MayStart => !loop.IsStarted && _stopped is null;
 
     public Task StartAsync(CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? Task.FromCanceled(cancellationToken)
@@ -48,21 +51,32 @@ internal sealed class CandidateLifetime(
         lock (_stopping)
         {
             workload.AdmitAll();
-            return TryStart(prepare: null);
+            _isRestricted = false;
+            loop.SetCampaignsLast(false);
+            if (!MayStart)
+                return false;
+
+            Start();
+            return true;
         }
     }
 
-    /// <summary>Starts a candidate whose workload is prepared, unless it was already started or stopped.</summary>
-    /// <param name="prepare">Runs just before the start, and only if this call starts the candidate.</param>
-    public bool TryStart(Action? prepare)
+    /// <summary>Starts a candidate that runs only part of its work, unless it was started or stopped.</summary>
+    /// <param name="restrict">Runs just before the start, and only if this call starts the candidate.</param>
+    /// <param name="campaignsLast">Whether other nodes take precedence until <see cref="TryStart"/> is called.</param>
+    public void TryStartRestricted(Action restrict, bool campaignsLast)
     {
         lock (_stopping)
         {
-            if (loop.IsStarted || _stopped is not null)
-                return false;
-            prepare?.Invoke();
+            _isRestricted |= MayStart;
+            if (_isRestricted && campaignsLast)
+                loop.SetCampaignsLast(true);
+
+            if (!MayStart)
+                return;
+
+            restrict();
             Start();
-            return true;
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     private readonly Campaign _campaign;
     private List<Func<Leadership, Task>>? _addedWork;
     private volatile bool _isStopping;
+    private long _mayPassOnAt = long.MinValue;
     private bool _allWereOnStandby;
 
     public CandidateLoop(ElectionContext context, ElectionEventPublisher events, FailoverMode failover)
@@ -142,6 +143,13 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             AdvertisePriority();
     }
 
+    /// <inheritdoc cref="LocalNode.CampaignsLast"/>
+    public void SetCampaignsLast(bool isLast)
+    {
+        if (Node.TrySetCampaignsLast(isLast) && IsStarted)
+            AdvertisePriority();
+    }
+
     /// <summary>Enters or leaves standby. A node that enters standby hands its current term over.</summary>
     public void SetStandby(bool isStandby)
     {
@@ -222,7 +230,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         _allWereOnStandby = allOnStandby;
     }
 
-    /// <summary>Starts to lead. Returns null if the grant arrived too late.</summary>
+    /// <summary>Starts to lead. Returns null if the grant arrived too late, or is passed on.</summary>
     private async Task<LeaderLoop?> StartTermAsync(Grant grant, bool hasWork, ICandidateWorkload workload)
     {
         var window = new TrustWindow(Clock, grant.AnchoredAt + Times.TrustDuration.ToTicksOf(Clock));
@@ -237,7 +245,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         };
         var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat, workload);
         var mayLead = !_campaign.IsStopped && !Node.IsStandby && leadership.IsTrusted;
-        if (!mayLead)
+        if (!mayLead || TryPassOn())
         {
             // Release the lease without running callbacks or work.
             await term.ReleaseUnusedAsync();
@@ -329,6 +337,20 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             ControlLog.EnteredStandby(_context.Logger, _context.Election);
         else
             ControlLog.LeftStandby(_context.Logger, _context.Election);
+    }
+
+    /// <summary>
+    /// Whether to release a new lease to a started node, for a store whose queue ignores priorities. That node may have
+    /// died, so the next lease is kept.
+    /// </summary>
+    private bool TryPassOn()
+    {
+        if (!Node.CampaignsLast || Clock.GetTimestamp() < _mayPassOnAt)
+            return false;
+
+        _mayPassOnAt = Clock.After(Times.LeaseDuration * 2);
+        return Heartbeat.Recent.Where(member => member.Id != Node.Id && !LocalNode.IsInLastPlace(member))
+            .Any(member => member.Role is Role.Follower or Role.Candidate);
     }
 
     private void AdvertisePriority()

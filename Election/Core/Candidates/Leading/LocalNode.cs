@@ -3,11 +3,15 @@ namespace AspireElection;
 /// <summary>This node's identity, and the leadership that it holds. All parts of a candidate share it.</summary>
 internal sealed class LocalNode(CandidateId id, ElectionOptions options, CandidatePurpose purpose)
 {
+    /// <summary>Moves a priority below all usual ones, and keeps the order among the nodes that add it.</summary>
+    private const int LastPlaceOffset = -1_000_000_000;
+
     private readonly Func<string?> _address = options.Address;
     private LeaderLoop? _leaderLoop;
     private int _priority = options.Priority;
     private int _handoverRequests;
     private bool _isStandby = options.Standby;
+    private bool _campaignsLast;
     private volatile bool _isTermInDoubt;
 
     public CandidateId Id => id;
@@ -29,8 +33,25 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
     /// The priority that other nodes see. Leaders of every release yield to a higher priority, so a request for a
     /// handover is advertised as the highest, and standby as the lowest.
     /// </summary>
-    public int AdvertisedPriority =>
-        IsStandby ? Member.StandbyPriority : Volatile.Read(ref _handoverRequests) > 0 ? int.MaxValue : Priority;
+    public int AdvertisedPriority
+    {
+        get
+        {
+            if (IsStandby)
+                return Member.StandbyPriority;
+
+            if (Volatile.Read(ref _handoverRequests) > 0)
+                return int.MaxValue;
+
+            return CampaignsLast ? Math.Max(Priority, LastPlaceOffset) + LastPlaceOffset : Priority;
+        }
+    }
+
+    /// <summary>
+    /// Whether this node would run only part of its work, and so lets others lead. A leader is not preempted for that.
+    /// </summary>
+    public bool CampaignsLast =>
+        Volatile.Read(ref _campaignsLast) && Volatile.Read(ref _handoverRequests) == 0 && Leadership is null;
 
     /// <summary>Calls the application's address function, which may throw.</summary>
     public string? Address => _address();
@@ -49,6 +70,12 @@ internal sealed class LocalNode(CandidateId id, ElectionOptions options, Candida
 
     /// <summary>Enters or leaves standby with a full memory barrier, and returns whether that is a change.</summary>
     public bool TrySetStandby(bool isStandby) => Interlocked.Exchange(ref _isStandby, isStandby) != isStandby;
+
+    /// <summary>Whether a member advertises the priority of a node that <see cref="CampaignsLast"/>.</summary>
+    public static bool IsInLastPlace(Member member) => member.Priority < LastPlaceOffset / 2;
+
+    /// <summary>Returns whether that is a change.</summary>
+    public bool TrySetCampaignsLast(bool isLast) => Interlocked.Exchange(ref _campaignsLast, isLast) != isLast;
 
     public void CountHandoverRequests(int change) => Interlocked.Add(ref _handoverRequests, change);
 

@@ -16,9 +16,9 @@ internal sealed class LostStates(ElectionContext context, WorkloadController con
         var recorded = (
             from slot in controller.Workload.Leader?.Slots ?? []
             let state = reading?.Find(slot.Definition.Name)
-            where state is { FirstTerm: not null }
+            where state is { View.FirstTerm: not null }
             select (Slot: slot, State: state)).ToList();
-        recorded.ForEach(job => job.Slot.ObserveRecord(job.State.FirstTerm!.Value));
+        recorded.ForEach(job => job.Slot.ObserveRecord(job.State.View.FirstTerm!.Value));
         var lost = string.Join(", ", recorded.Where(job => job.Slot.TakeRecordLoss()).Select(j => $"'{j.State.Job}'"));
         if (lost.Length > 0)
             JobLog.StatesLost(context.Logger, context.Election, lost);
@@ -29,7 +29,7 @@ internal sealed class LostStates(ElectionContext context, WorkloadController con
                 (reading!.Term ?? 0) <= term || _continued.GetValueOrDefault(job.Name) == job)
                 continue;
             // A run-once job without a record is due anyway.
-            if (state.FirstTerm > term && job.Plan.Schedule.Version is null &&
+            if (state.View.FirstTerm > term && job.Plan.Schedule.Version is null &&
                 state is { LastRun: null, Status: LeaderJobStatus.Waiting })
                 await controller.Operator.RunAsync(job.Name, run.Time, stopping);
             _continued[job.Name] = job;

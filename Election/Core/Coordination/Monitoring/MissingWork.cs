@@ -36,11 +36,11 @@ internal sealed class MissingWork(Candidate node, WorkloadController controller,
     private static bool IsMissing(WorkDefinition work, WorkReading reading)
     {
         var (state, version) = (reading.Find(work.Name)!, work.Schedule?.Version);
-        if (state.IsPaused || state.SucceededVersions.Contains(version))
+        if (state.IsPaused || state.View.SucceededVersions.Contains(version))
             return false;
         // A leader writes no catalog if the election has never had a job, and neither do early releases.
         return reading.Catalog is { } catalog ? !catalog.Contains(work.Name, version)
             : work.IsService ? state.LastTerm != reading.Term
-            : state.FirstTerm is null || state.Status == LeaderJobStatus.Removed;
+            : state.View.FirstTerm is null || state.Status == LeaderJobStatus.Removed;
     }
 }

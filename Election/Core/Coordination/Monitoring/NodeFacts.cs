@@ -69,7 +69,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         return new()
         {
             Waiting = leadership is { StopReason: null } ? FindJobWait(slot, leadership) : null,
-            Outcomes = state is { IsSuspended: false } ? state.Outcomes : Outcomes.None,
+            Outcomes = state is { IsSuspended: false } ? state.View.Outcomes : Outcomes.None,
             Expectation = state is null ? null : FindExpectation(job, state, reading!),
         };
     }
@@ -81,7 +81,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         {
             var service = slot.FindWorkOf(leadership) as SupervisedService;
             var wait = service is null ? leadership.Age : service.WaitingFor;
-            var sinceResume = context.Clock.GetUtcNow() - reading?.Find(slot.Definition.Name)?.ResumedAt;
+            var sinceResume = context.Clock.GetUtcNow() - reading?.Find(slot.Definition.Name)?.View.ResumedAt;
             if (sinceResume < wait)
                 wait = sinceResume;
 
@@ -130,8 +130,9 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
     {
         var term = controller.LeaderTerm;
         // A node that does not campaign expects nothing of a leader that lacks the job.
-        var isExcused = state.IsPaused || (state.IsInitial && term is not null && context.Main.Node.IsPassive);
-        if (isExcused || (state.IsInitial ? job.GetFirstDeadline(_startedAt) : state.Deadline) is not { } deadline)
+        var isExcused = state.IsPaused || (state.View.IsInitial && term is not null && context.Main.Node.IsPassive);
+        var deadline = state.View.IsInitial ? job.GetFirstDeadline(_startedAt) : state.View.Deadline;
+        if (isExcused || deadline is null)
             return null;
 
         if (job.Override.GracePeriod is { } grace)
@@ -173,7 +174,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             Waiting = lease.Slot.Definition.IsService ? FindPartitionWait(lease, current as SupervisedService) : null,
             Signals = lease.Slot.Signals,
             Outcomes = current?.Outcomes ?? Outcomes.None,
-            Expectation = state?.Deadline is { } deadline ? new(deadline, now, leadership?.Token) : null,
+            Expectation = state?.View.Deadline is { } deadline ? new(deadline, now, leadership?.Token) : null,
             LastSuccess = state?.LastSuccess,
         };
     }

@@ -15,8 +15,8 @@ internal static class StoredFacts
         var lease = new LeaseFacts
         {
             Waiting = kind == WorkKind.Service && leader is not null ? FindServiceWait(state, leader, now) : null,
-            Outcomes = state.Outcomes,
-            Expectation = state.Deadline is { } deadline ? new(deadline, now, leader?.Term) : null,
+            Outcomes = state.View.Outcomes,
+            Expectation = state.View.Deadline is { } deadline ? new(deadline, now, leader?.Term) : null,
             LastSuccess = state.LastSuccess,
         };
         return new(state.Job, kind, [lease]) { IsSuspended = state.IsSuspended };
@@ -51,17 +51,17 @@ internal static class StoredFacts
     private static Delay? FindServiceWait(JobState state, Leader leader, DateTimeOffset now)
     {
         // The catalog's time approximates the start of the term, because Leader.Since has another clock.
-        if (state.Listed is not { At: { } listedAt } listed || listed.Term != leader.Term)
+        if (state.View.Listed is not { At: { } listedAt } listed || listed.Term != leader.Term)
             return null;
 
         var hasStarted = state.LastTerm >= leader.Term;
         var hasEnded = hasStarted && state.Status != LeaderJobStatus.Running;
-        var last = hasEnded ? PastRun.LastResultOf(state.LastRuns) : null;
+        var last = hasEnded ? PastRun.LastAttemptOf(state.LastRuns) : null;
         var isRestartExpected = hasEnded && (last?.Outcome == PastRun.Stopped || state.NextRun is not null);
         if (hasStarted && !isRestartExpected)
             return null;
 
-        DateTimeOffset?[] since = [listedAt, last?.Ended, state.NextRun, state.ResumedAt];
+        DateTimeOffset?[] since = [listedAt, last?.Ended, state.NextRun, state.View.ResumedAt];
         return new(now - since.Max()!.Value, Cause: null, IsInStore: true);
     }
 }

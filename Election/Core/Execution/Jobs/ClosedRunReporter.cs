@@ -19,7 +19,7 @@ internal sealed class ClosedRunReporter(JobDefinition job, TermContext term)
         if (unserved.Count > 0)
             term.Context.Main.Telemetry.JobMissed(job.Name, unserved.Sum(run => run.Count));
 
-        var recorded = unserved.FindAll(run => run.Run.State == RunState.Missed);
+        var recorded = unserved.FindAll(run => run.Run.State == RunState.Missed && !run.WasPaused);
         if (recorded.Count > 0 && job.TryReserveMissWarning())
             WarnAboutMisses(recorded[^1].Run.Time, recorded.Sum(run => run.Count), now);
     }

@@ -12,7 +12,7 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
 
     private static readonly AsyncLocal<JobAttempt> Current = new();
 
-    private readonly JobRetry _policy = job.Retry;
+    private readonly JobRetry _policy = job.Policy;
     private readonly bool _runsOnce = job.Schedule.Version is not null;
     private volatile bool _hasStoppedHost;
     private volatile bool _hasTimedOutFirst;

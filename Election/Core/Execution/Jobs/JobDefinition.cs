@@ -21,11 +21,14 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
     private readonly Lock _gate = new();
     private JobSchedule _own = job.Schedule;
     private volatile JobSchedule? _effective;
-    private volatile JobRetry _retry = job.Retry ?? JobRetry.Default;
+    private volatile JobRetry _policy = job.Retry ?? JobRetry.Default;
     private string? _error;
     private long _nextMissWarningAt = long.MinValue;
 
     public ILeaderJob Job => job;
+
+    /// <summary>Since when this process has had the job.</summary>
+    public DateTimeOffset CreatedAt { get; } = clock.GetUtcNow();
 
     /// <summary>Limits the concurrent runs of all partitions on this node. Null for no limit.</summary>
     public Turnstile? RunLimit { get; init; }
@@ -35,7 +38,7 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
 
     public override JobSchedule Schedule => _effective ?? _own;
 
-    public override JobRetry Retry => _retry;
+    public override JobRetry Policy => _policy;
 
     public override JobOverride Override { get => base.Override; set => Adopt(null, value); }
 
@@ -77,7 +80,7 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
             // A schedule that differs on each read, such as one with a random version, is not a change.
             if (await ReloadAsync() is var own && (own == _own || own == await ReloadAsync()))
                 Adopt(own, null);
-            (_retry, _error) = (job.Retry ?? JobRetry.Default, null);
+            (_policy, _error) = (job.Retry ?? JobRetry.Default, null);
         }
         catch (Exception exception)
         {

@@ -19,7 +19,7 @@ internal sealed class ScheduledJob : ActiveWork
     /// <param name="slot">The slot of a <see cref="JobDefinition"/>.</param>
     /// <param name="term">The current term.</param>
     /// <param name="journal">The job's record.</param>
-    /// <param name="position">See <see cref="RetryState.HoldAfterCrash"/>.</param>
+    /// <param name="position">See <see cref="BackoffState.HoldAfterCrash"/>.</param>
     /// <param name="existed">Whether an earlier term has recorded the job, or null if it takes no commands.</param>
     public ScheduledJob(WorkSlot slot, TermContext term, JobJournal journal, int position, bool? existed)
         : base(slot, term)
@@ -32,12 +32,12 @@ internal sealed class ScheduledJob : ActiveWork
         _firstTerm = existed == false ? term.Leadership.Token : journal.History.Plan.FirstTerm;
         var stored = journal.State;
         HasFailedEarlier = stored.Status == LeaderJobStatus.Failed;
-        _lastError = stored.Outcomes.Error;
+        _lastError = stored.View.Outcomes.Error;
 
         var now = Moment.Of(term.Clock);
         var control = journal.History.Plan.Control;
         var commands = existed is null ? default : term.ExchangeCommands(_job, control, existed.Value);
-        Plan = JobRules.Restore(journal.History, _job.Schedule, _job.Retry, position, commands, now);
+        Plan = JobRules.Restore(journal.History, _job.Schedule, _job.Policy, position, commands, now);
         if (existed == false && slot.Current is ScheduledJob { InterruptedRun: { } run } lost && Succeeds(lost))
             Plan = JobRules.OnRecordLost(Plan, run, lost.Plan.Failures.DueSince, now);
     }
@@ -46,7 +46,7 @@ internal sealed class ScheduledJob : ActiveWork
 
     public override bool HasBegun => _hasBegun;
 
-    public override Outcomes Outcomes => Plan.Failures.ToOutcomes(_job.Retry) with
+    public override Outcomes Outcomes => Plan.Failures.ToOutcomes(_job.Policy) with
     {
         IsDown = !IsRunning && (Error is not null || HasFailedEarlier),
         Error = Error ?? (Plan.Failures.FailedRuns > 0 ? _lastError : null),
@@ -72,6 +72,9 @@ internal sealed class ScheduledJob : ActiveWork
     public long PollAt => Term.Partition is null ? _job.PollAt : long.MaxValue;
 
     protected override bool IsCanceled => _attempt!.IsCanceled;
+
+    /// <inheritdoc cref="JobRules.OnFirstRecorded"/>
+    public void ListEarlierOccurrences() => Plan = JobRules.OnFirstRecorded(Plan, _job.CreatedAt);
 
     /// <summary>Applies the latest schedule and commands.</summary>
     public async ValueTask UpdateAsync()
@@ -107,13 +110,18 @@ internal sealed class ScheduledJob : ActiveWork
     }
 
     /// <summary>Records only what a cancel or a retry must see while the job waits for a slot.</summary>
-    public Task SaveBeforeWaitingAsync() =>
-        Plan.HasMovedSince(_journal.Plan) ? SaveAsync(nextRunAt: Term.Clock.GetTimestamp()) : Task.CompletedTask;
+    public Task SaveBeforeWaitingAsync()
+    {
+        // A cancel names the runs of partitions by their recorded IDs, so that it spares a key that is added later.
+        var isUnnamed = Plan.Current is { Version: not null } run && run.Id != _journal.Plan.Current?.Id;
+        var mustSave = isUnnamed || Plan.HasMovedSince(_journal.Plan);
+        return mustSave ? SaveAsync(nextRunAt: Term.Clock.GetTimestamp()) : Task.CompletedTask;
+    }
 
     /// <summary>Runs the job and records the result. Returns null if the term ends before the run starts.</summary>
     public async Task<JobResult?> RunAsync(RunReason reason)
     {
-        using var turn = await Slot.EnterAsync(Term, _job.Retry.TimeLimit);
+        using var turn = await Slot.EnterAsync(Term, _job.Policy.TimeLimit);
         if (turn is null || Slot.IsYielding)
             return null;
 
@@ -121,7 +129,7 @@ internal sealed class ScheduledJob : ActiveWork
         Plan = JobRules.Start(Plan, reason, now);
         var run = Plan.Running!;
         UpdateJournal();
-        InterruptedRun = _job.Retry.Allows(retries: 1) && run.Cause != RunCause.Retry ? run : null;
+        InterruptedRun = _job.Policy.Allows(retries: 1) && run.Cause != RunCause.Retry ? run : null;
         var report = await _journal.RecordStartAsync(run, reason, now.Wall);
         OnRecorded();
         var result = await AttemptAsync(run, reason, report);
@@ -145,7 +153,7 @@ internal sealed class ScheduledJob : ActiveWork
     private async Task RecordEndAsync(JobRun run, JobResult result)
     {
         var now = Moment.Of(Term.Clock);
-        Plan = JobRules.End(Plan, result, _job.Retry, now);
+        Plan = JobRules.End(Plan, result, _job.Policy, now);
         _journal.RecordEnd(result);
         if (result.Outcome != RunOutcome.Stopped && Term.Leadership.IsTrusted)
             InterruptedRun = null;
@@ -202,11 +210,11 @@ internal sealed class ScheduledJob : ActiveWork
     /// <summary>Adds what readers need to judge the job's health without its configuration.</summary>
     private SavedPlan AddHealth(SavedPlan saved, DateTimeOffset now)
     {
-        var timeLimit = _job.Retry.TimeLimit;
+        var timeLimit = _job.Policy.TimeLimit;
         var isLimited = Plan.LastRun >= saved.DueSince && saved.FirstAttemptUntil - Plan.LastRun > timeLimit;
         var hasMissedWindow = Plan is { Schedule.StartWindow: not null, Current.State: RunState.Missed } &&
             saved is { DueSince: not null, FirstAttemptUntil: null };
-        var outcomes = Plan.Failures.ToOutcomes(_job.Retry) with
+        var outcomes = Plan.Failures.ToOutcomes(_job.Policy) with
         {
             AreTolerated = _job.Override.GracePeriod is not null && !Plan.Schedule.IsManual,
         };

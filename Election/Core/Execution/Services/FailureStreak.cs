@@ -14,7 +14,7 @@ internal sealed record FailureStreak(IReadOnlyList<TimeSpan> Durations)
             return None;
 
         if (result.Duration <= Soon)
-            return new([.. Durations.Append(result.Duration).TakeLast(RetryState.FailuresToReport)]);
+            return new([.. Durations.Append(result.Duration).TakeLast(BackoffState.FailuresToReport)]);
 
         return WorkHealth.KeepsFailing(new() { EarlyFailures = Durations, Uptime = result.Duration }) ? this : None;
     }

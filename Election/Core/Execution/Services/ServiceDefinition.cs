@@ -10,7 +10,7 @@ internal sealed class ServiceDefinition(
     string name, JobRetry retry, Func<JobContext, (IHostedService Service, bool IsShared)> create)
     : WorkDefinition(name)
 {
-    public override JobRetry Retry => retry;
+    public override JobRetry Policy => retry;
 
     public Func<JobContext, (IHostedService Service, bool IsShared)> Create => create;
 

@@ -5,8 +5,8 @@ namespace AspireElection.Jobs;
 /// <see cref="ServiceSupervisor"/> executes the decisions.
 /// </summary>
 /// <param name="Control">The applied commands, with the last run request that was seen.</param>
-/// <param name="Retry">The state of the backoff.</param>
-internal sealed record ServicePlan(JobControlRecord Control, RetryState Retry)
+/// <param name="Backoff">The state of the backoff.</param>
+internal sealed record ServicePlan(JobControlRecord Control, BackoffState Backoff)
 {
     /// <summary>The end of the delay after a failure.</summary>
     public DueTime? RestartAt { get; init; }
@@ -28,7 +28,7 @@ internal sealed record ServicePlan(JobControlRecord Control, RetryState Retry)
     /// <summary>Plans a term. Only crashes carry over, and a request from before the term has no effect.</summary>
     public static ServicePlan Restore(JobHistory past, Commands commands, JobRetry policy, int position, Moment now)
     {
-        var retry = (past.CountsAsCrash ? past.Plan.Retry.AfterCrash() : past.Plan.Retry).WithoutFailures();
+        var retry = (past.CountsAsCrash ? past.Plan.Backoff.AfterCrash() : past.Plan.Backoff).WithoutFailures();
         var control = past.Plan.Control.Apply(commands, now.Wall);
         return new(control with { RunRequest = Math.Max(control.RunRequest, commands.Request) }, retry)
         {
@@ -48,22 +48,22 @@ internal sealed record ServicePlan(JobControlRecord Control, RetryState Retry)
         return control == Control ? this : WithoutBackoff() with { Control = control };
     }
 
-    public ServicePlan WithoutBackoff() => new(Control, Retry.WithoutFailures()) { StableAt = StableAt };
+    public ServicePlan WithoutBackoff() => new(Control, Backoff.WithoutFailures()) { StableAt = StableAt };
 
     public ServicePlan OnTime(Moment now) =>
-        now.HasReached(StableAt) ? this with { StableAt = null, Retry = Retry with { Crashes = 0 } }
+        now.HasReached(StableAt) ? this with { StableAt = null, Backoff = Backoff with { Crashes = 0 } }
         : now.HasReached(RestartAt ?? HeldUntil) ? this with { RestartAt = null, HeldUntil = null }
         : this;
 
     public ServicePlan OnStarted(JobRetry policy, Moment now) =>
-        this with { StableAt = Retry.Crashes > 0 ? now.After(RetryState.StableTime(policy)) : null };
+        this with { StableAt = Backoff.Crashes > 0 ? now.After(BackoffState.StableTime(policy)) : null };
 
     /// <summary>A service should not return while its node leads, so a return counts as a failure.</summary>
     public ServicePlan OnEnded(JobResult result, JobRetry policy, Moment now)
     {
         if (result.Outcome == RunOutcome.Stopped)
-            return new(Control, Retry.WithoutFailures());
-        var retry = Retry.AfterServiceFailure(result.Duration, policy);
+            return new(Control, Backoff.WithoutFailures());
+        var retry = Backoff.AfterServiceFailure(result.Duration, policy);
         return !policy.Allows(retry.Level)
             ? new(Control, retry) { IsExhausted = true }
             : new(Control, retry) { RestartAt = now.After(policy.GetDelay(retry.Level)) };
@@ -73,8 +73,8 @@ internal sealed record ServicePlan(JobControlRecord Control, RetryState Retry)
     {
         Schedule = JobState.ServiceSchedule,
         Control = Control,
-        RetryAt = RestartAt?.Wall,
+        RepeatAt = RestartAt?.Wall,
         HeldUntil = HeldUntil?.Wall,
-        Retry = Retry,
+        Backoff = Backoff,
     };
 }

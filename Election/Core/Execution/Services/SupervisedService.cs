@@ -27,7 +27,7 @@ internal sealed class SupervisedService : ActiveWork
     /// <param name="slot">The slot of a <see cref="ServiceDefinition"/>.</param>
     /// <param name="term">The current term.</param>
     /// <param name="journal">The service's record.</param>
-    /// <param name="position">See <see cref="RetryState.HoldAfterCrash"/>.</param>
+    /// <param name="position">See <see cref="BackoffState.HoldAfterCrash"/>.</param>
     /// <param name="onChanged">Called when an instance has started or ended.</param>
     public SupervisedService(WorkSlot slot, TermContext term, ServiceJournal journal, int position, Action? onChanged)
         : base(slot, term)
@@ -36,7 +36,7 @@ internal sealed class SupervisedService : ActiveWork
         _onChanged = onChanged;
         _idleSince = term.StartedAt;
         var commands = term.ExchangeCommands(Definition, journal.History.Plan.Control);
-        _plan = ServicePlan.Restore(journal.History, commands, Definition.Retry, position, Moment.Of(term.Clock));
+        _plan = ServicePlan.Restore(journal.History, commands, Definition.Policy, position, Moment.Of(term.Clock));
     }
 
     public ServiceDefinition Definition => (ServiceDefinition)Slot.Definition;
@@ -91,7 +91,7 @@ internal sealed class SupervisedService : ActiveWork
         _plan = _plan.OnCommands(Term.ExchangeCommands(Definition, _plan.Control), now).OnTime(now);
         if (Slot.TakeRunRequest())
             _plan = _plan.WithoutBackoff();
-        ReportCrashes(_plan.Retry, _plan.HeldUntil, now);
+        ReportCrashes(_plan.Backoff, _plan.HeldUntil, now);
         if (_plan.Control.IsSuspended)
         {
             (Error, _streak) = (null, FailureStreak.None);
@@ -106,7 +106,7 @@ internal sealed class SupervisedService : ActiveWork
             return null;
         }
 
-        _plan = _plan.OnStarted(Definition.Retry, now);
+        _plan = _plan.OnStarted(Definition.Policy, now);
         _journal.Update(_plan.Save());
         Instance = new(Definition, Term)
         {
@@ -164,13 +164,13 @@ internal sealed class SupervisedService : ActiveWork
         (Instance, _run) = (null, null);
         if (result is not { } end)
             return;
-        _plan = _plan.OnEnded(end, Definition.Retry, now);
+        _plan = _plan.OnEnded(end, Definition.Policy, now);
         _lastError = end.Text;
         _streak = _streak.After(end);
         _journal.RecordEnd(end);
         ReportEnd(end.OutcomeName, end);
         if (_plan.IsExhausted)
-            JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, _plan.Retry.Level);
+            JobLog.RetriesExhausted(Term.Logger, Term.Context.Main.Election, Name, _plan.Backoff.Level);
         Save(now);
         _saving = NotifyAsync(_saving, Slot.StartedRuns);
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using AspireElection.Jobs;
+using AspireElection.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using static AspireElection.Hosting.AppHostProtocol;
 
@@ -9,6 +10,11 @@ namespace AspireElection.Hosting;
 /// <summary>Executes the requests of an authenticated AppHost on this node's candidates.</summary>
 internal sealed class AppHostCommands(IServiceProvider services)
 {
+    private const string User = "the Aspire AppHost";
+
+    /// <summary>The AppHost closes the connection after ten seconds without a response.</summary>
+    private static readonly TimeSpan CommandTimeLimit = TimeSpan.FromSeconds(8);
+
     private const double PauseInLeaseDurations = 1.5;
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(5);
 
@@ -34,9 +40,7 @@ internal sealed class AppHostCommands(IServiceProvider services)
                 break;
             case ([Run or Pause or Resume or Cancel, _, var job, ..], { } node):
                 ReporterOf(node).Invalidate();
-                var jobOperator = services.GetRequiredKeyedService<WorkloadController>(node.Election).Operator;
-                var response = await AppHostJobCommands.ExecuteAsync(node.Context, jobOperator, request[0], job);
-                await appHost.SendAsync(response, stopping);
+                await appHost.SendAsync(await DispatchAsync(node, new(request[0], job, User)), stopping);
                 break;
             default:
                 await appHost.SendAsync(Execute(request), stopping);
@@ -105,4 +109,30 @@ internal sealed class AppHostCommands(IServiceProvider services)
     }
 
     private static string[] Refuse(string reason) => [Error, reason];
+
+    private static async Task<string[]> DispatchAsync(Candidate node, OperatorCommand command)
+    {
+        var result = await JobCommandDispatcher.ExecuteAsync(node, command, CommandTimeLimit);
+        var job = command.Job;
+        if (result.Outage is { } outage)
+            return [Error, $"may not have stored the command: {node.Context.Health.Describe(outage)}"];
+
+        if (result.Refusal is { } refusal)
+            return [Error, $"refused the command: {JobReports.Line(refusal.Message)}"];
+
+        if (command.Verb == Cancel && !result.HasEffect)
+            return [Error, $"found that {job} is not running or waiting for a retry"];
+
+        ControlLog.CommandAccepted(node.Context.Logger, node.Election, $"{command.Verb} {job}", User);
+        if (command.Verb != Run)
+            return [Ok, command.Verb == Cancel ? $"is canceling {job}" : $"has {command.Verb}d {job}"];
+
+        var runs = result.Request?.Keys switch
+        {
+            null => 1,
+            RunRequest.AllKeys => node.Work.Operator.Jobs.FindOwn(job)?.Count ?? 0,
+            var keys => RunRequest.CountOf(keys),
+        };
+        return [Ok, $"has requested a run of {job}", $"{result.Request?.Id ?? 0}", $"{runs}"];
+    }
 }

@@ -37,7 +37,7 @@ internal static class JobReports
             var map = await node.GetPartitionsAsync(definition.Name, cancellationToken);
             var shown = map.Partitions.MaxBy(partition => partition.Status == PartitionStatus.Failed);
             var state = shown is null ? null : await map.GetJobStateAsync(shown, cancellationToken);
-            var error = state?.Outcomes.Error;
+            var error = state?.View.Outcomes.Error;
             reports.Add(Describe(definition.Work, map, stored.Commands) with
             {
                 LastRun = state?.LastRun,
@@ -53,7 +53,7 @@ internal static class JobReports
     {
         var isService = job.Schedule == JobState.ServiceSchedule;
         var commands = job.Job == MigrationJob.JobName ? [AppHostProtocol.Run]
-            : CommandsFor(job.Status, isService, job.IsPaused, job.IsCancelable);
+            : CommandsFor(job.Status, isService, job.IsPaused, ObservedJob.OffersCancel(job));
         return new(job.Job, $"{job.Status}", job.Schedule, commands)
         {
             IsService = isService,
@@ -64,7 +64,7 @@ internal static class JobReports
             Detail = job switch
             {
                 { Status: LeaderJobStatus.Skipped or LeaderJobStatus.Removed } => job.State.Split(": ", 2)[^1],
-                { ReturnedAt: { } returnedAt } => Invariant($"ExecuteAsync returned at {returnedAt:u}"),
+                { View.ReturnedAt: { } returnedAt } => Invariant($"ExecuteAsync returned at {returnedAt:u}"),
                 { Status: LeaderJobStatus.Running } => job.Progress is { } part ? Invariant($"{part:P0}") : null,
                 { LastRuns: [.., { Outcome: PastRun.Canceled or PastRun.Missed } last] } => $"last run {last.Outcome}",
                 _ => null,

@@ -12,5 +12,7 @@ internal sealed record CancelCommand(long Id, string Runs, string By)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? At { get; init => field = JobState.NullIfImplausible(value); }
 
-    public bool Covers(string run) => Runs.Contains(RunRequest.Hash(run), StringComparison.Ordinal);
+    public bool Covers(string run) => Names(run) || Names(RunIds.WhileQueued(run));
+
+    private bool Names(string run) => Runs.Contains(RunRequest.Hash(run), StringComparison.Ordinal);
 }

@@ -14,7 +14,14 @@ internal static class RunIds
 
     /// <summary>The time alone is not unique, because a test's clock may not advance.</summary>
     public static string OfVersion(string version, DateTimeOffset time, long lastRequest) =>
-        Invariant($"{OfDueTime(time)}-{lastRequest}-{RunRequest.Hash(version)}");
+        $"{OfDueTime(time)}-{OfQueuedVersion(version, lastRequest)}";
+
+    /// <summary>Names the run of a version before the leader has recorded its time.</summary>
+    public static string OfQueuedVersion(string version, long lastRequest) =>
+        Invariant($"{lastRequest}-{RunRequest.Hash(version)}");
+
+    /// <summary>Returns the name that the run of a version had while it was queued. Other runs have only one.</summary>
+    public static string WhileQueued(string run) => run.Split('-', 3) is ["due", _, var queued] ? queued : run;
 
     public static string OfRequest(long request) => Invariant($"request-{request}");
 

@@ -17,8 +17,8 @@ internal sealed record Outcomes
     /// <summary>Whether the job's policy allows no further attempt after those failures.</summary>
     public bool IsExhausted { get; init; }
 
-    /// <summary>Whether a job waits because several nodes in a row have failed while running it.</summary>
-    public bool IsHeld { get; init; }
+    /// <summary>The number of nodes in a row that have failed while running a job.</summary>
+    public int Crashes { get; init; }
 
     /// <summary>Whether a configured grace period says for how long a job's failures are tolerated.</summary>
     public bool AreTolerated { get; init; }

@@ -90,7 +90,8 @@ internal static class ProblemText
     /// <summary>Returns a whole sentence, because another problem may follow it.</summary>
     private static string ErrorOf(Outcomes outcomes) => UntrustedText.Line(outcomes.Error) switch
     {
-        null when outcomes.IsHeld => "several nodes in a row failed while running it.",
+        null when outcomes.Crashes == 1 => "its node failed while running it.",
+        null when outcomes.Crashes > 1 => "several nodes in a row failed while running it.",
         null => "its error was not recorded.",
         [.., '.' or '!' or '?'] and var sentence => sentence,
         var error => $"{error}.",

@@ -51,10 +51,12 @@ internal static class WorkHealth
             return verdict;
 
         // A service has recovered when an instance clearly outlasts those that failed.
-        if (outcomes.EarlyFailures.Count >= RetryState.FailuresToReport)
+        if (outcomes.EarlyFailures.Count >= BackoffState.FailuresToReport)
             return outcomes.Uptime < (outcomes.EarlyFailures.Max() * 2) + RecoveryMargin;
 
-        var isPersistent = outcomes.Failures >= RetryState.FailuresToReport || outcomes.IsExhausted || outcomes.IsHeld;
+        // Earlier releases do not count crashes among the failures.
+        var failures = Math.Max(outcomes.Failures, outcomes.Crashes);
+        var isPersistent = failures >= BackoffState.FailuresToReport || outcomes.IsExhausted;
         return isPersistent && !outcomes.AreTolerated;
     }
 

@@ -60,13 +60,11 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
             Job = UntrustedText.Line(job),
             LastRuns = Runs,
             UnfinishedRuns = UnfinishedReader.ForDisplay(this),
-            Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
-            Outcomes = GetOutcomes(State),
-            ReturnedAt = State.Status == LeaderJobStatus.Running ? State.Plan?.ReturnedAt : null,
-            FirstTerm = State.Plan?.FirstTerm ?? 0,
-            SucceededVersions = Versions,
-            ErrorSites = ErrorSites ?? [],
-            Position = RunPosition.Of(this, State),
+            View = new(this)
+            {
+                Deadline = JobDeadline.Of(State with { LastRuns = Runs }),
+                Outcomes = GetOutcomes(State),
+            },
             Plan = null,
         };
         if (RunningRetry?.Attempt is not { } retry)
@@ -88,7 +86,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         var previous = Runs.LastOrDefault(run => run.ScheduledTime == attempt.ScheduledTime) ??
             (Runs is [.., { ScheduledTime: null } last] && !attempt.IsRetry ? last : null);
         var runs = attempt.Attempts > 1 && previous is { HasFailed: true }
-            ? Runs.Where(run => !ReferenceEquals(run, previous)).Append(attempt.AsRetryOf(previous))
+            ? Runs.Where(run => !ReferenceEquals(run, previous)).Append(attempt.AsRepeatOf(previous))
             : Runs.Append(attempt);
         var succeeded = attempt.HasSucceeded ? attempt.Version : null;
         return this with
@@ -139,17 +137,17 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         {
             IsDown = isDown,
             Error = hasFailed ? state.LastError ?? failure?.Error ?? failure?.FirstError : null,
-            IsHeld = state.Plan?.HeldUntil is not null,
+            Crashes = state.Plan?.Crashes ?? 0,
             // Services and earlier releases store no verdict.
             StoredVerdict = state.Plan?.IsFailing ?? isDown,
         };
     }
 
-    /// <summary>Retries and misses must not push out the job's last result, on which a wait depends.</summary>
+    /// <summary>Retries and misses must not push out the last attempt, which earlier releases' waits read.</summary>
     private static List<PastRun> Limit(List<PastRun> runs)
     {
         if (runs.Count > PastRun.Kept)
-            runs.RemoveAt(ReferenceEquals(runs[0], PastRun.LastResultOf(runs)) ? 1 : 0);
+            runs.RemoveAt(ReferenceEquals(runs[0], PastRun.LastAttemptOf(runs)) ? 1 : 0);
 
         return runs;
     }

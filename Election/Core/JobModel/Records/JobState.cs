@@ -127,7 +127,8 @@ public sealed record JobState
     /// <see cref="ILeaderElection.RetryJobAsync"/>. They are stored under a separate ledger key.
     /// </summary>
     /// <remarks>
-    /// An occurrence that came due while the job was paused or disabled is not listed. An entry whose run has left
+    /// An occurrence that came due while the job was paused is listed as missed from the resume on, unless the job is
+    /// due more than hourly. Those of a disabled job are not listed. An entry whose run has left
     /// <see cref="LastRuns"/> keeps only its times, outcome, node, trace and the beginning of its error.
     /// </remarks>
     [JsonIgnore]
@@ -143,56 +144,19 @@ public sealed record JobState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal SavedPlan? Plan { get; init; }
 
-    /// <summary>When the next success is expected, or null if none is.</summary>
-    internal JobDeadline? Deadline { get; init; }
-
-    internal Outcomes Outcomes { get; init; } = Outcomes.None;
-
-    internal bool IsDisabled { get; init; }
+    /// <summary>What the library's readers need besides the public members. It is not stored.</summary>
+    internal JobView View { get; init; } = JobView.None;
 
     /// <summary>Whether the job is paused, disabled, or not in the leader's build.</summary>
-    internal bool IsSuspended => IsPaused || IsDisabled || Status == LeaderJobStatus.Removed;
-
-    /// <summary>When the job was last resumed or enabled, or null.</summary>
-    internal DateTimeOffset? ResumedAt { get; init; }
-
-    /// <summary>In which term and when a leader has last listed the job as part of its build, or null.</summary>
-    internal (long Term, DateTimeOffset? At)? Listed { get; init; }
-
-    /// <inheritdoc cref="SavedPlan.ReturnedAt"/>
-    internal DateTimeOffset? ReturnedAt { get; init; }
-
-    /// <summary>See <see cref="SavedPlan.FirstTerm"/>. Null if the job has no record.</summary>
-    internal long? FirstTerm { get; init; }
-
-    internal IReadOnlyList<string> SucceededVersions { get; init; } = [];
-
-    /// <inheritdoc cref="JobRecord.ErrorSites"/>
-    internal IReadOnlyList<ErrorSite> ErrorSites { get; init; } = [];
-
-    /// <summary>The command that has paused the job, or null if it is not paused.</summary>
-    internal PauseCommand? Pause { get; init; }
-
-    internal RunPosition Position { get; init; } = RunPosition.None;
-
-    /// <summary>Whether the job has a run in progress or planned, or a failure, that a cancel would end.</summary>
-    internal bool IsCancelable => Schedule != ServiceSchedule &&
-        (Position.HasActiveRun || (Position.HasFailure && !IsDisabled && Status != LeaderJobStatus.Removed));
+    internal bool IsSuspended => IsPaused || View.IsDisabled || Status == LeaderJobStatus.Removed;
 
     internal bool HasCronSchedule => JobSchedule.IsCronText(Schedule);
-
-    /// <summary>Whether a leader is expected to record the job, and none has yet.</summary>
-    internal bool IsInitial { get; init; }
 
     /// <summary>Reads the states of all jobs of an election from the store, ordered by name.</summary>
     /// <exception cref="StoreUnavailableException">The store is unavailable.</exception>
     public static Task<IReadOnlyList<JobState>> ReadAllAsync(
         ILedger ledger, string election, CancellationToken cancellationToken) =>
         JobStateReader.ReadAllAsync(ledger, election, [], cancellationToken);
-
-    /// <summary>Returns where one of the job's runs has thrown, or null if that is not recorded anymore.</summary>
-    internal ErrorSite? FindSite(PastRun? run) =>
-        run?.Site is { } id ? ErrorSites.FirstOrDefault(site => site.Id == id) : null;
 
     internal static DateTimeOffset? NullIfImplausible(DateTimeOffset? time) =>
         time is { Year: >= 2000 and < 2200 } ? time : null;
@@ -217,15 +181,20 @@ public sealed record JobState
 
     internal JobState AsSkipped(string? reason) => this with { State = $"skipped: {reason}", Interrupted = 0 };
 
-    internal JobState WithControl(bool isPaused, bool isDisabled) => !isPaused && !isDisabled ? this : this with
+    internal JobState WithoutDeadline() => this with { View = View with { Deadline = null } };
+
+    internal JobState WithControl(bool isPaused, bool isDisabled)
     {
-        IsPaused = isPaused,
-        NextRun = null,
-        Deadline = null,
-        IsDisabled = isDisabled,
-        State = Status is LeaderJobStatus.Running or LeaderJobStatus.Removed ? State
-            : isDisabled ? "disabled" : "paused",
-    };
+        if (!isPaused && !isDisabled)
+            return this;
+
+        var view = View with { Deadline = null, IsDisabled = isDisabled };
+        var suspended = this with { IsPaused = isPaused, NextRun = null, View = view };
+        if (Status is LeaderJobStatus.Running or LeaderJobStatus.Removed)
+            return suspended;
+
+        return suspended with { Status = isDisabled ? LeaderJobStatus.Disabled : LeaderJobStatus.Paused };
+    }
 
     internal string ToJson() => JsonSerializer.Serialize(this, JobStateJson.Default.JobState);
 

@@ -125,7 +125,7 @@ public sealed record PastRun
     internal bool HasFailed => Outcome == Failed;
 
     /// <summary>Returns this run as the latest attempt of a failed one.</summary>
-    internal PastRun AsRetryOf(PastRun failed) => this with
+    internal PastRun AsRepeatOf(PastRun failed) => this with
     {
         Retries = Math.Clamp(failed.Retries, 0, int.MaxValue - 1) + 1,
         FirstStarted = failed.FirstStarted ?? failed.Started,
@@ -133,13 +133,16 @@ public sealed record PastRun
         Site = HasSucceeded || HasFailed ? Site : failed.Site,
     };
 
-    /// <summary>Returns the last entry that shows whether the job itself succeeds, or null.</summary>
-    internal static PastRun? LastResultOf(IReadOnlyList<PastRun> runs) =>
+    /// <summary>Returns the last attempt that was neither canceled nor the retry of an earlier run.</summary>
+    internal static PastRun? LastAttemptOf(IReadOnlyList<PastRun> runs) =>
         runs.LastOrDefault(run => run is { IsRetry: false, Outcome: not (Missed or Canceled) });
 
-    /// <summary>Returns the last run with a failed attempt. An interrupted one keeps only its first error.</summary>
-    internal static PastRun? LastFailureOf(IReadOnlyList<PastRun> runs) =>
-        runs.LastOrDefault(run => !run.IsRetry && (run.HasFailed || run.FirstError is not null));
+    /// <summary>
+    /// Returns the last run since a success that has thrown, or null. An interrupted one keeps only its first error.
+    /// </summary>
+    internal static PastRun? LastFailureOf(IEnumerable<PastRun> runs) => runs.Where(run => !run.IsRetry).Reverse()
+        .TakeWhile(run => !run.HasSucceeded)
+        .FirstOrDefault(run => run.HasFailed || run.FirstError is not null);
 
     internal static string ToJson(IReadOnlyList<PastRun> runs) =>
         JsonSerializer.Serialize(runs, RunRecordsJson.Default.IReadOnlyListPastRun);

@@ -64,7 +64,10 @@ internal static class RecordReader
         if (plan.RunningRetry is { } retry && !HasResult(stored, retry))
             record = record.WithAttempt(retry.Attempt);
 
-        var history = new JobHistory(plan, state.LastRun, hasCrashed, state.Interrupted > 0, stored.Versions);
+        var history = new JobHistory(plan, state.LastRun, hasCrashed, state.Interrupted > 0, stored.Versions)
+        {
+            LastScheduledTime = record.Runs.Max(run => (DateTimeOffset?)(run.ScheduledTime ?? run.Started)),
+        };
         return (record with { State = state }, history);
     }
 
@@ -80,7 +83,7 @@ internal static class RecordReader
                 ? JobState.NullIfImplausible(unsuccessful.LastOrDefault()?.Started) ?? state.LastRun
             : null;
         var isHidden = state.Status == LeaderJobStatus.Running &&
-            PastRun.LastResultOf(state.LastRuns) is { HasSucceeded: true } last && last.Started == state.LastRun;
+            PastRun.LastAttemptOf(state.LastRuns) is { HasSucceeded: true } last && last.Started == state.LastRun;
         return isHidden ? null : since;
     }
 
@@ -90,7 +93,7 @@ internal static class RecordReader
     /// </summary>
     private static PastRun? FindHiddenSuccess(JobRecord record, JobState state, string? version)
     {
-        if (PastRun.LastResultOf(record.Runs) is not { HasSucceeded: true } last || last.Term != state.LastTerm)
+        if (PastRun.LastAttemptOf(record.Runs) is not { HasSucceeded: true } last || last.Term != state.LastTerm)
             return null;
 
         var isStillRunning = state.Status == LeaderJobStatus.Running && last.Started == state.LastRun;
@@ -124,7 +127,7 @@ internal static class RecordReader
     }
 
     private static SavedPlan WithoutFailures(SavedPlan plan) =>
-        plan with { Current = null, DueSince = null, RetryAt = null, Retry = default, FailedRuns = 0 };
+        plan with { Current = null, DueSince = null, RepeatAt = null, Backoff = default, FailedRuns = 0 };
 
     private static bool HasResult(JobRecord record, RunningRetry retry) => record.Runs.Any(run =>
         (run.ScheduledTime, run.Attempts, run.Term) ==
@@ -159,7 +162,7 @@ internal static class RecordReader
         var plan = state.Plan ?? new()
         {
             Scheduled = isManual ? null : state.NextRun,
-            RetryAt = isManual ? state.NextRun : null,
+            RepeatAt = isManual ? state.NextRun : null,
             Failures = state.Status == LeaderJobStatus.Failed ? 1 : 0,
             Crashes = state.Interrupted,
         };

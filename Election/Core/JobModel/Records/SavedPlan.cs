@@ -13,7 +13,8 @@ internal sealed record SavedPlan
 
     public DateTimeOffset? Scheduled { get; init => field = JobState.NullIfImplausible(value); }
 
-    public DateTimeOffset? RetryAt { get; init => field = JobState.NullIfImplausible(value); }
+    [JsonPropertyName("retryAt")]
+    public DateTimeOffset? RepeatAt { get; init => field = JobState.NullIfImplausible(value); }
 
     public DateTimeOffset? HeldUntil { get; init => field = JobState.NullIfImplausible(value); }
 
@@ -75,7 +76,7 @@ internal sealed record SavedPlan
     public int Crashes { get; init => field = Math.Clamp(value, 0, MaxCount); }
 
     [JsonIgnore]
-    public RetryState Retry { get => new(Failures, Level, Crashes); init => (Failures, Level, Crashes) = value; }
+    public BackoffState Backoff { get => new(Failures, Level, Crashes); init => (Failures, Level, Crashes) = value; }
 
     [JsonIgnore]
     public string? Schedule { get; init; }
@@ -99,8 +100,15 @@ internal sealed record SavedPlan
 
     /// <summary>The time of the next run if the job is not suspended.</summary>
     [JsonIgnore]
-    public DateTimeOffset? NextRun =>
-        (Scheduled < RetryAt ? Scheduled : RetryAt ?? Scheduled) is var due && HeldUntil > due ? HeldUntil : due;
+    public DateTimeOffset? NextRun
+    {
+        get
+        {
+            DateTimeOffset?[] starts = [Scheduled, RepeatAt];
+            var due = starts.Min();
+            return HeldUntil > due ? HeldUntil : due;
+        }
+    }
 }
 
 /// <summary>What the earlier terms have recorded about a job or service.</summary>
@@ -112,6 +120,9 @@ internal sealed record SavedPlan
 internal sealed record JobHistory(
     SavedPlan Plan, DateTimeOffset? LastRun, bool HasCrashed, bool WasInterrupted, IReadOnlyList<string> Versions)
 {
+    /// <summary>The latest scheduled time in the history, or null.</summary>
+    public DateTimeOffset? LastScheduledTime { get; init; }
+
     /// <summary>Whether the store has just been unavailable, which explains a run without a result.</summary>
     public bool FollowsOutage { get; init; }
 

@@ -64,8 +64,10 @@ internal static class UnfinishedReader
             runs = runs.Where(run => run.ScheduledTime != current.Time || run.Attempts >= attempt.Attempts)
                 .Append(attempt);
 
-        var distinct = runs.DistinctBy(run => run.ScheduledTime).OrderBy(run => run.ScheduledTime);
-        return [.. distinct.TakeLast(UnfinishedRun.Kept).Select(run => AddDetails(run, record.Runs))];
+        var kept = runs.DistinctBy(run => run.ScheduledTime)
+            .OrderBy(run => run.Attempts > 0).ThenBy(run => run.ScheduledTime)
+            .TakeLast(UnfinishedRun.Kept);
+        return [.. kept.OrderBy(run => run.ScheduledTime).Select(run => AddDetails(run, record.Runs))];
     }
 
     /// <summary>The history has the whole entry for as long as it keeps the run.</summary>

@@ -16,9 +16,16 @@ internal sealed record UnfinishedRun(DateTimeOffset Time, string Outcome, int At
 
     public static UnfinishedRun Of(PastRun entry) => new(entry.ScheduledTime!.Value, entry.Outcome, entry.Attempts);
 
-    /// <summary>Adds or replaces the entry for a time, and keeps the latest times.</summary>
-    public static IReadOnlyList<UnfinishedRun> Add(IReadOnlyList<UnfinishedRun> runs, UnfinishedRun added) =>
-        [.. Remove(runs, added.Time).Append(added).OrderBy(run => run.Time).TakeLast(Kept)];
+    /// <summary>
+    /// Adds or replaces the entry for a time. A full list drops its oldest entry, but for a run that had an attempt, it
+    /// first drops those that had none.
+    /// </summary>
+    public static IReadOnlyList<UnfinishedRun> Add(IReadOnlyList<UnfinishedRun> runs, UnfinishedRun added)
+    {
+        var all = Remove(runs, added.Time).Append(added);
+        var kept = all.OrderBy(run => added.Attempts > 0 && run.Attempts > 0).ThenBy(run => run.Time).TakeLast(Kept);
+        return [.. kept.OrderBy(run => run.Time)];
+    }
 
     /// <summary>Returns the same list if it lacks the time, so that a healthy job has nothing to record.</summary>
     public static IReadOnlyList<UnfinishedRun> Remove(IReadOnlyList<UnfinishedRun> runs, DateTimeOffset time) =>

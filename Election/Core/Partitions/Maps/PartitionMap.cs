@@ -49,7 +49,7 @@ public sealed class PartitionMap
 
     internal PartitionRecords? Records { get; init; }
 
-    /// <inheritdoc cref="JobState.Pause"/>
+    /// <inheritdoc cref="JobView.Pause"/>
     internal PauseCommand? Pause { get; init; }
 
     internal bool IsDisabled { get; init; }

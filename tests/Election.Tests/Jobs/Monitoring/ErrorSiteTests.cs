@@ -17,7 +17,7 @@ public sealed class ErrorSiteTests
     {
         var state = await RunAsync(ImportAsync);
 
-        var site = Assert.Single(state.ErrorSites);
+        var site = Assert.Single(state.View.ErrorSites);
         Assert.Equal("System.InvalidOperationException", site.Type);
         Assert.Matches($@"^{Self}\.ParseSchedule in ErrorSiteTests\.cs:\d+$", site.Frames[0]);
         Assert.StartsWith($"{Self}.ImportAsync in ErrorSiteTests.cs:", site.Frames[1], StringComparison.Ordinal);
@@ -32,7 +32,8 @@ public sealed class ErrorSiteTests
         var state = await RunAsync(async () => await Load());
 
         const string Test = $"{Self}.{nameof(Lambdas_and_local_functions_have_the_names_of_the_source)}";
-        Assert.Equal([$"{Test}.Load", Test], state.ErrorSites[0].Frames.Take(2).Select(frame => frame.Split(' ')[0]));
+        Assert.Equal(
+            [$"{Test}.Load", Test], state.View.ErrorSites[0].Frames.Take(2).Select(frame => frame.Split(' ')[0]));
 
         static async Task Load()
         {
@@ -60,8 +61,9 @@ public sealed class ErrorSiteTests
 
         Assert.Equal(
             ["System.FormatException", "System.FormatException", "System.TimeoutException"],
-            state.ErrorSites.Select(site => site.Type));
-        Assert.Equal([false, true, true, true, true, true], state.LastRuns.Select(r => state.FindSite(r) is not null));
+            state.View.ErrorSites.Select(site => site.Type));
+        Assert.Equal(
+            [false, true, true, true, true, true], state.LastRuns.Select(r => state.View.FindSite(r) is not null));
     }
 
     [Theory]

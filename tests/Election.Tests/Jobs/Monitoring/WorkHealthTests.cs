@@ -19,7 +19,7 @@ public sealed class WorkHealthTests
         ["a job that keeps failing"] = (Job(new() { Outcomes = FailedThrice }), "Failed", "failed: No route."),
         ["a job without retries"] = (Job(new() { Outcomes = FailedOnce with { IsExhausted = true } }), "Failed", ""),
         ["a job with a grace period"] = (Job(new() { Outcomes = FailedThrice with { AreTolerated = true } }), "", ""),
-        ["a job that crashes"] = (Job(new() { Outcomes = new() { IsHeld = true } }), "Failed", "several nodes"),
+        ["a job that crashes"] = (Job(new() { Outcomes = new() { Crashes = 3 } }), "Failed", "several nodes"),
         ["a manual job"] = (Job(new() { Outcomes = FailedThrice }) with { Kind = WorkKind.ManualJob }, "Failing", ""),
         ["a paused job"] = (Job(Late(20) with { Outcomes = FailedThrice }) with { IsSuspended = true }, "", ""),
         ["a job within its grace period"] = (Job(Late(15)), "", ""),

@@ -11,6 +11,7 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         : schedule.IsManual ? null
         : start;
     private DateTimeOffset? _retryAt;
+    private DateTimeOffset? _passedInPause;
     private DateTimeOffset? _missedDuringRequest;
     private (DateTimeOffset Earliest, DateTimeOffset Latest) _hold;
     private DateTimeOffset _retryBy;
@@ -61,8 +62,10 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         var firstSkipped = _occurrence <= _pausedAt ? FirstAfter(_pausedAt) : _occurrence;
         if (firstSkipped < now)
         {
-            if (_occurrence <= _pausedAt && schedule.Expression is not null)
-                (_open, _isExempt) = ((Latest(_pausedAt), 0, true), false);
+            // Whether the latest occurrence is listed depends on the schedule, and on the room in the list.
+            _passedInPause = schedule.Expression is null ? null : Latest(now);
+            if (!_isRequested)
+                (_open, _isExempt) = (null, false);
             _occurrence = FirstAfter(now);
             _retryAt = null;
         }
@@ -86,6 +89,10 @@ internal sealed class JobContract(string name, JobSchedule schedule, JobRetry po
         var isScheduled = now >= _occurrence;
         _isExempt = _isRequested || (_isExempt && !isScheduled);
         Require(_isExempt || !(now - time > schedule.StartWindow), "a run started after its window", now);
+        if (_open is null && time == _passedInPause)
+            _open = (time, 0, true);
+        if (isScheduled || time == _passedInPause)
+            _passedInPause = null;
         // A request may start afresh only if no scheduled run is unfinished.
         (DateTimeOffset Time, int Attempts, bool) expected = isScheduled ? (Latest(now), 1, true)
             : _isNewRequest && _open is not { IsScheduled: true } && attempt == 1 ? (now, 1, false)

@@ -8,9 +8,9 @@ internal sealed record FailureState
 
     public static FailureState None { get; } = new();
 
-    public RetryState Backoff { get; init; }
+    public BackoffState Backoff { get; init; }
 
-    /// <summary>The failed attempts. Unlike the backoff, they outlast a new run.</summary>
+    /// <summary>The attempts that threw or crashed. Unlike the backoff, they outlast a new run.</summary>
     public int FailedRuns { get; init; }
 
     /// <summary>Before this time, a job that keeps crashing its nodes runs only on request.</summary>
@@ -23,7 +23,7 @@ internal sealed record FailureState
     public DateTimeOffset? FirstAttemptUntil { get; init; }
 
     public Outcomes ToOutcomes(JobRetry policy) =>
-        new() { Failures = FailedRuns, IsExhausted = !policy.Allows(FailedRuns), IsHeld = HeldUntil is not null };
+        new() { Failures = FailedRuns, IsExhausted = !policy.Allows(FailedRuns), Crashes = Backoff.Crashes };
 
     /// <summary>Expects a success from the given time on, unless an earlier one is already missing.</summary>
     public FailureState Expect(DateTimeOffset since) =>
@@ -49,4 +49,17 @@ internal sealed record FailureState
         FailedRuns = FailedRuns + 1,
         FirstAttemptUntil = null,
     };
+
+    /// <summary>A crash has a separate backoff, but is a failed attempt like any other for the job's health.</summary>
+    public FailureState AfterCrash(JobRetry policy, int position, Moment now)
+    {
+        var backoff = Backoff.AfterCrash();
+        return this with
+        {
+            Backoff = backoff,
+            HeldUntil = backoff.HoldAfterCrash(policy, position, now),
+            FailedRuns = FailedRuns + 1,
+            FirstAttemptUntil = null,
+        };
+    }
 }

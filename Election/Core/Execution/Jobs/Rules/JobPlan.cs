@@ -26,6 +26,9 @@ internal sealed record JobPlan(JobSchedule Schedule, JobControlRecord Control)
     /// <summary>When the last attempt of a current run started.</summary>
     public DateTimeOffset? LastRun { get; init; }
 
+    /// <summary>The latest scheduled time for which a run is known.</summary>
+    public DateTimeOffset? LastScheduledTime { get; init; }
+
     /// <summary>When the last attempt of this term started.</summary>
     public DateTimeOffset? BusySince { get; init; }
 

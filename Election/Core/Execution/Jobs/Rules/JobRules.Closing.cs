@@ -98,8 +98,7 @@ internal static partial class JobRules
 
     private static JobPlan CancelCurrent(JobPlan plan, CancelCommand cancel)
     {
-        // A run-once job that has failed for the last time would reopen in the next term.
-        var isOpen = plan.Current is { IsOpen: true } or { Version: not null, State: not RunState.Canceled };
+        var isOpen = plan.Current is { IsOpen: true } or { ReopensInNextTerm: true };
         if (!isOpen || !cancel.Covers(plan.Current!.Id))
             return plan;
 

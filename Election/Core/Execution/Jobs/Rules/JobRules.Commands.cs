@@ -131,13 +131,19 @@ internal static partial class JobRules
     /// <summary>Marks the request or retry of the current run as served, unless its attempt must be repeated.</summary>
     private static JobPlan MarkServed(JobPlan plan)
     {
-        // An interrupted retry that a later occurrence has replaced is repeated as the retry of an earlier one.
-        var wasInterrupted = plan.Current?.State is RunState.WaitingAfterInterruption or RunState.Missed;
-        if (!wasInterrupted || plan.Failures.Backoff.ExcessCrashes > 0)
-            plan = plan with { Retries = plan.Retries.ServeThrough(RunIds.ParseRetry(plan.Current?.Id)) };
-
+        plan = MarkRetryServed(plan);
         return plan.Requests.IsPending
             ? plan
             : plan with { Control = plan.Control with { RunRequest = plan.Requests.Known } };
+    }
+
+    private static JobPlan MarkRetryServed(JobPlan plan)
+    {
+        // An interrupted retry that a later occurrence has replaced is repeated as the retry of an earlier one.
+        var wasInterrupted = plan.Current?.State is RunState.WaitingAfterInterruption or RunState.Missed;
+        if (wasInterrupted && plan.Failures.Backoff.ExcessCrashes == 0)
+            return plan;
+
+        return plan with { Retries = plan.Retries.ServeThrough(RunIds.ParseRetry(plan.Current?.Id)) };
     }
 }

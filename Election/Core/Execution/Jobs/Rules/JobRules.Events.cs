@@ -44,6 +44,10 @@ internal static partial class JobRules
         if (run.Time != plan.Current?.Time)
             plan = CloseWaitingRun(plan);
 
+        // A request during a pause serves the latest occurrence, and so passes those before it.
+        if (plan.Control.IsSuspended && now.HasReached(plan.Scheduled) && plan.Schedule.Expression is not null)
+            plan = PassOverSuspended(plan, run.Time, now);
+
         // An attempt that is repeated or requested does not shift the schedule.
         if (now.HasReached(plan.Scheduled))
             plan = AdvanceSchedule(plan, now);
@@ -99,7 +103,8 @@ internal static partial class JobRules
     {
         var failures = plan.Failures;
         var followsFailure = run.State is RunState.WaitingAfterFailure or RunState.Failed || run.Version is not null;
-        if (followsFailure && run.Cause == RunCause.Schedule)
+        var followsCrash = run.Attempts > 0 && failures.Backoff.Crashes > 0;
+        if ((followsFailure || followsCrash) && run.Cause == RunCause.Schedule)
             failures = failures.AfterRestart(now.Wall + (plan.Scheduled?.Wall - run.Time));
 
         var backoff = failures.Backoff;
@@ -107,6 +112,7 @@ internal static partial class JobRules
         {
             Current = run.Started() with { Version = plan.Schedule.Version },
             LastRun = now.Wall,
+            LastScheduledTime = run.Time,
             Failures = failures with
             {
                 Backoff = reason == RunReason.Repeat ? backoff : backoff.WithoutFailures(),

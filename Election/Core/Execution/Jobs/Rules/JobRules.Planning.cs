@@ -7,7 +7,7 @@ internal static partial class JobRules
     /// <param name="past">What the previous term recorded.</param>
     /// <param name="schedule">The job's schedule in this build.</param>
     /// <param name="policy">The job's retry policy.</param>
-    /// <param name="position">See <see cref="RetryState.HoldAfterCrash"/>.</param>
+    /// <param name="position">See <see cref="BackoffState.HoldAfterCrash"/>.</param>
     /// <param name="commands">The latest commands.</param>
     /// <param name="now">The current time.</param>
     public static JobPlan Restore(
@@ -20,6 +20,8 @@ internal static partial class JobRules
             plan = RecoverRetry(plan, past, policy);
 
         plan = RecoverCurrent(plan, past, policy, position, now);
+        // Only the current run shows which retry it has served, and a later occurrence may be about to replace it.
+        plan = MarkRetryServed(plan);
         // The cancel of a version that this build lacks must still be recorded.
         if (commands.Cancel is { } cancel && plan.Current?.Version != schedule.Version)
             plan = CancelCurrent(plan, cancel);
@@ -56,18 +58,14 @@ internal static partial class JobRules
     private static JobPlan RecoverRetry(JobPlan plan, JobHistory past, JobRetry policy)
     {
         var crashes = plan.Retries.Crashes + (past.FollowsOutage ? 0 : 1);
-        var repeats = policy.Allows(retries: 1) && crashes <= RetryState.ToleratedCrashes;
+        var repeats = policy.Allows(retries: 1) && crashes <= BackoffState.ToleratedCrashes;
         return EndRetry(plan with { Retries = plan.Retries with { Crashes = crashes } }, RunOutcome.Stopped, repeats);
     }
 
     private static JobPlan RecoverCurrent(JobPlan plan, JobHistory past, JobRetry policy, int position, Moment now)
     {
         if (past.CountsAsCrash)
-        {
-            var backoff = plan.Failures.Backoff.AfterCrash();
-            var heldUntil = backoff.HoldAfterCrash(policy, position, now);
-            plan = plan with { Failures = plan.Failures with { Backoff = backoff, HeldUntil = heldUntil } };
-        }
+            plan = plan with { Failures = plan.Failures.AfterCrash(policy, position, now) };
 
         var repeats = policy.Allows(retries: Math.Max(plan.Failures.Backoff.ExcessCrashes, 1));
         return plan.Current switch
@@ -84,6 +82,11 @@ internal static partial class JobRules
     /// <summary>Moves the position to an edited schedule, which replaces an occurrence that is due.</summary>
     private static JobPlan Reschedule(JobPlan plan, JobSchedule schedule, bool hadOccurrences, Moment now)
     {
+        // What a suspension has passed over keeps the times of the previous schedule.
+        var hasPassedInSuspension = now.HasReached(plan.Scheduled) && !HasDueOccurrence(plan, now);
+        if (hadOccurrences && hasPassedInSuspension)
+            plan = PassOverSuspended(plan, plan.Schedule.NextAfter(now.Wall), now);
+
         var catchUp = FindCatchUp(plan with { Schedule = schedule }, now);
         if (hadOccurrences && HasDueOccurrence(plan, now) && plan.Scheduled!.Value.Wall != catchUp)
             plan = CloseOccurrence(plan, plan.Scheduled.Value.Wall, RunState.Missed);
@@ -92,7 +95,12 @@ internal static partial class JobRules
         if (schedule.Version is not null && plan.Current is { Version: null })
             plan = CloseWaitingRun(plan with { Requests = plan.Requests with { IsInterrupted = false } });
 
+        var previous = plan.Schedule;
+        var planned = plan.Scheduled?.Wall;
         plan = plan with { Schedule = schedule, Scheduled = null };
+        if (hadOccurrences && planned > now.Wall)
+            return PassOverMovedOccurrence(plan, previous, planned.Value, now);
+
         // A time that an earlier edit has closed is open again, so no retry may run it as well.
         return catchUp is { } time
             ? plan with { Scheduled = new DueTime(time), Unfinished = UnfinishedRun.Remove(plan.Unfinished, time) }

@@ -39,8 +39,8 @@ internal static partial class JobRules
     }
 
     /// <summary>
-    /// Rule 3, pause: what comes due during a suspension is skipped. What was due before a pause continues afterwards,
-    /// unless a later occurrence has passed.
+    /// Rule 3, pause: what comes due during a suspension does not run by itself. What was due before a pause continues
+    /// afterwards, unless a later occurrence has passed.
     /// </summary>
     private static JobPlan Suspend(JobPlan plan, Suspension suspension, Moment now)
     {
@@ -59,7 +59,7 @@ internal static partial class JobRules
             plan = CloseWaitingRun(plan);
 
         if (hasPassed)
-            plan = MoveSchedule(plan, plan.Schedule.FirstRunFrom(firstSkipped!.Value, resumedAt), now);
+            plan = PassOverSuspended(plan, plan.Schedule.FirstRunFrom(firstSkipped!.Value, resumedAt), now);
 
         return ExpectSuccessFrom(plan, resumedAt);
     }

@@ -24,6 +24,9 @@ internal sealed record JobRun(string Id, DateTimeOffset Time, RunCause Cause)
 
     public bool IsOpen => IsWaiting || State == RunState.Running;
 
+    /// <summary>Whatever its policy, a version is attempted in each term until it is done or canceled.</summary>
+    public bool ReopensInNextTerm => Version is not null && State != RunState.Canceled;
+
     /// <summary>The stored outcome of a run that was closed without a success.</summary>
     public string Outcome => State switch
     {
@@ -63,7 +66,7 @@ internal enum RunState
     Interrupted,
     Missed,
 
-    /// <summary>A frequent occurrence has passed behind the job's own run. It is counted, but not recorded.</summary>
+    /// <summary>An occurrence is counted as missed, but is too frequent to be recorded, or has no room.</summary>
     Overtaken,
     Canceled,
 }
@@ -74,6 +77,9 @@ internal enum RunState
 /// <param name="Count">The number of consecutive missed occurrences that end with this one.</param>
 internal sealed record ClosedRun(JobRun Run, bool WasRunning, int Count)
 {
+    /// <summary>Whether an operator has caused the miss, so that it needs no warning.</summary>
+    public bool WasPaused { get; init; }
+
     /// <summary>Whether the history would not show the outcome without a separate entry.</summary>
     public bool NeedsEntry => !WasRunning && Run.State is RunState.Missed or RunState.Canceled;
 }

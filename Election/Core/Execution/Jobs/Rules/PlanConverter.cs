@@ -10,12 +10,12 @@ internal static class PlanConverter
         Control = plan.Control,
         Scheduled = plan.Scheduled?.Wall,
         Current = plan.Current is { } run ? Save(run) : null,
-        RetryAt = plan.Current?.RepeatAt?.Wall,
+        RepeatAt = plan.Current?.RepeatAt?.Wall,
         StartedRequest = plan.Requests.Started,
         KeyRequest = plan.Requests.StartedForKey,
         ServedRetry = plan.Retries.Served,
         RetryCrashes = plan.Retries.Crashes,
-        Retry = plan.Failures.Backoff,
+        Backoff = plan.Failures.Backoff,
         FailedRuns = plan.Failures.FailedRuns,
         HeldUntil = plan.Failures.HeldUntil?.Wall,
         DueSince = plan.Failures.DueSince,
@@ -47,7 +47,7 @@ internal static class PlanConverter
             },
             Failures = new()
             {
-                Backoff = saved.Retry,
+                Backoff = saved.Backoff,
                 FailedRuns = Math.Max(saved.FailedRuns, saved.Failures),
                 HeldUntil = now.At(saved.HeldUntil, policy.MaxDelay),
                 DueSince = saved.DueSince,
@@ -56,8 +56,19 @@ internal static class PlanConverter
             Unfinished = saved.UnfinishedRuns,
             CanceledVersions = saved.CanceledVersions,
             LastRun = past.LastRun,
+            LastScheduledTime = past.LastScheduledTime,
         };
     }
+
+    /// <summary>Returns a stored run, without the time of its next attempt.</summary>
+    public static JobRun Load(SavedRun run, SavedPlan plan, bool isRunning, bool wasInterrupted) =>
+        new(run.Id, run.Time, run.IsScheduled ? RunCause.Schedule : RunCause.Request)
+        {
+            State = isRunning ? RunState.Running : GetIdleState(run, plan, wasInterrupted),
+            Attempts = run.Attempts,
+            WasRequested = run.IsRequested,
+            Version = run.Version,
+        };
 
     private static SavedRun Save(JobRun run) => new(run.Id, run.Time)
     {
@@ -80,33 +91,23 @@ internal static class PlanConverter
         if ((past.Plan.Current ?? Infer(past, schedule, now)) is not { } run)
             return null;
 
-        var state = GetState(run, past);
-        var loaded = new JobRun(run.Id, run.Time, run.IsScheduled ? RunCause.Schedule : RunCause.Request)
-        {
-            State = state,
-            Attempts = run.Attempts,
-            WasRequested = run.IsRequested,
-            Version = run.Version,
-        };
-        return loaded.IsWaiting ? loaded with { RepeatAt = now.At(past.Plan.RetryAt, policy.MaxDelay) } : loaded;
+        var loaded = Load(run, past.Plan, past.HasCrashed, past.WasInterrupted);
+        return loaded.IsWaiting ? loaded with { RepeatAt = now.At(past.Plan.RepeatAt, policy.MaxDelay) } : loaded;
     }
 
-    private static RunState GetState(SavedRun run, JobHistory past)
+    private static RunState GetIdleState(SavedRun run, SavedPlan plan, bool wasInterrupted)
     {
-        if (past.HasCrashed)
-            return RunState.Running;
-
         if (run.DroppedAs is not null)
             return run.DroppedAs == PastRun.Canceled ? RunState.Canceled : RunState.Missed;
 
-        if (past.Plan.RetryAt is not null)
-            return past.WasInterrupted ? RunState.WaitingAfterInterruption : RunState.WaitingAfterFailure;
+        if (plan.RepeatAt is not null)
+            return wasInterrupted ? RunState.WaitingAfterInterruption : RunState.WaitingAfterFailure;
 
         // A run-once job that is due again has its time in the schedule position.
-        if (run.Version is not null && past.Plan.Scheduled is not null)
-            return past.WasInterrupted ? RunState.WaitingAfterInterruption : RunState.Due;
+        if (run.Version is not null && plan.Scheduled is not null)
+            return wasInterrupted ? RunState.WaitingAfterInterruption : RunState.Due;
 
-        return past.WasInterrupted ? RunState.Interrupted : RunState.Failed;
+        return wasInterrupted ? RunState.Interrupted : RunState.Failed;
     }
 
     /// <summary>Earlier releases record only since when a success is missing, and when the last run started.</summary>
@@ -119,7 +120,7 @@ internal static class PlanConverter
             return new(RunIds.OfDueTime(due), due) { IsScheduled = true, Attempts = Math.Max(past.Plan.Failures, 1) };
         }
 
-        var isOpen = past.HasCrashed || past.Plan.RetryAt is not null;
+        var isOpen = past.HasCrashed || past.Plan.RepeatAt is not null;
         return isOpen ? new(RunIds.OfDueTime(now.Wall), now.Wall) { IsRequested = true } : null;
     }
 }

@@ -20,6 +20,6 @@ internal enum JobEvent
     RetryPrevious,
     Cancel,
 
-    /// <summary>Other partitions take all slots of <c>MaxConcurrentRuns</c>, or free them again.</summary>
+    /// <summary>Other partitions or an earlier run-once job begin or cease to hold the job back.</summary>
     FillOrFreeSlots,
 }

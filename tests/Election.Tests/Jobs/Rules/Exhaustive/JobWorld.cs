@@ -32,7 +32,10 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
 
     private bool IsRunning => Leader?.Attempt is not null;
 
-    private ObservedJob Observed => new(Stored.State, Commands) { IsAttended = Leader is not null };
+    private ObservedJob Observed =>
+        new(Stored.State.View.Record, Commands) { IsAttended = Leader is not null, LeaderVersion = Schedule.Version };
+
+    private ResultOracle Results { get; init; } = new();
 
     public static JobWorld Create(Scenario scenario) =>
         new JobWorld(scenario, Origin, new(scenario.Repeats, scenario.Schedule)).Lead(scenario.Schedule, null);
@@ -51,7 +54,8 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         JobEvent.Failure when IsRunning => End(RunOutcome.Failed, crashes).React(crashes),
         JobEvent.Handover when IsRunning => End(RunOutcome.Stopped, crashes) with { Leader = null },
         JobEvent.Handover when Leader is not null => this with { Leader = null },
-        JobEvent.Crash when IsRunning => Crash(Oracle.OnEnded(Leader!.Attempt!.Time, null, isRecorded: true)),
+        JobEvent.Crash when IsRunning =>
+            Crash(Oracle.OnEnded(Leader!.Attempt!.Time, null, isRecorded: true)) with { Results = ResultsAfter(null) },
         JobEvent.Lead when Leader is null => Lead(Schedule, crashes),
         JobEvent.LeadWithOtherSchedule when Leader is null && Scenario.Other is { } other =>
             Lead(Schedule == other ? Scenario.Schedule : other, crashes),
@@ -63,7 +67,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         JobEvent.RetryLatest => Retry(^1)?.React(crashes),
         JobEvent.RetryPrevious => Retry(^2)?.React(crashes),
         JobEvent.Cancel => Cancel(crashes).React(crashes),
-        JobEvent.FillOrFreeSlots when Schedule.Version is null =>
+        JobEvent.FillOrFreeSlots =>
             (this with { Slot = Slot == SlotState.Free ? SlotState.Full : SlotState.Free }).React(crashes),
         _ => null,
     };
@@ -71,6 +75,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
     /// <summary>Resumes the job, lets all attempts succeed, and checks that nothing is open or unrecorded.</summary>
     public void Settle()
     {
+        CheckReaders();
         var world = Oracle.IsPaused ? SetPaused(false) : this;
         world = world with { Slot = SlotState.Free, IsSettling = true };
         world = world.Leader is null ? world.Lead(Schedule, null) : world.React(null);
@@ -95,6 +100,25 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
 
         Require(false, "the job does not come to rest");
     }
+
+    private void CheckReaders()
+    {
+        if (Oracle.HasLostWrites)
+            return;
+
+        if (Schedule.Version is { } version)
+        {
+            Require(Observed.HasSucceeded(Schedule) == Oracle.HasSucceeded(version), "a wait misreads a version");
+            return;
+        }
+
+        Results.CheckWaits(Observed, Schedule);
+        if (Leader is not null)
+            Results.CheckHealth(Leader.State);
+    }
+
+    private ResultOracle ResultsAfter(RunOutcome? outcome) =>
+        Leader!.Attempt!.Cause == RunCause.Retry ? Results : Results.OnEnded(outcome);
 
     private DateTimeOffset? NextOccurrence() => Schedule switch
     {
@@ -148,6 +172,9 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         leader = leader.Start(reason, Now);
         var attempt = leader.Attempt!;
         var started = this with { Oracle = Oracle.OnStarted(attempt.Time, attempt.Attempts, Time) };
+        if (attempt.Cause != RunCause.Retry)
+            started = started with { Results = Results.OnStarted() };
+
         // A run begins even if its start cannot be written.
         return started.Save(leader, crashes, _ => started.Oracle.OnEnded(attempt.Time, null, isRecorded: false));
     }
@@ -156,6 +183,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
     {
         var time = Leader!.Attempt!.Time;
         var ended = this with { Oracle = Oracle.OnEnded(time, outcome, isRecorded: true) };
+        ended = ended with { Results = ResultsAfter(outcome) };
         ended = ended.Save(Leader.End(outcome, Commands, Now), crashes, written =>
         {
             var showsResult = written.Contains(StoredJob.StateKey) || written.Contains(StoredJob.RunsKey);
@@ -165,8 +193,8 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         {
             var (before, after) = (Leader.State, ended.Leader!.State);
             Require(
-                (before.Outcomes.StoredVerdict, before.LastSuccess, before.LastError) ==
-                (after.Outcomes.StoredVerdict, after.LastSuccess, after.LastError),
+                (before.View.Outcomes.StoredVerdict, before.LastSuccess, before.LastError) ==
+                (after.View.Outcomes.StoredVerdict, after.LastSuccess, after.LastError),
                 "the retry of an earlier occurrence has changed the job's health");
         }
 
@@ -203,6 +231,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
         LastId = LastId + 1,
         Commands = Commands with { Request = LastId + 1, RequestApplies = true, RequestedAt = Time },
         Oracle = Oracle.OnRequested(Time),
+        Results = Results.OnRequested(),
     };
 
     private JobWorld? Retry(Index position)
@@ -212,13 +241,13 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
             return null;
 
         var time = occurrences[position].Time;
-        var isAccepted = OpenRuns.MayBeUnfinished(Observed, Schedule, time, Time);
+        var isAccepted = Observed.CanRetry(Schedule, time, Time);
         var oracle = Oracle.OnRetryRequested(time, isAccepted, Stored.State);
         if (!isAccepted)
             return null;
 
         var retry = new RunRequest(LastId + 1, null) { At = time };
-        var earlier = Commands.Retries?.Requests.Where(other => OpenRuns.Awaits(Observed, other, Time)) ?? [];
+        var earlier = Commands.Retries?.Requests.Where(other => Observed.Awaits(other, Time)) ?? [];
         var queue = new ValueList<RunRequest>(earlier.Where(other => other.At != time).Append(retry));
         var commands = Commands with { Retries = new(retry.Id, queue) };
         return this with { LastId = retry.Id, Commands = commands, Oracle = oracle };
@@ -226,7 +255,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
 
     private JobWorld Cancel(List<JobWorld>? crashes)
     {
-        var runs = RunRequest.Describe(OpenRuns.FindCancelable([Observed], Time));
+        var runs = RunRequest.Describe(ObservedJob.FindCancelable([Observed], Time));
         var cancel = runs.Length == 0 ? null : new CancelCommand(LastId + 1, runs, "") { At = Time };
         var world = this with { Oracle = Oracle.OnCanceled(Time, isAccepted: cancel is not null, Stored.State) };
         Require(!IsRunning || cancel?.Covers(Leader!.Attempt!.Id) == true, "a cancel has missed the running attempt");
@@ -234,6 +263,7 @@ internal sealed record JobWorld(Scenario Scenario, DateTimeOffset Time, RunOracl
             return this;
 
         world = world with { LastId = LastId + 1, Commands = Commands with { Cancel = cancel } };
+        world = world with { Results = Results.OnCanceled() };
         return IsRunning ? world.End(RunOutcome.Canceled, crashes) : world;
     }
 

@@ -23,7 +23,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     private int Crashes { get; init; }
 
     /// <summary>Whether a save was incomplete, so that the store may not know of an attempt.</summary>
-    private bool HasLostWrites { get; init; }
+    public bool HasLostWrites { get; private init; }
 
     /// <summary>Whether the history has runs without a time, so that an extra run can pass for an occurrence.</summary>
     private bool HasEarlierReleaseLed { get; init; }
@@ -46,12 +46,14 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     public bool HasOpenRun =>
         Request == Demand.MustRun || MustRunVersion || Runs.Any(run => run.MustRun || run.Retry == Demand.MustRun);
 
+    public bool HasSucceeded(string version) => SucceededVersions.Contains(version);
+
     public RunOracle OnDue(DateTimeOffset time, bool isBehindOwnRun) => this with
     {
         Runs = Runs.Map(run => run with { MustRun = false }).Add(new(time, IsOccurrence: true)
         {
             CameDueInPause = IsPaused,
-            IsOptional = isBehindOwnRun && Schedule.NextAfter(time) - time < TimeSpan.FromHours(1),
+            IsOptional = isBehindOwnRun && IsFrequent(time),
             MustRun = !IsPaused && Schedule.StartWindow is null,
         }),
     };
@@ -86,7 +88,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     public RunOracle OnCanceled(DateTimeOffset now, bool isAccepted, JobState stored)
     {
         Require(isAccepted || !HasOpenRun, "a cancel found nothing, although a run is open");
-        var seen = HasLostWrites ? stored.Position.Current?.Version : Version;
+        var seen = HasLostWrites ? stored.View.Record.State?.Plan?.Current?.Version : Version;
         var isVersionOpen = seen is not null && !SucceededVersions.Contains(seen);
         return this with
         {
@@ -152,6 +154,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         Require(!isCounted || attempt == run.Attempts + 1, "an attempt has the wrong number {0}", attempt);
         var isReplaced = IsReplaced(run);
         Require(isRetry || !isReplaced, "{0:T} started without a retry, although it was replaced", time);
+        var isPassed = run.IsOccurrence && ListLater(run).Any(later => later.IsSkipped);
+        Require(isRetry || !isPassed, "{0:T} started without a retry, although a paused one has passed it", time);
         if (!isAsked)
             CheckAutomaticStart(run, now);
 
@@ -232,8 +236,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
             var isAccounted = run.HasSucceeded || isListed || mayBeOpen;
             Require(!run.NeedsAccount || isAccounted, "{0:T} is neither done nor listed", run.Time);
             Require(!(run.IsSuccessRecorded && isListed), "{0:T} is listed after its success", run.Time);
-            var isPauseKnown = !HasLostWrites && Pauses <= KnownPauses;
-            Require(!(run.IsSkipped && isListed && isPauseKnown), "{0:T} is listed, although it was paused", run.Time);
+            var isOwed = run is { IsSkipped: true, MayBeUnknown: false, IsOptional: false } && !IsFrequent(run.Time);
+            Require(isListed || !isOwed, "{0:T} came due during a pause, and is not listed", run.Time);
         }
     }
 
@@ -248,6 +252,8 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
         var later = Runs.Where(other => other is { IsOccurrence: true, MayBeUnknown: false } && other.Time > run.Time);
         return run.MayBeUnknown ? [] : later.Where(other => !isExempt || other is { Attempts: > 0, WasAsked: false });
     }
+
+    private bool IsFrequent(DateTimeOffset time) => Schedule.NextAfter(time) - time < TimeSpan.FromHours(1);
 
     private bool IsLatest(RunFacts run) => !Runs.Any(later => later.IsOccurrence && later.Time > run.Time);
 

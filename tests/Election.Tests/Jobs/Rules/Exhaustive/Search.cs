@@ -16,6 +16,8 @@ internal sealed class Search(Scenario scenario)
             JobEvent.PauseOrResume, JobEvent.Lead, JobEvent.RetryPrevious,
         ],
         [JobEvent.Cancel, JobEvent.Handover, JobEvent.LeadWithOtherSchedule],
+        [JobEvent.Success, JobEvent.Handover, JobEvent.FillOrFreeSlots, JobEvent.LeadWithOtherSchedule],
+        [JobEvent.Request, JobEvent.Crash, JobEvent.Lead, JobEvent.Crash, JobEvent.Lead, JobEvent.Crash],
     ];
 
     private static readonly JobEvent[] Events = Enum.GetValues<JobEvent>();

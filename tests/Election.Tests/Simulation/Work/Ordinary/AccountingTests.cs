@@ -84,7 +84,7 @@ public sealed class AccountingTests
     });
 
     [Fact]
-    public void A_pause_beyond_the_next_occurrence_lists_the_waiting_tenants_and_not_the_skipped_time() =>
+    public void A_pause_beyond_the_next_occurrence_lists_the_waiting_tenants_and_the_paused_times() =>
         Deployment.Run(async cluster =>
         {
             var (job, admin) = await PauseMidwayAsync(cluster);
@@ -95,7 +95,7 @@ public sealed class AccountingTests
 
             var billed = Assert.Single(job.Bills).Key;
             foreach (var key in s_tenants)
-                Assert.Equal(key == billed ? "" : "0 missed", await job.UnfinishedAsync(key));
+                Assert.Equal($"{(key == billed ? "" : "0 missed, ")}1 missed, 2 missed", await job.UnfinishedAsync(key));
         });
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class AccountingTests
                 election => job.Add(election.AddJob("export", JobSchedule.Manual, () => { })), store: store);
             await job.UntilAsync(5, 60);
             var unfinished = await job.UnfinishedAsync();
-            Assert.NotEmpty((await job.StateAsync()).ErrorSites);
+            Assert.NotEmpty((await job.StateAsync()).View.ErrorSites);
             var isFull = true;
             store.OnWriteEntry = (key, value) =>
             {
@@ -214,7 +214,7 @@ public sealed class AccountingTests
             await cluster.DelayAsync(5);
 
             Assert.Equal(1, (await replica.StateAsync("export"))!.Runs);
-            Assert.Empty((await job.StateAsync()).ErrorSites);
+            Assert.Empty((await job.StateAsync()).View.ErrorSites);
             Assert.Equal(unfinished, await job.UnfinishedAsync());
         });
 

@@ -173,7 +173,7 @@ public sealed class OneVerdictTests
 
             var state = (await replica.StateAsync(Name))!;
             Assert.Equal(LeaderJobStatus.Running, state.Status);
-            Assert.Equal(seconds, (state.ReturnedAt!.Value - startedAt).TotalSeconds, tolerance: 1);
+            Assert.Equal(seconds, (state.View.ReturnedAt!.Value - startedAt).TotalSeconds, tolerance: 1);
             Assert.Equal(warnings, replica.Log.Count(line => line.Contains("'QueueReader' returned")));
             await cluster.AssertHealthyAsync();
         });

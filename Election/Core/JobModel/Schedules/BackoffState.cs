@@ -6,7 +6,7 @@ namespace AspireElection.Jobs;
 /// <param name="Failures">The consecutive runs that threw.</param>
 /// <param name="Level">The position of the last delay in the policy's sequence, or 0.</param>
 /// <param name="Crashes">The consecutive runs whose node failed before it recorded a result.</param>
-internal readonly record struct RetryState(int Failures, int Level, int Crashes)
+internal readonly record struct BackoffState(int Failures, int Level, int Crashes)
 {
     /// <summary>Work is failing after this many failures in a row.</summary>
     public const int FailuresToReport = 3;
@@ -27,20 +27,20 @@ internal readonly record struct RetryState(int Failures, int Level, int Crashes)
         Math.Clamp(policy.InitialDelay.TotalSeconds * MuchLonger, 60, TimeSpan.SecondsPerDay));
 
     /// <summary>Returns the state after a job threw. A slow failure has achieved no more than a quick one.</summary>
-    public RetryState AfterFailure(TimeSpan duration, JobRetry policy) =>
+    public BackoffState AfterFailure(TimeSpan duration, JobRetry policy) =>
         new(Failures + 1, Level + 1, duration >= StableTime(policy) ? 0 : Crashes);
 
     /// <summary>A service may have done useful work, so its delay starts over after a much longer run.</summary>
-    public RetryState AfterServiceFailure(TimeSpan duration, JobRetry policy)
+    public BackoffState AfterServiceFailure(TimeSpan duration, JobRetry policy)
     {
         var isStable = duration >= StableTime(policy);
         var startsOver = isStable || duration / MuchLonger >= policy.GetDelay(Level);
         return (startsOver ? this with { Level = 0 } : this).AfterFailure(duration, policy);
     }
 
-    public RetryState AfterCrash() => this with { Crashes = Crashes + 1 };
+    public BackoffState AfterCrash() => this with { Crashes = Crashes + 1 };
 
-    public RetryState WithoutFailures() => new(0, 0, Crashes);
+    public BackoffState WithoutFailures() => new(0, 0, Crashes);
 
     /// <summary>Returns until when the work must not start after its latest crash, or null if it may start.</summary>
     /// <remarks>

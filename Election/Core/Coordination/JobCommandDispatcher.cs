@@ -1,0 +1,78 @@
+using AspireElection.Timing;
+
+namespace AspireElection.Jobs;
+
+/// <summary>A command from the admin API, the election page or the Aspire dashboard.</summary>
+/// <param name="Verb">One of the constants.</param>
+/// <param name="Job">The job's name.</param>
+/// <param name="User">The user's name, for the log and the page.</param>
+internal sealed record OperatorCommand(string Verb, string Job, string User)
+{
+    public const string Run = "run", Pause = "pause", Resume = "resume", Cancel = "cancel", Retry = "retry";
+
+    /// <summary>The verb is separate, because an earlier release would ignore a key and run every partition.</summary>
+    public const string RunPartition = "partitions/run";
+
+    /// <summary>The key for <see cref="RunPartition"/>.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The occurrence for <see cref="Retry"/>.</summary>
+    public DateTimeOffset ScheduledTime { get; init; }
+}
+
+/// <summary>What has become of an <see cref="OperatorCommand"/>.</summary>
+/// <param name="HasEffect">False after an error, and if there was nothing to pause, resume, cancel or retry.</param>
+internal sealed record DispatchResult(bool HasEffect)
+{
+    /// <summary>The stored request of a run.</summary>
+    public RunRequest? Request { get; init; }
+
+    /// <summary>Why the command was not stored, or null.</summary>
+    public Exception? Refusal { get; init; }
+
+    /// <summary>Why it is unknown whether the command was stored, or null.</summary>
+    public Exception? Outage { get; init; }
+}
+
+/// <summary>Executes an operator's command within a time limit. The callers only word the result.</summary>
+internal static class JobCommandDispatcher
+{
+    /// <summary>It takes no token: a client that disconnects must not leave the outcome unknown.</summary>
+    public static async Task<DispatchResult> ExecuteAsync(Candidate node, OperatorCommand command, TimeSpan timeLimit)
+    {
+        using var limit = new CancellationTokenSource(timeLimit, node.Context.Clock);
+        try
+        {
+            return await StoreAsync(node.Work.Operator, command, limit.Token).AbandonOn(limit.Token);
+        }
+        catch (Exception exception) when (exception is StoreUnavailableException or OperationCanceledException)
+        {
+            return new(HasEffect: false) { Outage = exception };
+        }
+        catch (Exception exception) when (exception is ArgumentException or InvalidOperationException)
+        {
+            return new(HasEffect: false) { Refusal = exception };
+        }
+    }
+
+    private static async Task<DispatchResult> StoreAsync(
+        JobOperator jobs, OperatorCommand command, CancellationToken limit)
+    {
+        switch (command.Verb)
+        {
+            case OperatorCommand.Run:
+                return new(HasEffect: true) { Request = await jobs.RunAsync(command.Job, time: null, limit) };
+            case OperatorCommand.RunPartition:
+                await jobs.RunPartitionAsync(command.Job, command.Key!, limit);
+                return new(HasEffect: true);
+            case OperatorCommand.Cancel:
+                return new(await jobs.CancelAsync(command.Job, command.User, limit));
+            case OperatorCommand.Retry:
+                return new(await jobs.RetryAsync(command.Job, command.ScheduledTime, limit));
+            default:
+                var pauses = command.Verb == OperatorCommand.Pause;
+                var wasPaused = await jobs.SetPausedAsync(command.Job, pauses, command.User, limit);
+                return new(HasEffect: wasPaused != pauses);
+        }
+    }
+}

@@ -1,0 +1,72 @@
+namespace AspireElection.Jobs;
+
+// Occurrences that pass although the job could not have run them: it was paused, new, or had another schedule. They are
+// listed so that they can be retried, but no success is expected of them.
+internal static partial class JobRules
+{
+    /// <summary>
+    /// Lists what has come due since this process got a job that no leader has recorded. It does not run, because the
+    /// job may have been renamed.
+    /// </summary>
+    public static JobPlan OnFirstRecorded(JobPlan plan, DateTimeOffset knownSince)
+    {
+        if (plan.Control.IsDisabled)
+            return plan;
+
+        return PassOver(plan, knownSince.AddTicks(1), plan.Scheduled?.Wall, plan.Control.IsPaused);
+    }
+
+    /// <summary>Moves the schedule position past occurrences of the last suspension, and closes them.</summary>
+    private static JobPlan PassOverSuspended(JobPlan plan, DateTimeOffset? end, Moment now)
+    {
+        if (plan.Scheduled?.Wall is not { } first || first >= end)
+            return plan;
+
+        plan = MoveSchedule(ForgetClosedRun(plan), end, now);
+        return plan.Control.WasDisabled ? plan : PassOver(plan, first, end, wasPaused: true);
+    }
+
+    /// <summary>Lists the occurrence of an edited schedule that has passed before the old one was due.</summary>
+    private static JobPlan PassOverMovedOccurrence(JobPlan plan, JobSchedule previous, DateTimeOffset due, Moment now)
+    {
+        if (ScheduleMove.FindPassedOccurrence(previous, plan.Schedule, due, now.Wall) is not { } passed)
+            return plan;
+
+        // In a rolling update, the edited schedule may have been in effect at that time.
+        var isAccounted = plan.LastScheduledTime >= passed || plan.Unfinished.Any(run => run.Time == passed);
+        if (isAccounted || plan.Control.IsDisabled)
+            return plan;
+
+        plan = ForgetClosedRun(CloseWaitingRun(plan));
+        return PassOver(plan, passed, passed.AddTicks(1), plan.Control.IsPaused);
+    }
+
+    private static JobPlan PassOver(JobPlan plan, DateTimeOffset first, DateTimeOffset? end, bool wasPaused)
+    {
+        var times = plan.Schedule.ListOccurrences(first, end ?? first, exactTail: UnfinishedRun.Kept);
+        // An entry that had an attempt is worth more than one that only has a time.
+        var room = UnfinishedRun.Kept - plan.Unfinished.Count(run => run.Attempts > 0);
+        var listed = times.TakeLast(room).Where(time => !IsFrequent(plan.Schedule, time)).ToList();
+        if (times.Count > listed.Count)
+            plan = Close(plan, JobRun.Scheduled(times[0]), RunState.Overtaken, times.Count - listed.Count);
+
+        var displaced = plan.Unfinished.Where(run => run.Attempts == 0).SkipLast(room - listed.Count).ToList();
+        if (displaced.Count > 0)
+            plan = plan with { Unfinished = [.. plan.Unfinished.Except(displaced)] };
+
+        foreach (var time in listed)
+        {
+            plan = CloseOccurrence(plan, time, RunState.Missed);
+            plan = plan with { Closed = [.. plan.Closed.SkipLast(1), plan.Closed[^1] with { WasPaused = wasPaused }] };
+        }
+
+        return plan.Current?.Time < times.LastOrDefault() ? ForgetClosedRun(plan) : plan;
+    }
+
+    /// <summary>A request must not reopen a run that a later occurrence has passed.</summary>
+    private static JobPlan ForgetClosedRun(JobPlan plan) =>
+        plan.Current is { IsOpen: false } ? plan with { Current = null } : plan;
+
+    private static bool IsFrequent(JobSchedule schedule, DateTimeOffset time) =>
+        schedule.NextAfter(time) - time < MinRecordedInterval || schedule.NextAfter(time - MinRecordedInterval) < time;
+}

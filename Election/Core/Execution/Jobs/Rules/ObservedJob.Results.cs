@@ -1,0 +1,71 @@
+namespace AspireElection.Jobs;
+
+// Whether a job or a request has succeeded. The retry of an earlier occurrence affects none of this.
+internal sealed partial record ObservedJob
+{
+    /// <summary>Whether the last attempt has thrown, and no other has started.</summary>
+    public bool IsDown => Record.State?.Status == LeaderJobStatus.Failed;
+
+    private IEnumerable<PastRun> OwnRuns => Record.Runs.Where(run => !run.IsRetry);
+
+    /// <summary>Whether the version has succeeded or, for another schedule, a run that no failure followed.</summary>
+    public bool HasSucceeded(JobSchedule schedule)
+    {
+        if (schedule.Version is { } version)
+            return Record.Versions.Contains(version);
+
+        var hasEverSucceeded = Record.State?.LastSuccess is not null || OwnRuns.Any(run => run.HasSucceeded);
+        // A cancel clears the count of failures, which the earliest releases do not store. It includes crashes.
+        var isCleared = Plan.IsFailing is not null && Plan.FailedRuns <= Plan.Crashes;
+        var hasThrown = IsDown || (!isCleared && PastRun.LastFailureOf(Record.Runs) is not null);
+        return hasEverSucceeded && !hasThrown;
+    }
+
+    public bool HasFailedIn(long term) => OwnRuns.Any(run => run.HasFailed && run.Term == term);
+
+    /// <summary>Whether the record shows that a request has started, or needs no run.</summary>
+    public bool HasServed(long request) => ServedRequest >= request;
+
+    /// <summary>Returns the outcome of a requested run or of a later one, or null if there is none yet.</summary>
+    /// <param name="request">The request's ID.</param>
+    /// <param name="earlier">The caller's previous observation. A busy job is never seen between its runs.</param>
+    public string? FindOutcome(long request, ObservedJob? earlier)
+    {
+        if (!HasServed(request))
+            return HasWaitingRequest ? null : PastRun.Canceled;
+
+        var seenStart = earlier?.HasServed(request) == true ? earlier.Record.State?.LastRun : null;
+        if (OwnRuns.Any(run => run.HasSucceeded && run.Started == seenStart))
+            return PastRun.Done;
+
+        // Earlier releases record no open run, and a run-once job stays open for the next term after its last failure.
+        if (IsDown && Record.State!.NextRun is null)
+            return PastRun.Failed;
+
+        if (IsRunning || IsCurrentOpen)
+            return null;
+
+        return OwnRuns.LastOrDefault(run => run.Outcome != PastRun.Missed)?.Outcome ?? PastRun.Done;
+    }
+
+    /// <summary>Describes how the last run has ended if nothing starts the job again, or returns null.</summary>
+    public string? DescribeFinalOutcome(JobSchedule? schedule)
+    {
+        if (HasWaitingRequest)
+            return null;
+
+        if (schedule?.Version is { } version)
+            return CanceledVersion.Contains(Record.CanceledVersions, version) ? "was canceled" : null;
+
+        var isIdle = Record.State is { NextRun: null } && !IsRunning;
+        if (schedule is not { IsManual: true } || !isIdle)
+            return null;
+
+        return OwnRuns.LastOrDefault() switch
+        {
+            null => null,
+            { HasFailed: true } last => $"failed on {last.Node}: {last.Error}",
+            var last => $"was {last.Outcome}",
+        };
+    }
+}

@@ -1,0 +1,162 @@
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// A job, or one of its partitions, as any node finds it in the store. Commands, waits and pages query it instead of
+/// interpreting stored fields. It has no I/O, clock or lock, and is checked together with <see cref="JobRules"/>.
+/// </summary>
+/// <remarks>This file has what is open and what can be retried. The other has what has succeeded.</remarks>
+/// <param name="Record">The stored record.</param>
+/// <param name="Commands">The stored commands that apply to it.</param>
+internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
+{
+    /// <summary>Whether the node that recorded the last start is known to lead or own it still.</summary>
+    public bool IsAttended { get; init; }
+
+    /// <summary>The version of a run-once job in the leader's build, or null.</summary>
+    public string? LeaderVersion { get; init; }
+
+    /// <summary>Whether an attempt has started and has no result. The retry of an earlier occurrence is none.</summary>
+    public bool IsRunning => Record.State?.Status == LeaderJobStatus.Running;
+
+    /// <summary>Whether a release is running the job that records no run, which a cancel could name.</summary>
+    public bool HasUnnamedRun => IsRunning && Current is null;
+
+    /// <summary>A leader that lacks the job records no resume, so the later command decides.</summary>
+    public bool IsPaused => PauseCommand.Later(Record.Control.Pause, Commands.Pause) is { IsPaused: true };
+
+    /// <summary>Whether a request waits that has neither started nor been canceled.</summary>
+    public bool HasWaitingRequest => WaitingRequest is { } request && Commands.Cancel?.Covers(request) != true;
+
+    private SavedPlan Plan { get; } = Record.State?.Plan ?? new SavedPlan();
+
+    /// <summary>The latest run as the rules would load it, unless it is done.</summary>
+    private JobRun? Current =>
+        Plan.Current is { } run ? PlanConverter.Load(run, Plan, IsRunning, Record.State!.Interrupted > 0) : null;
+
+    /// <summary>Whether the latest run is running, or starts again without a command.</summary>
+    private bool IsCurrentOpen =>
+        Current is { } run && (run.IsOpen || (run.ReopensInNextTerm && !Record.Versions.Contains(run.Version)));
+
+    /// <summary>Whether the job has failed or lacks a success, which its health may report.</summary>
+    private bool HasFailure => IsDown || Plan.FailedRuns > 0 || (Plan.DueSince ?? Plan.HeldUntil) is not null;
+
+    private long StartedRequest => Record.State?.RunRequest ?? 0;
+
+    /// <summary>The last run request that has started or needs no run.</summary>
+    private long ServedRequest => Math.Max(StartedRequest, Record.Control.RunRequest);
+
+    private string? WaitingRequest =>
+        Commands.RequestApplies && Commands.Request > ServedRequest ? RunIds.OfRequest(Commands.Request) : null;
+
+    /// <summary>Returns what the store had when a state was read.</summary>
+    public static ObservedJob Of(JobState? state, Commands commands) =>
+        new(state?.View.Record ?? JobRecord.None, commands)
+        {
+            LeaderVersion = state?.View.Listed?.Jobs.GetValueOrDefault(state.Job),
+        };
+
+    /// <summary>Whether to offer a cancel: the job has a run in progress or planned, or a failure.</summary>
+    public static bool OffersCancel(JobState state)
+    {
+        if (state.Schedule == JobState.ServiceSchedule)
+            return false;
+
+        var job = Of(state, default);
+        if (job.IsCurrentOpen || job.Record.RunningRetry is not null)
+            return true;
+
+        var isEnabled = !state.View.IsDisabled && state.Status != LeaderJobStatus.Removed;
+        return isEnabled && (job.HasFailure || job.FindQueuedVersion() is not null);
+    }
+
+    /// <summary>Returns the <see cref="RunIds"/> of all that is open or, if nothing is, of the failures.</summary>
+    public static List<string> FindCancelable(IReadOnlyList<ObservedJob> jobs, DateTimeOffset now)
+    {
+        var open = jobs.SelectMany(job => job.FindOpen(now)).ToList();
+        // A retry that seems to have nothing to run may still find something.
+        var retries = jobs.Take(1).SelectMany(job => job.Commands.Retries?.Requests ?? []);
+        if (open.Count > 0)
+            return [.. open.Union(retries.Select(retry => RunIds.OfRetry(retry.Id)))];
+
+        var failed = jobs.Where(job => job.HasFailure);
+        return [.. failed.Select(job => RunIds.OfReport(job.Current?.Id)).Distinct()];
+    }
+
+    /// <summary>Whether an occurrence is listed as unfinished, or may be when its job next records its runs.</summary>
+    /// <param name="schedule">The job's cron schedule, or null if the caller's build lacks it.</param>
+    /// <param name="time">The occurrence.</param>
+    /// <param name="now">The current time.</param>
+    public bool CanRetry(JobSchedule? schedule, DateTimeOffset time, DateTimeOffset now)
+    {
+        if (UnfinishedReader.ForDisplay(Record).Any(run => run.ScheduledTime == time))
+            return true;
+
+        if (Current is { Cause: RunCause.Schedule } current && current.Time == time)
+            return !IsAttended || !IsRunning;
+
+        var isUnrecorded = Plan.Scheduled <= time;
+        if (!isUnrecorded || CameDueInPause(time))
+            return false;
+
+        return schedule is null || (schedule.HasOccurrenceAt(time) && WillBeClosed(schedule, time, now));
+    }
+
+    /// <summary>Whether the job or partition may still run a retry that is stored.</summary>
+    public bool Awaits(RunRequest retry, DateTimeOffset now) =>
+        retry.Id > Record.ServedRetry && (this with { IsAttended = false }).CanRetry(null, retry.At!.Value, now);
+
+    /// <summary>Whether the rules close a due occurrence instead of starting it.</summary>
+    private bool WillBeClosed(JobSchedule schedule, DateTimeOffset time, DateTimeOffset now)
+    {
+        var isReplaced = schedule.NextAfter(time) <= now;
+        var isPastWindow = now - time > schedule.StartWindow && !Commands.IsPaused;
+        var wasPaused = Commands.Pause is { IsPaused: false } resume && time > resume.Previous?.At && time < resume.At;
+        return isReplaced || isPastWindow || wasPaused;
+    }
+
+    private IEnumerable<string> FindOpen(DateTimeOffset now)
+    {
+        var queued = FindQueuedVersion();
+        if (queued is not null)
+            yield return RunIds.OfQueuedVersion(queued, StartedRequest);
+
+        // A queued version takes the place of another that the record still shows as waiting.
+        if (IsCurrentOpen && (queued is null || IsRunning))
+            yield return Current!.Id;
+
+        if (Record.RunningRetry is { } running)
+            yield return RunIds.OfRetry(running.Id);
+
+        if (Plan.Scheduled is { } due && IsDue(due, now))
+        {
+            yield return RunIds.OfDueTime(due);
+            // The job may start its latest occurrence before it reads the command.
+            if (JobSchedule.ParseCron(Record.State!.Schedule) is { } schedule)
+                yield return RunIds.OfDueTime(schedule.LatestDue(due, now));
+        }
+
+        if (WaitingRequest is { } request)
+            yield return request;
+
+        if (Commands.KeyRequest is { } own && own.Id > Record.KeyRequest)
+            yield return RunIds.OfKeyRequest(own.Id);
+
+        foreach (var retry in Commands.Retries?.Requests.Where(retry => Awaits(retry, now)) ?? [])
+            yield return RunIds.OfRetry(retry.Id);
+    }
+
+    /// <summary>Returns the version of a run-once job that will run, and for which no run is recorded yet.</summary>
+    private string? FindQueuedVersion()
+    {
+        if (LeaderVersion is not { } version || version == Current?.Version)
+            return null;
+
+        var isSettled = Record.Versions.Contains(version) || CanceledVersion.Contains(Record.CanceledVersions, version);
+        return isSettled ? null : version;
+    }
+
+    private bool IsDue(DateTimeOffset time, DateTimeOffset now) =>
+        time <= now && !Record.Control.IsDisabled && !CameDueInPause(time);
+
+    private bool CameDueInPause(DateTimeOffset time) => Commands.Pause is { IsPaused: true } pause && time > pause.At;
+}
