@@ -13,7 +13,7 @@ var worker = builder.AddProject<Projects.Workers>("worker", launchProfileName: n
     .WithHttpEndpoint().WithHttpHealthCheck("/health")
     .WithReference(redis).WaitFor(redis)
     .WithReference(postgres).WaitFor(postgres)
-    .WithEnvironment("ELECTION_STORE", store.Resource.Name)
+    .WithEnvironment("ELECTION_STORE", store.Resource.Name).WithEnvironment("LOCK_NAME", election)
     .WithReplicas(3)
     .WithElection(election);
 
@@ -21,7 +21,7 @@ builder.AddProject<Projects.Dashboard>("dashboard", launchProfileName: null)
     .WithHttpEndpoint().WithHttpHealthCheck("/health").WithExternalHttpEndpoints()
     .WithUrlForEndpoint("http", url => url.DisplayText = "Election")
     .WithReference(store).WaitFor(store)
-    .WithEnvironment("ELECTION_STORE", store.Resource.Name)
+    .WithEnvironment("ELECTION_STORE", store.Resource.Name).WithEnvironment("LOCK_NAME", election)
     .WithReference(worker);
 
 await Demo.ApplyAsync(flags, builder, store); // Also replaces containers that cannot run here.

@@ -18,7 +18,8 @@ else
     election.UseRedis(); // A lease, acquired with SET NX.
 
 election.AddSqlMigrations(_ => SqlMigration.InAssembly(typeof(Product).Assembly, "Migrations/"))
-    .AddCacheWarming("cache-warming", TimeSpan.FromSeconds(10), ProductQuery.LoadNewestAsync)
+    .AddCacheWarming("cache-warming", TimeSpan.FromSeconds(10), ProductQuery.LoadNewestAsync,
+        options => options.Retry = new() { TimeLimit = TimeSpan.FromSeconds(30) })
     .AddLeaderJob<StaleMembers>()
     .AddLeaderJob<Alerts>()
     .AddLeaderJob("report", JobSchedule.Cron("* * * * *"), Report.WriteAsync)
