@@ -1,6 +1,6 @@
 # The read-only election page. To open it:
 #   kubectl port-forward service/dashboard 8080:80     and open http://localhost:8080
-# Behind an ingress, also set DASHBOARD_HOSTS to the page's host name.
+# Behind an ingress, also set DASHBOARD_HOSTS to the page's host name. workers.yaml describes the secrets.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -32,6 +32,17 @@ spec:
                 secretKeyRef:
                   name: election-database
                   key: url
+            # Npgsql otherwise tries Kerberos first, and prints an error because the .NET images lack its library.
+            - name: PGGSSENCMODE
+              value: disable
+            - name: OTEL_EXPORTER_OTLP_ENDPOINT
+              valueFrom:
+                secretKeyRef:
+                  name: election-services
+                  key: otlp
+                  optional: true
+            - name: OTEL_SERVICE_NAME
+              value: dashboard
             # The page queries workers for their version and store latency only at these addresses. Set this to your
             # cluster's pod CIDR.
             - name: DASHBOARD_WORKER_HOSTS

@@ -1,6 +1,6 @@
 # The minimum permissions for workers that elect through Kubernetes Leases. In workers.yaml, replace
-# `automountServiceAccountToken: false` with `serviceAccountName: election`, and give the container these variables:
-#     - { name: ELECTION_STORE, value: kubernetes }
+# `automountServiceAccountToken: false` with `serviceAccountName: election`, change ELECTION_STORE to `kubernetes`, and
+# add these variables:
 #     - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 #     - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
 apiVersion: v1

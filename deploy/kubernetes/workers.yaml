@@ -1,5 +1,10 @@
 # Three workers that elect a leader through PostgreSQL. They read its address from a secret:
 #   kubectl create secret generic election-database --from-literal=url='postgres://user:password@host:5432/database'
+#
+# A second secret is optional, and so is each of its keys. A pod reads them when it starts.
+#   kubectl create secret generic election-services --from-literal=redis=host:6379 --from-literal=otlp=http://host:4317
+# Without `redis`, the job cache-warming is skipped and /products responds with 503. Without `otlp`, which is an
+# OTLP/gRPC endpoint, no telemetry is exported.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -39,11 +44,32 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: ELECTION_STORE
+              value: postgres
             - name: DATABASE_URL
               valueFrom:
                 secretKeyRef:
                   name: election-database
                   key: url
+            # Npgsql otherwise tries Kerberos first, and prints an error because the .NET images lack its library.
+            - name: PGGSSENCMODE
+              value: disable
+            - name: ConnectionStrings__redis
+              valueFrom:
+                secretKeyRef:
+                  name: election-services
+                  key: redis
+                  optional: true
+            - name: OTEL_EXPORTER_OTLP_ENDPOINT
+              valueFrom:
+                secretKeyRef:
+                  name: election-services
+                  key: otlp
+                  optional: true
+            - name: OTEL_SERVICE_NAME
+              value: worker
+            - name: OTEL_RESOURCE_ATTRIBUTES
+              value: service.instance.id=$(NODE_ID)
           ports:
             - name: http
               containerPort: 8080

@@ -27,7 +27,10 @@ public sealed class ComposeTests
     {
         var file = ComposeFile.Read();
         Assert.Equal(
-            [Images.Dashboard, Images.Worker, Images.Worker, Images.Worker, "postgres:18"],
+            [
+                Images.Dashboard, Images.Worker, Images.Worker, Images.Worker,
+                "mcr.microsoft.com/dotnet/aspire-dashboard:13", "postgres:18", "redis:8",
+            ],
             file.Images.Order(StringComparer.Ordinal));
         Assert.Equal(
             [("worker-1", "30"), ("worker-2", "20"), ("worker-3", "10")],
@@ -35,6 +38,8 @@ public sealed class ComposeTests
         await Command.SucceedAsync("dotnet", ["publish", "Workers", "--no-build", "-c", Command.Configuration]);
         await using var postgres = new PostgresServer();
         await postgres.StartAsync();
+        await using var redis = new RedisServer();
+        await redis.StartAsync();
         await using var processes = new WorkerProcesses();
         var started = new Dictionary<string, WorkerProcess>();
         foreach (var worker in file.Workers)
@@ -59,9 +64,13 @@ public sealed class ComposeTests
 
         WorkerProcess Start(string worker) => processes.Track(ContainerProcess.Start(
             Path.Combine(SourceFolder.Root, "artifacts", "publish", "Workers", Command.Configuration), "Workers.dll",
-            file.Environment(worker, postgres.Password).ToDictionary(v => v.Key, v =>
-                // "postgres" is the only configured host name that does not resolve outside the container network.
-                v.Value.Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal))));
+            file.Environment(worker, postgres.Password).ToDictionary(v => v.Key, v => UseLocalServers(v.Value))));
+
+        // The names of the services resolve only inside the container network.
+        string UseLocalServers(string value) => value
+            .Replace("Host=postgres;", $"Host=127.0.0.1;Port={postgres.Port};", StringComparison.Ordinal)
+            .Replace("redis:6379", redis.ConnectionString, StringComparison.Ordinal)
+            .Replace("http://aspire:18889", "", StringComparison.Ordinal);
 
         Task WaitUntilLeaderAsync(string worker) => Wait.UntilAsync(
             () => started.All(w => IsLeader(w.Value) == (w.Key == worker)),
