@@ -8,7 +8,7 @@ hang_timeout=9m
 passed=0 failed=0 skipped=0 failed_runs=()
 
 # run_tests NAME DOTNET_TEST_ARGUMENTS...: streams the output, keeps it in NAME.log and adds the results to the totals.
-# A run fails if a test fails, hangs or is skipped unexpectedly, or if no test passes.
+# A run fails if a test fails, hangs or is skipped unexpectedly, or if it finds no test.
 run_tests() {
     local name=$1 log=$results/$1.log began=$SECONDS code=0 group run_passed run_failed run_skipped unexpected
     shift
@@ -37,7 +37,7 @@ run_tests() {
     if [ "$unexpected" -gt 0 ]; then explain_skips "$name" | tee -a "$log"; fi
     run_failed=$((run_failed + unexpected)) run_skipped=$((run_skipped - unexpected))
     # A build error, a crash or a hang reports no failed test, so count it as one failure.
-    if [ "$run_failed" -eq 0 ] && { [ "$code" -ne 0 ] || [ "$run_passed" -eq 0 ]; }; then
+    if [ "$run_failed" -eq 0 ] && { [ "$code" -ne 0 ] || [ $((run_passed + run_skipped)) -eq 0 ]; }; then
         run_failed=1
         if [ "$code" -eq 0 ]; then
             echo '  Failed because no test ran. To search all shards for a test, run ./test all --filter NAME.'

@@ -48,7 +48,7 @@ tools_of() {
     local shard servers='redis postgres etcd pgbouncer kube-apiserver valkey-server garnet-server mariadbd mysqld'
     for shard in "$@"; do
         case $shard:$(shard_field "$shard" 3) in
-            *:Election | smoke-* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
+            *:Election | smoke-* | topology-containers:* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
             faults-redis:* | faults-postgres:*) echo redis postgres ;;
             packaging-update:*) echo redis ;;
             packaging-partitioned:*) echo redis postgres mariadbd ;;

@@ -37,6 +37,8 @@ jobs:
           # The rolling-update tests build earlier releases from the history.
           fetch-depth: 0
       - uses: ./.github/actions/set-up-integration
+      # The runner has Docker, so a skipped container test is a failure here.
+      - run: sed -i '/^RealContainerTests/d' eng/expected-skips.txt
       - run: ./test ${{ matrix.suite }}
       - uses: actions/upload-artifact@v7
         if: always()

@@ -15,6 +15,8 @@ public sealed class ShardRunTests : IAsyncLifetime
 
     private const string OneSkipped = "Passed!  - Failed:     0, Passed:     2, Skipped:     1, Total:     3";
 
+    private const string AllSkipped = "Skipped! - Failed:     0, Passed:     0, Skipped:     1, Total:     1";
+
     private readonly LockFolder _folder = new();
 
     public async ValueTask InitializeAsync()
@@ -58,10 +60,12 @@ public sealed class ShardRunTests : IAsyncLifetime
     [Theory]
     [InlineData($"  Skipped Tests.Known.Skips_on_Linux [1 ms]\n{OneSkipped}", 0, "5 passed, 0 failed, 1 skipped")]
     [InlineData($"  Skipped Tests.Other.Skips_on_Linux [1 ms]\n{OneSkipped}", 1, "5 passed, 1 failed, 0 skipped")]
+    [InlineData($"  Skipped Tests.Known.Skips_on_Linux [1 ms]\n{AllSkipped}", 0, "3 passed, 0 failed, 1 skipped")]
+    [InlineData($"  Skipped Tests.Other.Skips_on_Linux [1 ms]\n{AllSkipped}", 1, "3 passed, 1 failed, 0 skipped")]
     [InlineData(OneSkipped, 1, "5 passed, 1 failed, 0 skipped")]
     [InlineData("  Skipped Tests.Known.Skips_on_Linux [1 ms]\nThe host crashed", 1, "3 passed, 1 failed, 0 skipped")]
     [InlineData("No test matches the given testcase filter", 1, "3 passed, 1 failed, 0 skipped")]
-    public async Task A_shard_fails_if_it_skips_an_unlisted_test_or_passes_none(string output, int code, string totals)
+    public async Task A_shard_fails_if_it_skips_an_unlisted_test_or_finds_none(string output, int code, string totals)
     {
         Reply("two", output);
         Assert.Equal((code, totals), await RunAllAsync());
