@@ -30,6 +30,12 @@ internal sealed class ComposeDeployment(string engine) : IAsyncDisposable
     public Task<string> RunAsync(params string[] arguments) =>
         SucceedAsync(engine, ["compose", "--project-name", _project, "--file", "deploy/compose.yaml", .. arguments]);
 
+    /// <summary>
+    /// Runs an engine command on a service's container. On Podman, Compose's <c>unpause</c> succeeds without effect.
+    /// </summary>
+    public Task ControlAsync(string command, string service) =>
+        SucceedAsync(engine, [command, $"{_project}-{service}-1"]);
+
     public async ValueTask DisposeAsync()
     {
         try

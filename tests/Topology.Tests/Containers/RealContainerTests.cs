@@ -53,17 +53,24 @@ public sealed class RealContainerTests : IDisposable
 
         foreach (var (fault, recovery) in new[] { ("stop", "start"), ("kill", "start"), ("pause", "unpause") })
         {
-            await compose.RunAsync(fault, "worker-1");
-            term = await WaitForLeaderAsync("worker-2", term);
-            await WaitForWarmCacheAsync(s_workers["worker-3"], SeededProduct, term);
+            await compose.ControlAsync(fault, "worker-1");
+            try
+            {
+                term = await WaitForLeaderAsync("worker-2", term);
+                await WaitForWarmCacheAsync(s_workers["worker-3"], SeededProduct, term);
+            }
+            finally
+            {
+                // Podman cannot stop a paused container, so a failed test would leave it behind.
+                await compose.ControlAsync(recovery, "worker-1");
+            }
 
-            await compose.RunAsync(recovery, "worker-1");
             term = await WaitForLeaderAsync("worker-1", term);
         }
 
         foreach (var server in new[] { "aspire", "redis", "postgres" })
         {
-            await compose.RunAsync("restart", server);
+            await compose.ControlAsync("restart", server);
             if (server == "postgres") term = await WaitForLeaderAsync("worker-1", term);
 
             // A worker serves its copy from memory, so only a new row proves that it uses the servers again.
