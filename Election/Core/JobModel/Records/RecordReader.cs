@@ -66,7 +66,7 @@ internal static class RecordReader
 
         var history = new JobHistory(plan, state.LastRun, hasCrashed, state.Interrupted > 0, stored.Versions)
         {
-            LastScheduledTime = record.Runs.Max(run => (DateTimeOffset?)(run.ScheduledTime ?? run.Started)),
+            LastScheduledTime = FindLastScheduledTime(record.Runs, state.LastRun),
         };
         return (record with { State = state }, history);
     }
@@ -99,6 +99,14 @@ internal static class RecordReader
         var isStillRunning = state.Status == LeaderJobStatus.Running && last.Started == state.LastRun;
         var lacksVersion = version is not null && last.Version == version && state.DoneVersion != version;
         return isStillRunning || (lacksVersion && last.Started >= state.LastRun) ? last : null;
+    }
+
+    /// <summary>A start stands in for the scheduled time of a run that lacks one, or whose entry was lost.</summary>
+    private static DateTimeOffset? FindLastScheduledTime(IReadOnlyList<PastRun> runs, DateTimeOffset? lastStart)
+    {
+        var times = runs.Select(run => (DateTimeOffset?)(run.ScheduledTime ?? run.Started));
+        var hasLastRun = runs.Any(run => run.Started == lastStart);
+        return hasLastRun ? times.Max() : times.Append(lastStart).Max();
     }
 
     private static JobRecord WithSuccess(JobRecord record, PastRun success)

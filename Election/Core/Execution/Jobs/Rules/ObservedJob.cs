@@ -116,12 +116,10 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
 
     private IEnumerable<string> FindOpen(DateTimeOffset now)
     {
-        var queued = FindQueuedVersion();
-        if (queued is not null)
+        if (FindQueuedVersion() is { } queued)
             yield return RunIds.OfQueuedVersion(queued, StartedRequest);
 
-        // A queued version takes the place of another that the record still shows as waiting.
-        if (IsCurrentOpen && (queued is null || IsRunning))
+        if (IsCurrentOpen)
             yield return Current!.Id;
 
         if (Record.RunningRetry is { } running)

@@ -95,7 +95,8 @@ public sealed class AccountingTests
 
             var billed = Assert.Single(job.Bills).Key;
             foreach (var key in s_tenants)
-                Assert.Equal($"{(key == billed ? "" : "0 missed, ")}1 missed, 2 missed", await job.UnfinishedAsync(key));
+                Assert.Equal(
+                    $"{(key == billed ? "" : "0 missed, ")}1 missed, 2 missed", await job.UnfinishedAsync(key));
         });
 
     [Fact]
