@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using AspireElection.Jobs;
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -25,23 +26,31 @@ public sealed class ElectionBuilder
     /// <summary>Gets the host's service collection.</summary>
     public IServiceCollection Services { get; }
 
+    private bool HasTestStore => Registrations<IElectionStore>().Any(r => IsTestStore(r.KeyedImplementationInstance));
+
     /// <summary>
-    /// Uses the store that a factory creates. An election has one store, so the last registration wins.
+    /// Uses the store that a factory creates. An election has one store, so the last registration wins,
+    /// except that no other store replaces a <c>TestElection</c>.
     /// </summary>
     /// <param name="store">A factory that creates the store. The host disposes the result.</param>
     /// <returns>This builder, for chaining.</returns>
     public ElectionBuilder UseStore(Func<IServiceProvider, IElectionStore> store)
     {
-        Services.AddKeyedSingleton(Election, (services, _) => store(services));
+        if (!HasTestStore)
+            Services.AddKeyedSingleton(Election, (services, _) => store(services));
         return this;
     }
 
-    /// <summary>Uses an existing store. An election has one store, so the last registration wins.</summary>
+    /// <summary>
+    /// Uses an existing store. An election has one store, so the last registration wins, except that no other store
+    /// replaces a <c>TestElection</c>.
+    /// </summary>
     /// <param name="store">The store. The host does not dispose it.</param>
     /// <returns>This builder, for chaining.</returns>
     public ElectionBuilder UseStore(IElectionStore store)
     {
-        Services.AddKeyedSingleton(Election, store);
+        if (!HasTestStore || IsTestStore(store))
+            Services.AddKeyedSingleton(Election, store);
         return this;
     }
 
@@ -146,7 +155,7 @@ public sealed class ElectionBuilder
     /// <remarks>
     /// A service whose <c>ExecuteAsync</c> returns stays alive until the leadership ends. One that throws is restarted
     /// after a delay that doubles from 1 second to 5 minutes. If the service is also registered as a singleton, that
-    /// instance runs in every term and the host disposes it. If a dependency is missing, the host fails to start with
+    /// instance runs in every term and the host disposes it. Otherwise, a missing dependency fails host startup with
     /// an <see cref="InvalidOperationException"/>.
     /// </remarks>
     /// <param name="name">
@@ -295,6 +304,9 @@ public sealed class ElectionBuilder
     }
 
     internal IEnumerable<T> Registered<T>() => Registrations<T>().Select(r => (T)r.KeyedImplementationInstance!);
+
+    private static bool IsTestStore(object? instance) =>
+        instance is IElectionStore store && StoreCapabilities.Of(store).IsLedByTest;
 
     private ElectionBuilder AddOnce(ServiceRegistration registration) =>
         Registered<ServiceRegistration>().Contains(registration) ? this : AddService(registration);

@@ -27,7 +27,8 @@ public static class ElectionHostExtensions
     /// </summary>
     /// <remarks>
     /// Inject <see cref="ILeaderElection"/>, with <c>[FromKeyedServices("name")]</c> if the host has several elections.
-    /// Metrics, traces and a health check are registered unless the options disable them.
+    /// Metrics, traces and a health check are registered unless the options disable them. A later call with the same
+    /// name adds to the same election: the options delegates apply in order, and the last store wins.
     /// </remarks>
     /// <param name="builder">The application builder.</param>
     /// <param name="election">
@@ -51,7 +52,8 @@ public static class ElectionHostExtensions
     /// </summary>
     /// <remarks>
     /// Inject <see cref="ILeaderElection"/>, with <c>[FromKeyedServices("name")]</c> if the host has several elections.
-    /// Metrics, traces and a health check are registered unless the options disable them.
+    /// Metrics, traces and a health check are registered unless the options disable them. A later call with the same
+    /// name adds to the same election: the options delegates apply in order, and the last store wins.
     /// </remarks>
     /// <param name="services">The service collection.</param>
     /// <param name="election">
@@ -67,10 +69,17 @@ public static class ElectionHostExtensions
     {
         if (!services.Any(service => service.ServiceType == typeof(WarmUp)))
             AddSharedServices(services);
-        services.AddOptions<ElectionOptions>(election).Configure(configure ?? (static _ => { })).ValidateOnStart();
+        if (configure is not null)
+            services.Configure(election, configure);
+
+        var name = new ElectionName(election);
+        if (services.Any(service => !service.IsKeyedService && name.Equals(service.ImplementationInstance)))
+            return new ElectionBuilder(election, services);
+
+        services.AddOptions<ElectionOptions>(election).ValidateOnStart();
         services.AddOptions<HostOptions>().PostConfigure<IOptionsMonitor<ElectionOptions>>((host, elections) =>
             ExtendShutdownTimeout(host, elections, election));
-        services.AddSingleton(new ElectionName(election));
+        services.AddSingleton(name);
         services.AddKeyedSingleton(election, (provider, _) => CandidateFactory.Create(provider, election));
         services.AddKeyedSingleton<ILeaderElection>(
             election, static (provider, key) => provider.GetRequiredKeyedService<Candidate>(key));
@@ -126,7 +135,7 @@ public static class ElectionHostExtensions
 
     private static ILeaderElection GetOnlyElection(IServiceProvider services)
     {
-        var names = ElectionName.AllOf(services).Distinct().ToList();
+        var names = ElectionName.AllOf(services).ToList();
         return names is [var only]
             ? services.GetRequiredKeyedService<ILeaderElection>(only)
             : throw new InvalidOperationException(

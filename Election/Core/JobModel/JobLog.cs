@@ -125,4 +125,7 @@ internal static partial class JobLog
         "Election '{Election}': service '{Job}' could not be stopped after an incomplete start, so what it has " +
         "begun may still run. Make its stop methods accept that state")]
     public static partial void IncompleteStartNotStopped(ILogger logger, string election, string job, Exception error);
+
+    [LoggerMessage(112, LogLevel.Information, "Election '{Election}': starting services in term {Term}: {Services}")]
+    public static partial void StartingServices(ILogger logger, string election, long term, List<string> services);
 }

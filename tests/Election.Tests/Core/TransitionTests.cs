@@ -1,4 +1,5 @@
 using System.Globalization;
+using AspireElection.Dashboard.Timeline;
 using AspireElection.History;
 using AspireElection.Tests.Jobs;
 using AspireElection.Tests.Simulation;
@@ -183,6 +184,7 @@ public sealed class TransitionTests
             Assert.Equal(
                 (transition.At - before.EndedAt!.Value).TotalMilliseconds, transition.LeaderlessMs!.Value, 10.0);
             Assert.InRange(transition.LeaderlessMs.Value, 5000, 40_000);
+            Assert.Equal("node-1 lost its lease during a store outage", TransitionText.DescribeEnding(transition));
         });
 
     [Fact]

@@ -1,7 +1,9 @@
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
+using AspireElection.Tests.Core;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Dashboard;
@@ -78,6 +80,53 @@ public sealed class ElectionMonitorTests : PageTestBase
                 .ToJson(),
             Transition.Kept,
             CancellationToken.None);
+    }
+
+    [Fact]
+    public Task An_outage_ends_promptly_although_nobody_views_the_page()
+    {
+        var store = new InterceptedStore(Memory) { Failure = new StoreUnavailableException("refused") };
+        return MonitorWithoutViewersAsync(store, NullLogger.Instance, async monitor =>
+        {
+            await Wait.UntilAsync(() => monitor.Snapshot.Outage is not null, "the outage is shown");
+            store.Failure = null;
+            await Wait.UntilAsync(
+                () => monitor.Snapshot.Outage is null, "the outage ends", within: TimeSpan.FromSeconds(10));
+        });
+    }
+
+    [Fact]
+    public async Task A_slow_first_read_is_not_an_outage()
+    {
+        using var log = new CapturingLogger();
+        var response = new TaskCompletionSource();
+        var store = new InterceptedStore(Memory) { ListWaitsFor = response.Task };
+        await MonitorWithoutViewersAsync(store, log, async monitor =>
+        {
+            await monitor.NextListRead.WaitAsync(TimeSpan.FromSeconds(30));
+            response.SetResult();
+            await Wait.UntilAsync(() => monitor.Snapshot.IsComplete, "the store has been read");
+        });
+
+        Assert.Empty(log.Lines);
+    }
+
+    private static async Task MonitorWithoutViewersAsync(
+        InterceptedStore store, ILogger log, Func<ElectionMonitor, Task> test)
+    {
+        var viewers = new ViewerActivity(BootClock.Instance, TimeSpan.FromSeconds(30));
+        var monitor = new ElectionMonitor(Election, "memory", BootClock.Instance, new ChangeSignal(), viewers, log);
+        using var stop = new CancellationTokenSource();
+        var running = monitor.RunAsync(store, stop.Token);
+        try
+        {
+            await test(monitor);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await running;
+        }
     }
 
     private InterceptedStore WithReadCounters(IElectionStore store) => new(store)

@@ -70,4 +70,17 @@ public sealed class NodesTests : PageTestBase
         var plain = await DashboardAsync();
         Assert.DoesNotContain("/traces/resource/", await plain.PageAsync("worker-2 has led"), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task The_heartbeat_of_a_leader_that_was_replaced_without_noticing_is_not_current()
+    {
+        await Memory.HeartbeatAsync(
+            new Member(Election, new CandidateId("killed", "1"), Role.Leader, 0, null, 0), CancellationToken.None);
+        await LeadAsync(Memory, "successor");
+        var dashboard = await DashboardAsync(Memory);
+
+        var page = await dashboard.PageAsync("former leader");
+
+        Assert.Matches(@"data-label=""Heartbeat""[^>]*><span>\s*last seen", page);
+    }
 }

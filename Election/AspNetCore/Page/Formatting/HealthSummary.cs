@@ -37,7 +37,7 @@ internal static class HealthSummary
         return $"last failover {length}, " + last.Transition.Reason switch
         {
             _ when TransitionText.IsGraceful(last.Transition) => "graceful",
-            "expired" => $"after {last.Transition.PreviousNode ?? "the leader"} stopped renewing its lease",
+            "expired" => $"after {last.Transition.PreviousNode ?? "the leader"} {last.Transition.EndingDescription}",
             "died" => $"after the process of {last.Transition.PreviousNode ?? "the leader"} exited",
             "disconnected" => $"after the connection of {last.Transition.PreviousNode ?? "the leader"} closed",
             "lost" => $"after {last.Transition.PreviousNode ?? "the leader"} lost the lease",

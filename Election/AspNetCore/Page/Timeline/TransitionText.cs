@@ -39,7 +39,7 @@ public static class TransitionText
             "released" => $"{previous} released the lease",
             "preempted" => $"{previous} yielded to a higher-priority candidate",
             "stopped" => $"{previous} shut down and handed over",
-            "expired" => $"{previous} stopped renewing its lease",
+            "expired" => $"{previous} {transition.EndingDescription}",
             "died" => $"the process of {previous} exited",
             "disconnected" => $"the connection of {previous} closed",
             "lost" => $"{previous} lost the lease",

@@ -16,6 +16,12 @@ internal sealed class ElectionMonitor(
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxUpdateInterval = TimeSpan.FromSeconds(15);
 
+    /// <summary>
+    /// How long the first reads may time out before that is an outage. They include connecting and JIT compilation,
+    /// which take many seconds in a process with little CPU.
+    /// </summary>
+    private static readonly TimeSpan StartupAllowance = TimeSpan.FromSeconds(20);
+
     /// <summary>The largest plausible amount by which the store's clock can be ahead of this process's clock.</summary>
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
 
@@ -130,7 +136,7 @@ internal sealed class ElectionMonitor(
             }
             catch (Exception exception)
             {
-                RecordError(exception, ref _leaseError);
+                RecordError(exception, ref _leaseError, _leaseRead);
             }
 
             await DelayAsync(GracePeriod, stopping);
@@ -165,13 +171,17 @@ internal sealed class ElectionMonitor(
             catch (Exception exception)
             {
                 if (!stopping.IsCancellationRequested)
-                    RecordError(exception, ref _listError);
+                    RecordError(exception, ref _listError, _listsRead);
             }
 
             read.SetResult();
             try
             {
-                await viewers.DelayAsync(ReadInterval, stopping);
+                // A failed read is repeated promptly even without viewers, or the outage would outlast its cause.
+                if (_listsRead && _listError is null)
+                    await viewers.DelayAsync(ReadInterval, stopping);
+                else
+                    await DelayAsync(ReadInterval, stopping);
             }
             catch (OperationCanceledException)
             {
@@ -317,8 +327,12 @@ internal sealed class ElectionMonitor(
             changed.Raise();
     }
 
-    private void RecordError(Exception exception, ref string? error)
+    private void RecordError(Exception exception, ref string? error, bool hasRead)
     {
+        var isStarting = !hasRead && clock.GetUtcNow() - _startedAt < StartupAllowance;
+        if (isStarting && exception is OperationCanceledException or TimeoutException)
+            return;
+
         bool isUrgent;
         lock (_gate)
         {

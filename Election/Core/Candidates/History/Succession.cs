@@ -16,6 +16,9 @@ internal sealed record Succession
     /// <summary>Whether the previous term was released, and not by a follower that saw its process exit.</summary>
     public bool WasHandedOver { get; init; }
 
+    /// <summary>Whether this node could not reach the store around the end of the previous term.</summary>
+    public bool FollowsOutage { get; init; }
+
     /// <summary>Whether the store reported that the previous lease ended without being released.</summary>
     public bool CutOff { get; init; }
 

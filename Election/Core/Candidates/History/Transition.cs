@@ -65,6 +65,11 @@ public sealed record Transition
     [AllowNull]
     public IReadOnlyList<TransitionStep> Steps { get; init => field = value ?? []; } = [];
 
+    /// <inheritdoc cref="Succession.FollowsOutage"/>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool FollowsOutage { get; init; }
+
     /// <summary>
     /// How much longer than <see cref="LeaderlessMs"/> the time without a leader may have been, if that value is only a
     /// lower bound.
@@ -76,11 +81,12 @@ public sealed record Transition
     [JsonIgnore]
     internal bool IsUnplanned => PreviousNode is not null && Reason is ("died" or "expired" or "lost" or "unknown");
 
-    /// <summary>Describes what happened to the previous leader, for the log.</summary>
+    /// <summary>Describes what happened to the previous leader, if its term ended without a handover.</summary>
     [JsonIgnore]
     internal string EndingDescription => Reason switch
     {
         "died" => "exited",
+        _ when FollowsOutage => "lost its lease during a store outage",
         "lost" => "lost its lease",
         _ => "stopped renewing its lease",
     };

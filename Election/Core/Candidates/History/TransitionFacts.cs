@@ -31,6 +31,7 @@ internal sealed record TransitionFacts(
             At = Since,
             PreviousTerm = previous,
             PreviousNode = node,
+            FollowsOutage = Succession.FollowsOutage,
         };
         var grant = Succession.Leaderless ?? Succession.GrantDuration;
         if (previous == 0)

@@ -1,3 +1,4 @@
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
 
@@ -13,6 +14,7 @@ internal sealed class ServiceSupervisor(TermContext term, IReadOnlyList<Supervis
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(3);
 
     private readonly WakeSignal _wake = new(term.Clock, term.Election.Times.RetryPeriod);
+    private HashSet<string>? _logged;
 
     private HostOptions Host => services[0].Definition.Host;
 
@@ -38,11 +40,33 @@ internal sealed class ServiceSupervisor(TermContext term, IReadOnlyList<Supervis
         {
             var (changed, isAdmitted) = (term.Context.Commands.Changed, term.Context.Admission.Current);
             var now = Moment.Of(term.Clock);
-            var created = services.Select(service => service.Update(now, isAdmitted(service.Name), _wake));
-            _ = StartInOrderAsync([.. created.OfType<ServiceInstance>()]);
+            var created = services
+                .Select(service => service.Update(now, isAdmitted(service.Name), _wake))
+                .OfType<ServiceInstance>()
+                .ToList();
+            LogFirstStarts();
+            _ = StartInOrderAsync(created);
             using (_wake.SetOn(changed))
                 await _wake.WaitUntilAsync(services.Min(s => now.ToTimestamp(s.ChangesAt, term.Clock)));
         }
+    }
+
+    /// <summary>A restart has its own log event, and a line for each partition would flood the log.</summary>
+    private void LogFirstStarts()
+    {
+        if (term.Partition is not null)
+            return;
+
+        _logged ??= [];
+        List<string> names = [];
+        foreach (var service in services)
+        {
+            if (service.Instance is not null && _logged.Add(service.Name))
+                names.Add(service.Name);
+        }
+
+        if (names.Count > 0)
+            JobLog.StartingServices(term.Logger, term.Leadership.Term.Election, term.Leadership.Token, names);
     }
 
     private async Task StartInOrderAsync(List<ServiceInstance> group)
