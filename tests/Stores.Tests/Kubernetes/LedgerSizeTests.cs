@@ -25,7 +25,7 @@ public sealed class LedgerSizeTests(KubernetesServer server, ITestOutputHelper o
         }
 
         var jobs = await JobState.ReadAllAsync(store, Election, default);
-        Assert.Equal(100, jobs.Count(job => job is { ErrorSites.Count: 3, UnfinishedRuns.Count: 20 }));
+        Assert.Equal(100, jobs.Count(job => job is { View.ErrorSites.Count: 3, UnfinishedRuns.Count: 20 }));
         var ledger = await LeaseAsync($"{Election}.ledger");
         output.WriteLine($"{ledger!.Metadata.Annotations.Values.Sum(value => value.Length)} characters");
     }

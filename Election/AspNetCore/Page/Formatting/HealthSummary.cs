@@ -40,6 +40,7 @@ internal static class HealthSummary
             "expired" => $"after {last.Transition.PreviousNode ?? "the leader"} {last.Transition.EndingDescription}",
             "died" => $"after the process of {last.Transition.PreviousNode ?? "the leader"} exited",
             "disconnected" => $"after the connection of {last.Transition.PreviousNode ?? "the leader"} closed",
+            "lost" or "unknown" when last.Transition.FollowsOutage => "after a store outage",
             "lost" => $"after {last.Transition.PreviousNode ?? "the leader"} lost the lease",
             _ => "reason unknown",
         };

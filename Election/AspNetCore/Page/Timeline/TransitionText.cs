@@ -42,6 +42,7 @@ public static class TransitionText
             "expired" => $"{previous} {transition.EndingDescription}",
             "died" => $"the process of {previous} exited",
             "disconnected" => $"the connection of {previous} closed",
+            "lost" or "unknown" when transition.FollowsOutage => $"{previous} {transition.EndingDescription}",
             "lost" => $"{previous} lost the lease",
             _ when transition.PreviousNode is null => "the previous leader is unknown",
             _ => $"the term of {previous} ended for an unknown reason",

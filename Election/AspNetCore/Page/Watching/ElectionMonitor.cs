@@ -20,7 +20,7 @@ internal sealed class ElectionMonitor(
     /// How long the first reads may time out before that is an outage. They include connecting and JIT compilation,
     /// which take many seconds in a process with little CPU.
     /// </summary>
-    private static readonly TimeSpan StartupAllowance = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StartupAllowance = TimeSpan.FromSeconds(15);
 
     /// <summary>The largest plausible amount by which the store's clock can be ahead of this process's clock.</summary>
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
@@ -49,6 +49,7 @@ internal sealed class ElectionMonitor(
     private TaskCompletionSource _nextListRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MonitorSnapshot _snapshot = new(election, kind);
     private volatile Task _catchingUp = Task.CompletedTask;
+    private volatile bool _hasTimedOut;
     private bool _leaseRead;
     private bool _listsRead;
     private bool _historyRead;
@@ -214,7 +215,7 @@ internal sealed class ElectionMonitor(
             }
             catch (Exception exception)
             {
-                if (!stopping.IsCancellationRequested)
+                if (!stopping.IsCancellationRequested && (_historyRead || !IsSlowStart(exception)))
                     ApplyHistory(p => p with { HistoryError = StoreOutage.Describe(kind, exception) });
                 reads = 0;
             }
@@ -327,10 +328,21 @@ internal sealed class ElectionMonitor(
             changed.Raise();
     }
 
+    /// <summary>
+    /// Whether a first read has timed out within <see cref="StartupAllowance"/>. The errors that follow are the store's
+    /// own timeouts, whereas a server that refuses does so before.
+    /// </summary>
+    private bool IsSlowStart(Exception exception)
+    {
+        if (exception is OperationCanceledException or TimeoutException)
+            _hasTimedOut = true;
+
+        return _hasTimedOut && clock.GetUtcNow() - _startedAt < StartupAllowance;
+    }
+
     private void RecordError(Exception exception, ref string? error, bool hasRead)
     {
-        var isStarting = !hasRead && clock.GetUtcNow() - _startedAt < StartupAllowance;
-        if (isStarting && exception is OperationCanceledException or TimeoutException)
+        if (!hasRead && IsSlowStart(exception))
             return;
 
         bool isUrgent;
