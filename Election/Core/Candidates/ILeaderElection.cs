@@ -120,6 +120,14 @@ public interface ILeaderElection
     /// If this call starts the candidate, only the awaited job and the <see cref="JobSchedule.Once"/> jobs before it
     /// run until the host has started.
     /// </para>
+    /// <para>
+    /// Until its host has started, this node campaigns behind the started ones, and reports a very low priority. If all
+    /// nodes wait, one leads immediately, and it keeps the leadership when another node starts.
+    /// </para>
+    /// <para>
+    /// An interrupted, missed or canceled run does not undo an earlier success, and the retry of an earlier occurrence
+    /// has no effect on the wait. If a wait for a requested run is canceled, the next wait waits for that run.
+    /// </para>
     /// </remarks>
     /// <param name="job">The job's name.</param>
     /// <param name="cancellationToken">
@@ -162,8 +170,14 @@ public interface ILeaderElection
     /// leader. Idempotent.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// The call returns when the command is stored, and the leader applies it within
     /// <see cref="ElectionOptions.RetryPeriod"/>.
+    /// </para>
+    /// <para>
+    /// If the next attempt of a failed run came due during the pause, it is dropped, so retry or run the job yourself.
+    /// Unlike a resume, enabling a disabled job continues only an interrupted run.
+    /// </para>
     /// </remarks>
     /// <param name="job">The name of the job or hosted service.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
@@ -179,10 +193,23 @@ public interface ILeaderElection
     /// it, and the request survives a failover.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// The call returns when the request is stored, and the leader starts the run within
     /// <see cref="ElectionOptions.RetryPeriod"/>, or after the current run. Requests that wait together are served by
     /// one run. A hosted service that is waiting to restart starts immediately. The job <c>migrations</c> runs on this
     /// node, and its request is not stored.
+    /// </para>
+    /// <para>
+    /// If the latest occurrence is unfinished, or a run waits for another attempt, the request continues that run with
+    /// its <see cref="JobContext.ScheduledTime"/>. Otherwise it adds a run for the current time. An interrupted run is
+    /// repeated, unless the job has <see cref="JobRetry.Never"/>.
+    /// </para>
+    /// <para>
+    /// For a partitioned job, this method calls the key source, and the job runs once for exactly those keys, as soon
+    /// as each has an owner. If the source fails, the call throws <see cref="InvalidOperationException"/>. A node whose
+    /// build lacks the job uses the cluster's current keys. If a partition has not started an earlier request yet, it
+    /// runs only once for both.
+    /// </para>
     /// </remarks>
     /// <param name="job">The name of the job or hosted service.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
@@ -201,8 +228,13 @@ public interface ILeaderElection
     /// can call it, and requests for different keys do not replace each other.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// The call returns when the request is stored, and the owner applies it within
     /// <see cref="ElectionOptions.RetryPeriod"/>.
+    /// </para>
+    /// <para>
+    /// Restoring a backup of the store can drop or repeat the request.
+    /// </para>
     /// </remarks>
     /// <param name="job">The name of the partitioned job.</param>
     /// <param name="key">A key that the key source lists or, with a fixed count, an index such as <c>"3"</c>.</param>
@@ -224,9 +256,20 @@ public interface ILeaderElection
     /// leader repeats a canceled run, and no later run is affected.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// The call returns when the command is stored, and the run's token is canceled within
     /// <see cref="ElectionOptions.RetryPeriod"/>. A canceled version of a <see cref="JobSchedule.Once"/> job stays
     /// unfinished until <see cref="RunJobAsync"/> requests the job.
+    /// </para>
+    /// <para>
+    /// That request lifts the cancellation even if the leader's build has another version. Clearing a failure keeps
+    /// <see cref="JobState.UnfinishedRuns"/>.
+    /// </para>
+    /// <para>
+    /// For a partitioned job, the call reads every partition's state. It also cancels the runs that wait for
+    /// <c>MaxConcurrentRuns</c> or for a resume, with one exception: if the job is periodic or runs once, a newly
+    /// listed key whose first run is waiting for <c>MaxConcurrentRuns</c> still runs.
+    /// </para>
     /// </remarks>
     /// <param name="job">The name of the job.</param>
     /// <param name="cancellationToken">Cancels the wait. The command may still have been stored.</param>
@@ -248,10 +291,22 @@ public interface ILeaderElection
     /// node can call it, and retries of different times do not replace each other.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// The call returns when the command is stored. The retry starts when no other run of the job is in progress or
     /// due, even if the job is paused or its <see cref="JobSchedule.StartWithin"/> window has passed. An earlier
     /// occurrence gets one attempt, whose outcome does not affect the job's health. The latest occurrence continues as
     /// after <see cref="RunJobAsync"/>.
+    /// </para>
+    /// <para>
+    /// Retries run in order, and a job that is always due never starts one. An interrupted retry is repeated, unless
+    /// the job has <see cref="JobRetry.Never"/> or three nodes have crashed during it. The outcome of an earlier
+    /// occurrence changes <c>UnfinishedRuns</c> and <c>LastRuns</c>, but not the job's backoff, <c>LastError</c> or
+    /// <c>LastSuccess</c>.
+    /// </para>
+    /// <para>
+    /// For a partitioned job, the call reads every partition's state, and each retry counts toward
+    /// <c>MaxConcurrentRuns</c>.
+    /// </para>
     /// </remarks>
     /// <param name="job">The name of the job.</param>
     /// <param name="scheduledTime">The <see cref="PastRun.ScheduledTime"/> of an unfinished run, in any offset.</param>
