@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Libraries;
 
-/// <summary>Runs a library on two hosts, and checks what <c>docs/reference/libraries.md</c> says of all.</summary>
+/// <summary>Runs a library on two hosts, and checks what <c>docs/guides/hosted-services.md</c> says of all.</summary>
 /// <remarks>Tests run one at a time, because the exit code and some state of the libraries are static.</remarks>
 public abstract class LibraryTests : IAsyncLifetime
 {

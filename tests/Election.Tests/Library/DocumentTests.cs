@@ -14,7 +14,7 @@ namespace AspireElection.Tests.Library;
 /// </summary>
 public sealed partial class DocumentTests
 {
-    public static TheoryData<string> Pages => ["CONTRIBUTING.md", "SECURITY.md", .. Manual.Pages];
+    public static TheoryData<string> Pages => ["CONTRIBUTING.md", "SECURITY.md", "samples/README.md", .. Manual.Pages];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -78,7 +78,7 @@ public sealed partial class DocumentTests
     [Fact]
     public void The_demo_documentation_has_a_table_row_for_every_worker_setting()
     {
-        var lines = Manual.Read("docs/reference/demo.md").Split('\n');
+        var lines = Manual.Read("docs/guides/demo.md").Split('\n');
         Assert.All(SettingsTable.All, setting => Assert.Contains(
             lines,
             l =>
@@ -92,7 +92,7 @@ public sealed partial class DocumentTests
     [Fact]
     public void The_demo_documentation_names_every_setting_of_the_election_page()
     {
-        var settings = Manual.Read("docs/reference/demo.md");
+        var settings = Manual.Read("docs/guides/demo.md");
         var page = Section(settings, "The election page");
         var helpLines = Setting().Matches(DashboardSettings.Help).ToList();
         Assert.True(helpLines.Count > 10, DashboardSettings.Help);
@@ -102,9 +102,9 @@ public sealed partial class DocumentTests
     }
 
     [Fact]
-    public void The_configuration_documentation_has_a_table_row_for_every_visible_settable_option()
+    public void The_manual_has_a_table_row_for_every_visible_settable_option()
     {
-        var configuration = Manual.Read("docs/reference/configuration.md");
+        var manual = string.Join('\n', Manual.Pages.Select(Manual.Read));
         var types = LibraryAssemblies.All.SelectMany(assembly => assembly.GetExportedTypes())
             .Where(type => type.Name.EndsWith("Options", StringComparison.Ordinal) && IsVisible(type))
             .Concat([typeof(ElectionCallbacks), typeof(JobRetry)])
@@ -114,7 +114,7 @@ public sealed partial class DocumentTests
         {
             // An immutable form, such as EtcdOptions, shares the section of EtcdStoreOptions.
             var mutableName = type.Name.Replace("Options", "StoreOptions", StringComparison.Ordinal);
-            var section = Section(configuration, types.Any(t => t.Name == mutableName) ? mutableName : type.Name);
+            var section = Section(manual, types.Any(t => t.Name == mutableName) ? mutableName : type.Name);
             Assert.All(
                 type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
                     .Where(property => property.SetMethod is { IsPublic: true } && IsVisible(property)),
@@ -125,13 +125,14 @@ public sealed partial class DocumentTests
             member.GetCustomAttribute<EditorBrowsableAttribute>()?.State != EditorBrowsableState.Never;
     }
 
-    /// <summary>Returns the Markdown from a second-level heading to the next one, or to the end of the page.</summary>
-    private static string Section(string page, string heading)
+    /// <summary>Returns the Markdown from a heading, which must occur once, to the next heading of any level.</summary>
+    private static string Section(string markdown, string heading)
     {
-        var start = page.IndexOf($"\n## {heading}\n", StringComparison.Ordinal);
-        Assert.True(start >= 0, $"The page has no section '{heading}'.");
-        var end = page.IndexOf("\n## ", start + 1, StringComparison.Ordinal);
-        return end < 0 ? page[start..] : page[start..end];
+        var sections = markdown.Split("\n#")
+            .Where(section => section.TrimStart('#').StartsWith($" {heading}\n", StringComparison.Ordinal))
+            .ToList();
+        Assert.True(sections.Count == 1, $"Expected one section '{heading}', but found {sections.Count}.");
+        return sections[0];
     }
 
     /// <summary>Returns the anchor that GitHub generates for a heading.</summary>
