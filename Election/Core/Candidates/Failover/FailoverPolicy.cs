@@ -88,7 +88,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         {
             EndReason = hasDied ? "died" : seen.EndReason,
             WasHandedOver = grant.PreviousTermReleased == true && !wasAbandoned,
-            FollowsOutage = context.Health.HadOutage,
+            FollowsOutage = context.Health.MayHaveEndedTerm,
         };
     }
 

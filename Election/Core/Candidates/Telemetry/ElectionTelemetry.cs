@@ -147,7 +147,7 @@ public sealed class ElectionTelemetry
     internal void BecameLeader(Leadership leadership, Succession succession)
     {
         Count(Transitions, CreateTags("reason", "elected"));
-        if (succession is { Previous: not null, WasHandedOver: false } && !Candidate.Context.Health.MayHaveEndedTerm)
+        if (succession is { Previous: not null, WasHandedOver: false, FollowsOutage: false })
             Failovers++;
         if (succession.Leaderless is { } gap)
             Record(LeaderlessDuration, gap, Tags(TagsElectionName));
