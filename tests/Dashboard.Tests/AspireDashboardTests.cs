@@ -13,8 +13,8 @@ public sealed class AspireDashboardTests(AspireRun run)
     public async Task Resource_list_shows_three_workers_with_their_roles()
     {
         await run.ElectionAsync();
-        // The rows of local servers would put the path of the checkout into the screenshot.
-        var page = await run.OpenAsync("/?hiddenTypes=Executable");
+        var page = await run.OpenAsync("/");
+        await page.SetViewportSizeAsync(1280, 960);
 
         foreach (var name in new[] { "worker-1", "worker-2", "worker-3" })
         {
@@ -35,7 +35,9 @@ public sealed class AspireDashboardTests(AspireRun run)
         await AspireRun.Expect(page.GetByText("Unhealthy")).ToHaveCountAsync(0);
         await AspireRun.Expect(RowOf(page, "cache-warming").GetByRole(AriaRole.Link, new() { Name = "Runs" }))
             .ToHaveAttributeAsync("href", new Regex(@"^http://localhost:\d+/job\?election=.+&job=cache-warming$"));
-        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 1280, height: 710);
+        // The arguments of local servers would put the path of the checkout into the screenshot.
+        await page.AddStyleTagAsync(new() { Content = "[role=row] .subtext { display: none !important }" });
+        await AspireRun.TakeScreenshotAsync(page, "aspire-resources", width: 1280, height: 820);
     }
 
     [Fact]

@@ -330,14 +330,15 @@ internal sealed class ElectionMonitor(
 
     /// <summary>
     /// Whether a first read has timed out within <see cref="StartupAllowance"/>. The errors that follow are the store's
-    /// own timeouts, whereas a server that refuses does so before.
+    /// own timeouts, unless this host's candidate confirms the outage.
     /// </summary>
     private bool IsSlowStart(Exception exception)
     {
         if (exception is OperationCanceledException or TimeoutException)
             _hasTimedOut = true;
 
-        return _hasTimedOut && clock.GetUtcNow() - _startedAt < StartupAllowance;
+        var isStarting = clock.GetUtcNow() - _startedAt < StartupAllowance;
+        return _hasTimedOut && isStarting && LocalCandidate?.StoreError is null;
     }
 
     private void RecordError(Exception exception, ref string? error, bool hasRead)
