@@ -101,7 +101,7 @@ internal static class RecordReader
         return isStillRunning || (lacksVersion && last.Started >= state.LastRun) ? last : null;
     }
 
-    /// <summary>A start stands in for the scheduled time of a run that lacks one, or whose entry was lost.</summary>
+    /// <summary>Uses the start time of a run that has no scheduled time, or whose entry was lost.</summary>
     private static DateTimeOffset? FindLastScheduledTime(IReadOnlyList<PastRun> runs, DateTimeOffset? lastStart)
     {
         var times = runs.Select(run => (DateTimeOffset?)(run.ScheduledTime ?? run.Started));

@@ -6,7 +6,7 @@ internal static class ScheduleMove
     /// <summary>The longest time between two occurrences, which is that between two leap days.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(366 * 8);
 
-    /// <summary>Returns the past occurrence of the edited schedule that stands for a planned one, or null.</summary>
+    /// <summary>Returns the past occurrence of the edited schedule that replaces a planned one, or null.</summary>
     /// <param name="previous">The cron schedule before the edit.</param>
     /// <param name="edited">The schedule after the edit.</param>
     /// <param name="planned">The next occurrence of the previous schedule.</param>

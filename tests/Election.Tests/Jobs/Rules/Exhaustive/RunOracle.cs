@@ -32,6 +32,9 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
 
     private ValueList<string> CanceledVersions { get; init; } = ValueList<string>.Empty;
 
+    /// <summary>Versions whose run the store still showed when the queued version after them was canceled.</summary>
+    private ValueList<string> AlsoNamedVersions { get; init; } = ValueList<string>.Empty;
+
     private ValueList<string> SucceededVersions { get; init; } = ValueList<string>.Empty;
 
     /// <summary>The version that the last leader has planned.</summary>
@@ -88,11 +91,13 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     public RunOracle OnCanceled(DateTimeOffset now, bool isAccepted, JobState stored)
     {
         Require(isAccepted || !HasOpenRun, "a cancel found nothing, although a run is open");
-        var seen = HasLostWrites ? stored.View.Record.State?.Plan?.Current?.Version : Version;
+        var shown = stored.View.Record.State?.Plan?.Current?.Version;
+        var seen = HasLostWrites ? shown : Version;
         var isVersionOpen = seen is not null && !SucceededVersions.Contains(seen);
         return this with
         {
             CanceledAt = now,
+            AlsoNamedVersions = shown is null || shown == seen ? AlsoNamedVersions : AlsoNamedVersions.Add(shown),
             Request = Demand.None,
             MustRunVersion = false,
             MayRepeatVersion = false,
@@ -104,6 +109,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
     public RunOracle OnTermStarted(JobSchedule schedule, bool isEdited, DateTimeOffset now)
     {
         var isSettled = SucceededVersions.Contains(schedule.Version) || CanceledVersions.Contains(schedule.Version);
+        isSettled |= AlsoNamedVersions.Contains(schedule.Version);
         var next = this with
         {
             Schedule = schedule,
@@ -283,6 +289,7 @@ internal sealed record RunOracle(bool Repeats, JobSchedule Schedule)
             MustRunVersion = false,
             Request = isAsked ? Demand.MayRun : Demand.None,
             CanceledVersions = isAsked ? ValueList<string>.Empty : CanceledVersions,
+            AlsoNamedVersions = isAsked ? ValueList<string>.Empty : AlsoNamedVersions,
         };
     }
 
