@@ -2,12 +2,13 @@ using System.Runtime.InteropServices;
 using AspireElection.Benchmarks;
 using AspireElection.Benchmarks.Busy;
 using AspireElection.Benchmarks.Contenders;
+using AspireElection.Benchmarks.Idle;
 using AspireElection.Benchmarks.Partitions;
 using AspireElection.Benchmarks.Parts;
 using AspireElection.Benchmarks.Report;
 
-// The benchmark starts itself as a child process, as a contender, a node with partitions or a busy job, or an empty web
-// application.
+// The benchmark starts itself as a child process, as a contender, a node with partitions or a busy job, or an idle
+// worker.
 switch (args)
 {
     case [ContenderCommand.CommandName, .. var rest]:
@@ -19,8 +20,8 @@ switch (args)
     case [BusyNodeCommand.CommandName, .. var rest]:
         BusyNodeCommand.Run(rest);
         return 0;
-    case [EmptyWebApplication.CommandName]:
-        EmptyWebApplication.Run();
+    case [IdleWorkerCommand.CommandName, .. var rest]:
+        IdleWorkerCommand.Run(rest);
         return 0;
 }
 
@@ -39,9 +40,6 @@ catch (FormatException exception)
 
 if (options.List)
     return Catalog.Print(options);
-
-// ./run sets this for the 40 hosts in this process. Child processes are measured with the runtime's defaults.
-Environment.SetEnvironmentVariable("DOTNET_GCgen0size", null);
 
 using var stop = new CancellationTokenSource();
 // The first signal stops the child processes before exiting. A second signal exits immediately.

@@ -9,7 +9,12 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
 {
     public const int Size = 4;
 
+    private const int CpuSampleCount = 3;
+
     private static readonly TimeSpan s_readPeriod = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Tiered compilation recompiles a method twice, each time after 30 calls of up to one a second.</summary>
+    private static readonly TimeSpan s_idleWarmUp = TimeSpan.FromSeconds(90);
 
     private readonly string _election = $"shop-{Random.Shared.Next():x8}";
     private readonly List<NodeProcess> _started = [];
@@ -121,17 +126,13 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
         return false;
     }
 
-    /// <summary>Adds each node's median CPU usage over several lease durations.</summary>
-    public async Task MeasureIdleCpuAsync(int samples)
+    /// <summary>Adds each node's CPU usage and live heap after a warm-up.</summary>
+    public async Task MeasureIdleCostAsync()
     {
         var since = Stopwatch.GetTimestamp();
-        Add(PartitionNames.IdleCpu, "%", await Task.WhenAll(_live.Select(async node =>
-        {
-            var percents = new List<double>();
-            for (var i = 0; i < samples; i++)
-                percents.Add((await node.MeasureCostAsync(Elector.LeaseDuration, run.Stop)).Percent);
-            return percents.Order().ElementAt(samples / 2);
-        })));
+        await Task.Delay(s_idleWarmUp, run.Stop);
+        Add(PartitionNames.IdleCpu, "%", await Task.WhenAll(_live.Select(MeasureMedianCpuAsync)));
+        Add(PartitionNames.Memory, "MB", await Task.WhenAll(_live.Select(node => node.MeasureMemoryAsync())));
         await ReadAsync();
         var moves = Timeline.CountMoves(since);
         if (subject.IsLimit)
@@ -146,6 +147,14 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
             await node.DisposeAsync();
     }
 
+    private async Task<double> MeasureMedianCpuAsync(NodeProcess node)
+    {
+        var percents = new List<double>();
+        for (var i = 0; i < CpuSampleCount; i++)
+            percents.Add((await node.MeasureCostAsync(Elector.LeaseDuration, run.Stop)).Percent);
+        return percents.Order().ElementAt(CpuSampleCount / 2);
+    }
+
     private async Task ReadAsync()
     {
         var readAt = Stopwatch.GetTimestamp();
@@ -156,5 +165,5 @@ internal sealed class Cluster(Run run, Subject subject, string connection) : IAs
 
     private string DescribeTimeout() =>
         $"{PartitionNames.NotReached} {Numbers.Text(subject.Timeout.TotalSeconds)} s; " +
-        $"{PartitionNames.Unsettled} {string.Join(", ", Counts)} partitions";
+        $"the nodes ran {string.Join(", ", Counts)} partitions";
 }

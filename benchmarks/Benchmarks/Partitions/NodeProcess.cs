@@ -24,15 +24,6 @@ internal sealed class NodeProcess(int id, string[] arguments, string connection,
 
     public Task AwaitRenewalAsync() => RequestAsync(NodeProtocol.AwaitRenewal);
 
-    /// <summary>The frozen instances count as stopped, because their leases expire before they run again.</summary>
-    public void Freeze()
-    {
-        Signal.Send(Process.Id, Signal.Stop);
-        timeline.EndAll(id, Stopwatch.GetTimestamp());
-    }
-
-    public void Resume() => Signal.Send(Process.Id, Signal.Continue);
-
     public void Kill()
     {
         var killedAt = Stopwatch.GetTimestamp();

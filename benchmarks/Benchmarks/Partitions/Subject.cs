@@ -10,14 +10,11 @@ namespace AspireElection.Benchmarks.Partitions;
 /// <param name="Count">The number of partitions.</param>
 internal sealed record Subject(string Store, NodeKind Kind, int Count)
 {
-    public const int Few = 256;
-    public const int Many = 2_560;
+    /// <summary>The number of partitions with which the libraries are compared.</summary>
+    public const int ComparedCount = 256;
 
     /// <summary>Whether <see cref="Count"/> is the store's limit, whose figures have a separate table.</summary>
     public bool IsLimit { get; init; }
-
-    /// <summary>Whether the nodes have to work with little CPU time.</summary>
-    public bool IsSlow { get; init; }
 
     public bool IsOwn => Kind is NodeKind.Own or NodeKind.OwnRemote;
 
@@ -37,7 +34,7 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
     {
         NodeKind.Locks => 15,
         NodeKind.Wolverine => 120,
-        _ => IsSlow ? 180 : 60,
+        _ => IsLimit ? 180 : 60,
     });
 
     /// <summary>The time without a start or stop after which a step is complete.</summary>
@@ -47,13 +44,9 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
         [new(Names.Redis, kind, count), new(Names.Postgres, kind, count)];
 
     public static Subject[] Wolverines() =>
-        [new(Names.Postgres, NodeKind.Wolverine, Few), new(Names.Postgres, NodeKind.TunedWolverine, Few)];
-
-    /// <summary>The SQL store's subjects for which the idle cost is measured.</summary>
-    public static Subject[] OnSql(int count) =>
     [
-        new(Names.PostgresSql, NodeKind.Own, count) { IsSlow = true },
-        new(Names.MariaDb, NodeKind.Own, count) { IsSlow = true },
+        new(Names.Postgres, NodeKind.Wolverine, ComparedCount),
+        new(Names.Postgres, NodeKind.TunedWolverine, ComparedCount),
     ];
 
     public string FigureName(string measurement) =>
@@ -63,7 +56,7 @@ internal sealed record Subject(string Store, NodeKind Kind, int Count)
     public async Task<string> CreateConnectionAsync(Servers servers) => Store switch
     {
         Names.Redis => (await servers.RedisAsync()).ConnectionString,
-        Names.Postgres or Names.PostgresSql => await servers.NewDatabaseAsync(),
+        Names.Postgres => await servers.NewDatabaseAsync(),
         Names.MariaDb => (await servers.MariaDbAsync()).ConnectionString,
         Names.Sqlite => $"Data Source={Path.Combine(servers.NewFolder(), "election.db")}",
         _ => servers.NewFolder(),

@@ -12,6 +12,7 @@ internal static class Catalog
     /// </summary>
     public static IReadOnlyList<IPart> All { get; } =
     [
+        new ReadmeCommands(),
         new IsLeaderCost(),
         new IdleWorkers(),
         new KilledLeaders(),
@@ -20,17 +21,12 @@ internal static class Catalog
         new BusyJobs(),
         new RecordStoreFailovers(),
         new SqlStatements(),
-        new JobRunBytes(),
-        new PartitionMoves("partitions", 110, Subject.OnBothStores(NodeKind.OwnRemote, Subject.Few)),
-        new PartitionMoves("partitions-many", 200, Subject.OnBothStores(NodeKind.OwnRemote, Subject.Many)),
-        new PartitionMoves("partitions-locks", 80, Subject.OnBothStores(NodeKind.Locks, Subject.Few)),
+        new PartitionMoves("partitions", 110, Subject.OnBothStores(NodeKind.OwnRemote, Subject.ComparedCount)),
+        new PartitionMoves("partitions-locks", 80, Subject.OnBothStores(NodeKind.Locks, Subject.ComparedCount)),
         new PartitionMoves("partitions-wolverine", 200, Subject.Wolverines()) { IsConcurrent = true },
         new IdlePartitions(),
         new PartitionTraffic(),
         new PartitionLimits(),
-        new PartitionScale("partitions-sql", 570, PartitionScale.MeasureSqlAsync),
-        new PartitionScale("partitions-nodes", 240, PartitionScale.MeasureNodesAsync),
-        new PartitionScale("partitions-recovery", 215, Recovery.MeasureAsync),
         new Handovers(),
         new UnresponsiveLeaders(),
         new IdleFollowers(),

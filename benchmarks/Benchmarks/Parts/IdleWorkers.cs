@@ -1,117 +1,77 @@
-using AspireElection.Benchmarks.Contenders;
+using AspireElection.Benchmarks.Idle;
 using AspireElection.Benchmarks.Processes;
 using AspireElection.Benchmarks.Report;
-using Costs = System.Collections.Generic.List<(double Percent, double WakeUps)>;
 
 namespace AspireElection.Benchmarks.Parts;
 
-/// <summary>
-/// Measures the CPU use and wake-ups of idle workers, side by side with web applications that run no election.
-/// </summary>
+/// <summary>Measures the costs of idle plain workers, side by side with one that has no election.</summary>
 internal sealed class IdleWorkers : IPart
 {
     private const int SampleCount = 5;
 
     /// <summary>
-    /// The warm-up is long because a dozen processes start concurrently and JIT compilation continues for a while.
+    /// Tiered compilation recompiles a method twice, each time after 30 calls, and a heartbeat is sent every 10 s.
     /// </summary>
-    private static readonly TimeSpan s_warmUp = TimeSpan.FromSeconds(60);
+    public static TimeSpan WarmUp { get; } = TimeSpan.FromMinutes(11);
 
     public string Name => "idle-workers";
 
-    public TimeSpan Estimate(Run run) => s_warmUp + (Elector.LeaseDuration * SampleCount);
+    public TimeSpan Estimate(Run run) => WarmUp + (Elector.LeaseDuration * SampleCount);
 
     public async Task MeasureAsync(Run run)
     {
-        var (redis, etcd) =
-            ((await run.Servers.RedisAsync()).ConnectionString, (await run.Servers.EtcdAsync()).ConnectionString);
-        var peers = Ports(3);
-        var list = string.Join(',', peers.Select(port => $"{NodeAt(port)}=http://127.0.0.1:{port}"));
+        var redis = (await run.Servers.RedisAsync()).ConnectionString;
+        var postgres = await run.Servers.NewDatabaseAsync();
         await Task.WhenAll(
-            WorkersAsync(run, Names.Worker, Ports(2), ["--store", "redis"], "ConnectionStrings__redis", redis),
-            WorkersAsync(run, Names.Etcd, Ports(2), ["--store", "etcd"], "ConnectionStrings__etcd", etcd),
-            WorkersAsync(run, Names.Files, Ports(2), ["--store", "file"], "LOCK_DIR", run.Servers.NewFolder()),
-            WorkersAsync(
-                run,
-                Names.Quorum,
-                peers,
-                ["--store", "quorum", "--peers", list, "--data-dir", run.Servers.NewFolder()],
-                "ELECTION_CLUSTER_KEY",
-                $"{Guid.NewGuid()}"),
-            WebAsync(run, Names.EmptyWeb, string.Empty),
-            WebAsync(run, Names.WebWithClient, redis));
+            MeasureWithoutElectionAsync(run),
+            MeasureElectionAsync(run, Names.Redis, redis),
+            MeasureElectionAsync(run, Names.Postgres, postgres));
     }
 
-    private static async Task WorkersAsync(
-        Run run, string store, int[] ports, string[] flags, string variable, string connection)
+    private static async Task MeasureWithoutElectionAsync(Run run)
     {
-        string[] commonArguments = ["Workers.dll", "--lock-name", $"idle-{Guid.NewGuid():N}", .. flags];
-        var workers = Array.ConvertAll(
-            ports,
-            port =>
-                new MeasuredProcess(
-                    "worker",
-                    [.. commonArguments, "--node-id", NodeAt(port), "--port", $"{port}"],
-                    variable,
-                    connection));
-        try
-        {
-            var costs = await Task.WhenAll(workers.Select(worker => CostsAsync(worker, run.Stop)));
-            // Query the workers' roles after measuring, so that these requests are not included in the idle cost.
-            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-            var responses =
-                await Task.WhenAll(ports.Select(port => http.GetAsync($"http://127.0.0.1:{port}/leader", run.Stop)));
-            var byRole =
-                costs.Zip(responses).ToLookup(worker => worker.Second.IsSuccessStatusCode, worker => worker.First);
-            Add(run, store, Names.Own, Role.Leader, byRole[true].Single());
-            Add(run, store, Names.Own, Role.Follower, byRole[false].First());
-        }
-        finally
-        {
-            foreach (var worker in workers)
-                await worker.DisposeAsync();
-        }
+        await using var worker = new IdleWorkerProcess([], string.Empty);
+        var costs = await MeasureCostsAsync(worker, run.Stop);
+        Add(run, IdleWorkersTable.WithoutElection, costs);
     }
 
-    /// <summary>
-    /// Measures an empty web application with the worker's runtime settings, which use fewer resources than the
-    /// defaults.
-    /// </summary>
-    private static async Task WebAsync(Run run, string subject, string redis)
+    private static async Task MeasureElectionAsync(Run run, string store, string connection)
     {
-        await using var web = new MeasuredProcess(
-            "web application",
-            [
-                "exec", "--runtimeconfig", "Workers.runtimeconfig.json", MeasuredProcess.Benchmarks,
-                EmptyWebApplication.CommandName,
-            ],
-            ContenderCommand.ConnectionVariable,
-            redis);
-        var costs = await CostsAsync(web, run.Stop);
-        Add(run, Names.Worker, subject, Role.Leader, costs);
-        Add(run, Names.Worker, subject, Role.Follower, costs);
+        string[] arguments = [store, $"idle-{Guid.NewGuid():N}"];
+        await using var first = new IdleWorkerProcess(arguments, connection);
+        await using var second = new IdleWorkerProcess(arguments, connection);
+        var costs = await Task.WhenAll(MeasureCostsAsync(first, run.Stop), MeasureCostsAsync(second, run.Stop));
+
+        // The roles are read afterwards, so that the queries are not part of the idle cost.
+        var roles = await Task.WhenAll(first.ReadRoleAsync(), second.ReadRoleAsync());
+        if (roles[0] == roles[1])
+            throw new InvalidOperationException($"both workers on {store} have the role {roles[0]}");
+
+        foreach (var (role, cost) in roles.Zip(costs))
+            Add(run, IdleWorkersTable.TitleOf(store, role), cost);
     }
 
-    private static async Task<Costs> CostsAsync(MeasuredProcess process, CancellationToken stop)
+    private static async Task<Costs> MeasureCostsAsync(IdleWorkerProcess worker, CancellationToken stop)
     {
-        await Task.Delay(s_warmUp, stop);
-        Costs costs = [];
+        await Task.Delay(WarmUp, stop);
+        var costs = new Costs([], [], []);
         for (var i = 0; i < SampleCount; i++)
-            costs.Add(await process.MeasureCostAsync(Elector.LeaseDuration, stop));
+        {
+            var sample = await worker.MeasureCostAsync(Elector.LeaseDuration, stop);
+            costs.CpuPercents.Add(sample.Percent);
+            costs.WakeUps.Add(Math.Round(sample.WakeUps, 1));
+            costs.WorkingSets.Add(worker.ReadWorkingSet());
+        }
+
         return costs;
     }
 
-    private static void Add(Run run, string store, string subject, Role role, Costs costs)
+    private static void Add(Run run, string worker, Costs costs)
     {
-        run.Add(new Figure(
-            Names.Of(store, subject, Names.IdleProcessor(role)), "%", costs.ConvertAll(c => c.Percent)));
-        run.Add(new Figure(
-            Names.Of(store, subject, Names.WakeUps(role)),
-            string.Empty,
-            costs.ConvertAll(c => Math.Round(c.WakeUps, 1))));
+        run.Add(new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.Cpu), "%", costs.CpuPercents));
+        run.Add(new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.WakeUps), string.Empty, costs.WakeUps));
+        run.Add(new Figure(IdleWorkersTable.FigureName(worker, IdleWorkersTable.WorkingSet), "MB", costs.WorkingSets));
     }
 
-    private static int[] Ports(int count) => [.. Enumerable.Range(0, count).Select(_ => FreePorts.Next())];
-
-    private static string NodeAt(int port) => $"node-{port}";
+    private sealed record Costs(List<double> CpuPercents, List<double> WakeUps, List<double> WorkingSets);
 }

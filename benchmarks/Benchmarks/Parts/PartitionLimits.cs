@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using AspireElection.Benchmarks.Partitions;
-using AspireElection.Benchmarks.Processes;
 using AspireElection.Benchmarks.Report;
 using AspireElection.Stores;
 using AspireElection.Stores.Files;
@@ -16,7 +15,7 @@ internal sealed class PartitionLimits : IPart
 {
     public string Name => "partitions-limits";
 
-    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(280);
+    public TimeSpan Estimate(Run run) => TimeSpan.FromSeconds(810);
 
     public async Task MeasureAsync(Run run)
     {
@@ -24,16 +23,12 @@ internal sealed class PartitionLimits : IPart
         [
             AtLimit(Names.Redis, typeof(RedisStore), "redis"),
             AtLimit(Names.Postgres, typeof(PostgresStore), "postgres"),
-            new(Names.MariaDb, NodeKind.Own, Dialect.Of(SqlDialect.MySql).MaxPartitions)
-            {
-                IsLimit = true,
-                IsSlow = true,
-            },
+            new(Names.MariaDb, NodeKind.Own, Dialect.Of(SqlDialect.MySql).MaxPartitions) { IsLimit = true },
             AtLimit(Names.Sqlite, typeof(SqlStore), SqlStore.Kind),
             AtLimit(Names.Files, typeof(FileStore), "file"),
         ];
         foreach (var subject in subjects)
-            await Cluster.MeasureAsync(run, subject, PartitionNames.Overlaps, cluster => MeasureAsync(run, cluster));
+            await Cluster.MeasureAsync(run, subject, PartitionNames.Overlaps, MeasureAsync);
     }
 
     private static Subject AtLimit(string store, Type type, string kind)
@@ -43,14 +38,13 @@ internal sealed class PartitionLimits : IPart
         return new Subject(store, NodeKind.Own, StoreCapabilities.OfKind(kind).MaxPartitions) { IsLimit = true };
     }
 
-    private static async Task MeasureAsync(Run run, Cluster cluster)
+    private static async Task MeasureAsync(Cluster cluster)
     {
         cluster.Add(PartitionNames.Limit, string.Empty, cluster.Subject.Count);
         var since = Stopwatch.GetTimestamp();
         await cluster.StartAsync(Cluster.Size);
         cluster.Add(PartitionNames.StartTime, "ms", Scenario.TimeToSettle(cluster, since));
-        await Task.Delay(Elector.LeaseDuration / 2, run.Stop);
-        await cluster.MeasureIdleCpuAsync(samples: 1);
+        await cluster.MeasureIdleCostAsync();
         await new Scenario(cluster).StopAsync();
     }
 }

@@ -11,7 +11,7 @@ internal sealed class BusyJobsTable(Findings findings)
     /// <summary>Whether the run measured at least one cell.</summary>
     public bool HasFigures => BusySubject.All
         .SelectMany(CellsOf)
-        .Any(cell => Find(cell.StartsFigure) is not null);
+        .Any(cell => findings.Find(cell.StartsFigure) is not null);
 
     public string Table => TextTable.Of(
         ["busy job", .. s_bodies.Select(BusyCell.TitleOf)],
@@ -56,8 +56,8 @@ internal sealed class BusyJobsTable(Findings findings)
 
     private string FormatCell(BusyCell cell)
     {
-        var starts = Find(cell.StartsFigure);
-        var finishes = Find(cell.FinishesFigure);
+        var starts = findings.Find(cell.StartsFigure);
+        var finishes = findings.Find(cell.FinishesFigure);
         if (starts is null || finishes is null)
             return "not measured";
 
@@ -65,6 +65,4 @@ internal sealed class BusyJobsTable(Findings findings)
         var outcome = finishes.Median > 0 ? "finished" : "unfinished";
         return $"{Numbers.Text(starts.Median)} {noun}, {outcome}";
     }
-
-    private Row? Find(string figure) => findings.Rows.FirstOrDefault(row => row.Figure == figure);
 }

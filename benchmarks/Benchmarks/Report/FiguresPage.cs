@@ -35,9 +35,6 @@ internal static class FiguresPage
         ("AspireElection job", "Runs in a host with default options, which include `WarmUp`. It is " +
             "due every second, whereas theirs run once. Each failover uses a new election, because a job " +
             "[backs off](jobs.md#backoff) from its third crash in a row."),
-        ("idle worker", "The application in `Workers`, without a telemetry collector. On Redis and files it also " +
-            "runs a service with 12 partitions. The two web applications use its runtime settings: no thread pool " +
-            "spinning, and little recompilation."),
     ];
 
     public static string Text(Findings findings)
@@ -45,15 +42,10 @@ internal static class FiguresPage
         var (machine, table) = (findings.Machine, FiguresTable.Of(findings));
         var gaps = findings.NotMeasured
             .Where(n => !n.Why.StartsWith(PartitionNames.NotReached, StringComparison.Ordinal))
-            .Where(n => PartitionTables.CountUnsettled(findings, n.Name) == 0)
             .Select(n => $"\nNot measured: {n.Name} ({n.Why}).\n").Distinct()
             .Concat(findings.Rows.Where(r => r.Failed > 0).Select(
                 r => $"\n\"{r.Figure}\": {r.Failed} of {r.Failed + r.Rounds} rounds failed and are excluded.\n"));
-        var separate = string.Concat(
-            findings.Notes.Where(n => n.Contains(Findings.Separately, StringComparison.Ordinal))
-                .Select(note => note.Split(": ", 2))
-                .GroupBy(note => note[1], note => note[0])
-                .Select(run => $"; {string.Join(", ", run)}: {run.Key}"));
+        var firstStart = new FirstStartTable(findings).Section;
         return string.Create(CultureInfo.InvariantCulture, $"""
             # Benchmarks
 
@@ -67,7 +59,11 @@ internal static class FiguresPage
 
             {string.Join('\n', table.Disadvantages.DefaultIfEmpty("No other library is better in any row."))}
 
-            {new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}## Method
+            {new IdleWorkersTable(findings).Section}
+
+            {new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}{firstStart}
+
+            ## Method
 
             - **Handover** is the time from a leader's resignation until the next leader starts. The other
               libraries poll, except with a PostgreSQL lock; an {Names.Own} follower is notified, except on
@@ -79,14 +75,11 @@ internal static class FiguresPage
               [costs and a weaker guarantee](guarantees.md#failover-on-disconnect).
             - **Requests** are round trips to the server, including the client library's connection maintenance.
               Kubernetes requests are counted over HTTP/1.1.
-            - **Bytes of binary log** are the mean of 100 runs with row-based logging, which records each row before and
-              after a change. All jobs have full histories.
             - **Statements** are MariaDB's `Questions` counter over two lease durations, which includes what the
               driver adds. Each election has an hourly job. The nodes are hosts in one process, each with a separate
               store and connection pool.
             - **CPU time** is in percent of one core, without the server.
               It is the median of five lease durations, after at least 30 s.
-            - **Wake-ups** are counted over all threads of the process.
             - **Memory** is the live heap after a garbage collection, minus that of a process with one election.
               Thread stacks are not counted.
 
@@ -110,7 +103,7 @@ internal static class FiguresPage
 
             All libraries ran as real processes against the same servers, on one machine.
 
-            - **Run:** {findings.Began:yyyy-MM-dd}, commit {machine.Commit}{separate}.
+            - **Run:** {findings.Began:yyyy-MM-dd}, commit {machine.Commit}.
             - **Machine:** {machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, .NET {machine.DotNet}.
             - **Load average:** {machine.LoadBefore:0.00} at the start, {machine.LoadAfter:0.00} at the end.
             - **Versions:** {string.Join(", ", machine.Servers.Select(s => $"{s.Key} {s.Value}"))}.

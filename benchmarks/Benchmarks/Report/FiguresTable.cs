@@ -5,8 +5,7 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
 {
     private static readonly string[] s_headers = ["measurement", $"{Names.Own}:", "others:", ":"];
     private static readonly string[] s_otherStores = [Names.Etcd, Names.Quorum, Names.Files];
-    private static readonly string[] s_otherStoreMeasurements =
-        [Names.Resigned, Names.Killed, Names.IdleProcessor(Role.Follower), Names.WakeUps(Role.Follower)];
+    private static readonly string[] s_otherStoreMeasurements = [Names.Resigned, Names.Killed];
 
     public static FiguresTable Of(Findings findings) =>
         new(findings.Rows.DistinctBy(r => r.Figure).ToDictionary(r => r.Figure));
@@ -83,7 +82,7 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
     private static string[] PadRow(string[] cells) =>
         [.. cells, .. Enumerable.Repeat(string.Empty, s_headers.Length - cells.Length)];
 
-    private static string Cell(Row? row) => row is null ? "not measured" : Cell(row.Median, row.Unit);
+    public static string Cell(Row? row) => row is null ? "not measured" : Cell(row.Median, row.Unit);
 
     public static string Cell(double value, string unit) =>
         unit == "ms" && value >= 1000 ? $"{Numbers.Text(value / 1000)} s" : $"{Numbers.Text(value)} {unit}".TrimEnd();

@@ -23,21 +23,27 @@ internal sealed record Findings(
     IReadOnlyList<string> Broken,
     [property: JsonPropertyName("told")] IReadOnlyList<string> Notes)
 {
-    /// <summary>Marks the note of a benchmark part that was taken from a later run.</summary>
-    public const string Separately = "measured separately";
-
     /// <summary>Each figure's ratio to its baseline figure.</summary>
     [JsonIgnore]
     public IReadOnlyDictionary<string, double> Ratios =>
         Rows.Where(r => r.Ratio is not null).DistinctBy(r => r.Figure).ToDictionary(r => r.Figure, r => r.Ratio!.Value);
 
-    /// <summary>
-    /// Replaces the results of the given benchmark parts with those from a later run, and adds a note that they were
-    /// measured separately.
-    /// </summary>
-    /// <exception cref="FormatException">The later run did not measure one of the benchmark parts.</exception>
+    /// <summary>Returns the statistics of a figure, or null if it was not measured.</summary>
+    public Row? Find(string figure) => Rows.FirstOrDefault(row => row.Figure == figure);
+
+    /// <summary>Replaces the results of the given benchmark parts with those from a later run.</summary>
+    /// <exception cref="FormatException">
+    /// The later run measured another commit, or did not measure one of the benchmark parts.
+    /// </exception>
     public Findings With(Findings later, IReadOnlyList<string> parts)
     {
+        if (later.Machine.Commit != Machine.Commit)
+        {
+            throw new FormatException(
+                $"--only: the last partial run measured commit {later.Machine.Commit}, but the full run measured " +
+                $"{Machine.Commit}; all figures must be from one commit, so run ./run bench");
+        }
+
         if (parts.FirstOrDefault(p => !later.Rows.Any(r => r.Part == p)) is { } missing)
             throw new FormatException(
                 $"--only {missing}: the last partial run did not measure this part; " +
@@ -57,13 +63,7 @@ internal sealed record Findings(
                 .. later.NotMeasured.Where(n => parts.Contains(n.Part)),
             ],
             Broken = [.. Broken.Where(b => !BelongsTo(parts, b)), .. later.Broken.Where(b => BelongsTo(parts, b))],
-            Notes =
-            [
-                .. Notes.Where(t => !BelongsTo(parts, t)),
-                .. later.Notes.Where(t => BelongsTo(parts, t)),
-                .. parts.Select(p =>
-                    $"{p}: {Separately}, {later.Began:yyyy-MM-dd HH:mm} UTC, commit {later.Machine.Commit}"),
-            ],
+            Notes = [.. Notes.Where(n => !BelongsTo(parts, n)), .. later.Notes.Where(n => BelongsTo(parts, n))],
         };
     }
 

@@ -20,13 +20,6 @@ internal sealed record Group(string Store, string[] Others, params (string What,
     private const string HeartbeatReason = "A follower sends heartbeats and receives the member list.";
     private const string WatchesReason =
         "KubernetesClient only renews a Lease. An election also watches its Lease and its members.";
-    private const string FollowerReason =
-        "The baselines run no election. A follower receives each renewal, sends one heartbeat per lease duration, " +
-        "and reads the clock every second to detect a suspend. Most of this worker's cost is its 12 partitions, " +
-        "which the worker on etcd does not have.";
-    private const string LeaderReason =
-        "In addition to a follower's work, a leader renews three times per lease duration, " +
-        "polls for job commands every 1.5 s, runs the worker's three jobs, and records each run.";
 
     public static IReadOnlyList<Group> All { get; } =
     [
@@ -77,11 +70,6 @@ internal sealed record Group(string Store, string[] Others, params (string What,
             (Names.Requests, HeartbeatReason),
             (Names.Processor(Names.Kubernetes), WatchesReason),
             (Names.Memory(Names.Kubernetes), WatchesReason)),
-        new(Names.Worker, [Names.EmptyWeb, Names.WebWithClient],
-            (Names.IdleProcessor(Role.Follower), FollowerReason),
-            (Names.WakeUps(Role.Follower), FollowerReason),
-            (Names.IdleProcessor(Role.Leader), LeaderReason),
-            (Names.WakeUps(Role.Leader), LeaderReason)),
     ];
 
     public string Title { get; init; } = Store;

@@ -15,18 +15,14 @@ internal static class Names
     public const string LeaderElector = "KubernetesClient";
     public const string Quartz = "Quartz";
     public const string Hangfire = "Hangfire";
-    public const string EmptyWeb = "empty web application";
-    public const string WebWithClient = "web application + Redis client";
 
     public const string Redis = "Redis";
     public const string Postgres = "PostgreSQL";
     public const string Job = "Job on PostgreSQL";
     public const string Kubernetes = "Kubernetes";
-    public const string Worker = "Idle worker on Redis";
     public const string Etcd = "etcd";
     public const string Quorum = "quorum";
     public const string Files = "files";
-    public const string PostgresSql = "PostgreSQL through UseSql";
     public const string MariaDb = "MariaDB";
     public const string Sqlite = "SQLite";
     public const string Azurite = "Azurite";
@@ -42,7 +38,6 @@ internal static class Names
     public const string StatementsPerNodeOfTen = "statements per second per node, 10 nodes";
     public const string StatementsPerNodeOfHundred = "statements per second per node, 100 nodes";
     public const string StatementsGrowth = "statements per node, ratio of 100 nodes to 10";
-    public const string BytesPerRun = "bytes of binary log per job run, beside 20 other jobs";
     public const string IsLeader = "reading IsLeader";
 
     /// <summary>
@@ -54,10 +49,6 @@ internal static class Names
     public static string Processor(string store) => $"CPU time of {Numbers.Text(ElectionCount(store))} elections";
 
     public static string Memory(string store) => $"memory of {Numbers.Text(ElectionCount(store))} elections";
-
-    public static string IdleProcessor(Role role) => $"idle {role.ToString().ToLowerInvariant()}'s CPU time";
-
-    public static string WakeUps(Role role) => $"idle {role.ToString().ToLowerInvariant()}'s wake-ups per second";
 
     public static string Of(string store, string library, string measurement) => $"{store}, {library}: {measurement}";
 }

@@ -24,11 +24,6 @@ internal static class PartitionNames
     public const string Memory = "memory per node";
     public const string Requests = "requests per minute";
     public const string Traffic = "traffic per minute";
-    public const string EvenTime = "start: time until even";
-    public const string Connections = "connections per node at rest";
-    public const string RecoveryTime = "recovery: time until all run";
-    public const string RecoveryStops = "recovery: instances stopped again";
-    public const string RecoveryOverlaps = "recovery: overlaps";
     public const string Limit = "partitions";
     public const string StartTime = "start: time until all run";
 
@@ -37,7 +32,4 @@ internal static class PartitionNames
 
     /// <summary>Starts the reason for a figure that is missing because a library exceeded the timeout.</summary>
     public const string NotReached = "not within";
-
-    /// <summary>Precedes the partition counts in the error of a round whose nodes did not settle.</summary>
-    public const string Unsettled = "the nodes ran";
 }

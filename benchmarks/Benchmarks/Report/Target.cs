@@ -19,7 +19,6 @@ internal sealed record Target(string Store, string Measurement, double? Limit, b
         new(Names.MariaDb, Names.StatementsPerNodeOfTen, null),
         new(Names.MariaDb, Names.StatementsPerNodeOfHundred, null),
         new(Names.MariaDb, Names.StatementsGrowth, 2),
-        new(Names.MariaDb, Names.BytesPerRun, 10_000),
         new(Names.Azurite, Names.Resigned, 1200),
         new(Names.Azurite, Names.Killed, null),
     ];

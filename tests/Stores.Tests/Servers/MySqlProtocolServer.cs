@@ -9,10 +9,10 @@ public abstract class MySqlProtocolServer : RealServer
 {
     private const string Database = "election";
 
-    private protected MySqlProtocolServer(string kind, string executable, params string[] flags)
+    private protected MySqlProtocolServer(string kind, string executable)
         : base(() => Programs.Require(executable, () => LocalServer.Find(kind, executable, FreePorts.Next()))
             with
-        { Database = Database, Flags = string.Join(' ', flags) })
+        { Database = Database })
     {
     }
 

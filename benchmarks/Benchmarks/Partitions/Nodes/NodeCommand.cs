@@ -44,7 +44,6 @@ internal static class NodeCommand
     {
         Names.Redis => election.UseRedis(ConnectionMultiplexer.Connect(connection)),
         Names.Postgres => election.UsePostgres(NpgsqlDataSource.Create(connection)),
-        Names.PostgresSql => election.UseSql(NpgsqlDataSource.Create(connection)),
         Names.MariaDb => election.UseSql(_ => new MySqlConnection(connection)),
         Names.Sqlite => election.UseSql(_ => new SqliteConnection(connection)),
         Names.Files => election.UseFile(connection),

@@ -1,0 +1,24 @@
+namespace AspireElection.Benchmarks.Report;
+
+/// <summary>Formats the times of the README's commands, and describes how they were measured.</summary>
+internal sealed class FirstStartTable(Findings findings)
+{
+    public const string FirstStart = "`dotnet run --project AppHost`, first start";
+    public const string SecondStart = "`dotnet run --project AppHost`, second start";
+    public const string Tests = "`dotnet test`";
+
+    private static readonly string[] s_figures = [FirstStart, SecondStart, Tests];
+
+    /// <summary>The section of the benchmark page.</summary>
+    public string Section => $"""
+        ## The first start
+
+        {TextTable.Of(["command", "time:"], s_figures.Select(FormatRow))}
+
+        The commands run once each, in this order, in a fresh clone with empty NuGet caches. The times include
+        restoring packages and building, so a slow package source adds to them. The demo uses `--servers embedded`, as
+        on a machine with only the SDK, and has started when a worker serves `/products`.
+        """;
+
+    private string[] FormatRow(string figure) => [figure, FiguresTable.Cell(findings.Find(figure))];
+}

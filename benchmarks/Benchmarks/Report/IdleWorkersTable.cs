@@ -1,0 +1,43 @@
+using System.Globalization;
+using AspireElection.Benchmarks.Parts;
+
+namespace AspireElection.Benchmarks.Report;
+
+/// <summary>Formats the costs of idle workers, and describes how they were measured.</summary>
+internal sealed class IdleWorkersTable(Findings findings)
+{
+    public const string WithoutElection = "without an election";
+    public const string Cpu = "CPU time";
+    public const string WakeUps = "wake-ups per second";
+    public const string WorkingSet = "working set";
+
+    private static readonly string[] s_measurements = [Cpu, WakeUps, WorkingSet];
+
+    private static readonly string[] s_workers =
+    [
+        WithoutElection,
+        TitleOf(Names.Redis, Role.Follower),
+        TitleOf(Names.Redis, Role.Leader),
+        TitleOf(Names.Postgres, Role.Follower),
+        TitleOf(Names.Postgres, Role.Leader),
+    ];
+
+    /// <summary>The section of the benchmark page.</summary>
+    public string Section => string.Create(CultureInfo.InvariantCulture, $"""
+        ## An idle worker
+
+        {TextTable.Of(["worker", .. s_measurements.Select(m => $"{m}:")], s_workers.Select(FormatRow))}
+
+        Each worker is a generic host with one hourly job, default options and the runtime's default settings, and
+        exports no telemetry. It is measured after {IdleWorkers.WarmUp.TotalMinutes} minutes, because background JIT
+        compilation adds to the CPU time until then. Wake-ups are counted over all threads. The working set includes
+        the store's client library and the runtime's shared libraries.
+        """);
+
+    public static string TitleOf(string store, Role role) => $"{role.ToString().ToLowerInvariant()} on {store}";
+
+    public static string FigureName(string worker, string measurement) => Names.Of("Idle worker", worker, measurement);
+
+    private string[] FormatRow(string worker) =>
+        [worker, .. s_measurements.Select(m => FiguresTable.Cell(findings.Find(FigureName(worker, m))))];
+}

@@ -1,0 +1,32 @@
+namespace AspireElection.Benchmarks.Report;
+
+/// <summary>Tests how <c>./run bench --commit-table --only PART</c> merges a repeated part into a full run.</summary>
+public sealed class FindingsTests
+{
+    private static readonly Findings s_fullRun = CreateRun("aaaaaaa", ("handovers", 3), ("failovers", 20));
+
+    [Fact]
+    public void A_part_that_was_repeated_on_the_same_commit_replaces_only_its_own_figures()
+    {
+        var merged = s_fullRun.With(CreateRun("aaaaaaa", ("failovers", 25)), ["failovers"]);
+
+        Assert.Equal([3, 25], merged.Rows.Select(row => row.Median));
+    }
+
+    [Fact]
+    public void A_part_that_was_measured_on_another_commit_is_refused()
+    {
+        var later = CreateRun("bbbbbbb", ("failovers", 25));
+
+        var error = Assert.Throws<FormatException>(() => s_fullRun.With(later, ["failovers"]));
+
+        Assert.Matches("bbbbbbb.*aaaaaaa", error.Message);
+    }
+
+    private static Findings CreateRun(string commit, params (string Part, double Value)[] results)
+    {
+        var machine = new Machine(2, 8, "Linux", "6.1", "10.0", new Dictionary<string, string>(), commit, 0, 0);
+        var figures = results.Select(result => new Figure(result.Part, "ms", [result.Value]) { Part = result.Part });
+        return new Findings(Quick: false, Rounds: 1, default, Seconds: 60, machine, Row.Of([.. figures]), [], [], []);
+    }
+}
