@@ -23,10 +23,17 @@ public static class DbContextElectionExtensions
     /// <param name="configure">Sets the SQL store options. It is called immediately.</param>
     /// <returns>The builder, for chaining.</returns>
     /// <remarks>
+    /// <para>
     /// On SQLite the election uses a second file, whose name ends with <c>-election</c>. With an in-memory database,
     /// the host is the only candidate. The host fails to start with an <see cref="InvalidOperationException"/> if the
     /// context is not registered, and with an <see cref="OptionsValidationException"/> if the options, the provider or
-    /// the connection string are unusable.
+    /// the connection string are unusable. The only supported provider that is not relational is the in-memory one.
+    /// </para>
+    /// <para>
+    /// If all contexts share one <c>DbConnection</c>, the election uses clones of it, without interceptors. If an
+    /// interceptor chooses the database, the election uses the database of its first connection, and refuses any other
+    /// until the host restarts. If several replicas create a missing database concurrently, EF Core may log an error.
+    /// </para>
     /// </remarks>
     /// <exception cref="ArgumentNullException"><paramref name="election"/> is null.</exception>
     public static ElectionBuilder UseDbContext<TContext>(
@@ -51,9 +58,21 @@ public static class DbContextElectionExtensions
     /// <param name="election">The election builder.</param>
     /// <returns>The builder, for chaining.</returns>
     /// <remarks>
+    /// <para>
     /// A node migrates when it calls <see cref="Candidate.WaitForJobAsync"/>, or otherwise when it first becomes the
     /// leader. If the context is not registered or has no migrations, the host fails to start with an
-    /// <see cref="InvalidOperationException"/>. With EF Core's in-memory provider, the step does nothing.
+    /// <see cref="InvalidOperationException"/>. With EF Core's in-memory provider, the step does nothing. On in-memory
+    /// SQLite, it creates the tables, from the model if the migrations were written for another provider.
+    /// </para>
+    /// <para>
+    /// A node that finds nothing pending does not call <c>MigrateAsync</c>, so it needs no permission to create tables.
+    /// If the context has seeding, <c>MigrateAsync</c> is always called. With <c>UseSeeding</c> but no
+    /// <c>UseAsyncSeeding</c>, the migration is synchronous and cannot be canceled.
+    /// </para>
+    /// <para>
+    /// On SQLite, the step deletes the row that a killed migrator has left in <c>__EFMigrationsLock</c>. The overload
+    /// that takes a function does not.
+    /// </para>
     /// </remarks>
     /// <exception cref="ArgumentNullException"><paramref name="election"/> is null.</exception>
     public static ElectionBuilder AddMigrations<TContext>(this ElectionBuilder election)

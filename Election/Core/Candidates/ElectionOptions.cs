@@ -137,7 +137,8 @@ public sealed class ElectionOptions
     /// <remarks>
     /// A delegate should return when <see cref="Leadership.Resigning"/> is canceled. The lease is released only after
     /// all delegates have returned or <see cref="DrainLimit"/> has elapsed. The work must have stopped by the time
-    /// <see cref="Leadership.Lost"/> is canceled, because another node may then be the leader.
+    /// <see cref="Leadership.Lost"/> is canceled, because another node may then be the leader. If a delegate throws,
+    /// the error is logged, and it is not restarted in that term.
     /// </remarks>
     public IList<Func<Leadership, Task>> WhileLeading => WorkIfAny ??= [];
 

@@ -113,8 +113,8 @@ public interface ILeaderElection
     /// </para>
     /// <para>
     /// The first wait after this process has called <see cref="RunJobAsync"/> for the job returns only when the
-    /// requested run or a later one has succeeded. If the request is canceled or fails for the last time, it continues
-    /// as any other wait.
+    /// requested run or a later one has succeeded. If the request is canceled or fails for the last time, the node logs
+    /// event 99, and the call continues as any other wait.
     /// </para>
     /// <para>
     /// If this call starts the candidate, only the awaited job and the <see cref="JobSchedule.Once"/> jobs before it
@@ -259,7 +259,8 @@ public interface ILeaderElection
     /// <para>
     /// The call returns when the command is stored, and the run's token is canceled within
     /// <see cref="ElectionOptions.RetryPeriod"/>. A canceled version of a <see cref="JobSchedule.Once"/> job stays
-    /// unfinished until <see cref="RunJobAsync"/> requests the job.
+    /// unfinished until <see cref="RunJobAsync"/> requests the job. If it is queued behind a running job of that kind,
+    /// it is shown as waiting until that job ends, and does not start.
     /// </para>
     /// <para>
     /// That request lifts the cancellation even if the leader's build has another version. Clearing a failure keeps

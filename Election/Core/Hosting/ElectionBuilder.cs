@@ -65,7 +65,8 @@ public sealed class ElectionBuilder
     /// <typeparam name="TJob">
     /// The job, which is created once. If it needs a scoped service such as a <c>DbContext</c>, or a transient one that
     /// takes <see cref="IServiceProvider"/> such as a mediator, it is re-created in a separate scope for each run, and
-    /// every 2 s on the leader to read its schedule.
+    /// every 2 s on the leader to read its schedule. A scoped service that only a dependency's factory resolves is not
+    /// detected, so get such a dependency from <see cref="JobContext.Services"/>.
     /// </typeparam>
     public ElectionBuilder AddLeaderJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>()
         where TJob : class, ILeaderJob
@@ -236,6 +237,10 @@ public sealed class ElectionBuilder
     /// Adds a hosted service that runs only on the leader, and restarts it whenever its <c>ExecuteAsync</c> returns.
     /// Otherwise it behaves like <see cref="AddHostedService{TService}(string)"/>, which suits most services better.
     /// </summary>
+    /// <remarks>
+    /// Each restart logs a warning, and later services wait at most 3 seconds for this one to start. Unless it is a
+    /// <c>BackgroundService</c>, the token of its <c>StartAsync</c> is canceled before <c>StopAsync</c>.
+    /// </remarks>
     /// <param name="name">
     /// The name shown on the election page and in telemetry: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. The
     /// default is the class name.

@@ -12,7 +12,9 @@ namespace AspireElection.Fencing;
 /// </summary>
 /// <remarks>
 /// The election's row in the table <c>election_fence</c> stays locked until the transaction ends, so the fenced
-/// transactions of one election run one at a time. With EF Core's in-memory provider, nothing is fenced.
+/// transactions of one election run one at a time. With EF Core's in-memory provider, nothing is fenced. SQLite ignores
+/// a <c>TransactionScope</c>, so fencing inside one throws <see cref="InvalidOperationException"/>. Some statements
+/// that guard a transaction block the thread for a round trip, also in <c>CommitAsync</c>.
 /// </remarks>
 public static class DbContextFence
 {
@@ -24,6 +26,10 @@ public static class DbContextFence
     /// <param name="term">The term whose fencing token guards the writes.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>The number of state entries that were written.</returns>
+    /// <remarks>
+    /// Do not save again from a handler of <see cref="DbContext.SavedChanges"/>: the changes are pending until the
+    /// commit, so they would be written twice. Overrides and interceptors may save again.
+    /// </remarks>
     /// <exception cref="StaleTermException">
     /// A newer term, or another holder of the same fencing token, has already written. The transaction was rolled back.
     /// </exception>

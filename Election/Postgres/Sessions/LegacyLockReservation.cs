@@ -9,7 +9,8 @@ namespace AspireElection.Stores.Postgres;
 /// <remarks>
 /// Followers that run the older version queue for the legacy lock. If the reservation ended with the wait, the lock
 /// would pass to them before this session could acquire the lease. Old leaders would then keep yielding to a
-/// higher-priority new candidate, and only other old nodes would ever take over.
+/// higher-priority new candidate, and only other old nodes would ever take over. A process that campaigns in several
+/// elections waits on a spare session, and thereby loses its place in the queue.
 /// </remarks>
 internal sealed class LegacyLockReservation(NpgsqlConnection connection)
 {

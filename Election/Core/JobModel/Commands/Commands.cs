@@ -37,7 +37,10 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
     /// <summary>Matches all partitions of a fixed count.</summary>
     public const string AllKeys = "*";
 
-    /// <summary>Marks a request from an earlier release, which does not record its keys.</summary>
+    /// <summary>
+    /// Marks a request from an earlier release, which does not record its keys. It runs the jobs and partitions that
+    /// already have a record.
+    /// </summary>
     public const string UnknownKeys = "?";
 
     private const int HashBytes = 6;

@@ -139,7 +139,10 @@ public sealed record JobState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal long RunRequest { get; init; }
 
-    /// <summary>Null if an earlier release wrote the state, and in states that the application receives.</summary>
+    /// <summary>
+    /// Null in states that the application receives, and if an earlier release wrote the state. Such a release reads
+    /// only <see cref="NextRun"/>.
+    /// </summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal SavedPlan? Plan { get; init; }

@@ -9,6 +9,7 @@ namespace AspireElection.Stores;
 /// or one into which a test injects faults. Each call first obtains the inner store from <see cref="OpenAsync"/> and
 /// fails if that method fails.
 /// </summary>
+/// <remarks>In new code, derive from <see cref="DelegatingStore"/>.</remarks>
 /// <param name="kind">The <see cref="ILeaseStore.Kind"/> of the inner store.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class StoreBehind(string kind) : IElectionStore, IStoreCapabilities
