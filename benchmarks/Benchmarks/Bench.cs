@@ -9,6 +9,7 @@ namespace AspireElection.Benchmarks;
 internal sealed class Bench(Options options, CancellationToken stop)
 {
     private readonly DateTimeOffset _startedAt = DateTimeOffset.UtcNow;
+    private readonly string _commit = MachineFacts.Commit();
     private readonly double _loadBefore = MachineFacts.Load();
     private readonly IReadOnlyList<IPart> _parts =
     [
@@ -125,7 +126,7 @@ internal sealed class Bench(Options options, CancellationToken stop)
         options.Rounds,
         _startedAt,
         Math.Round((DateTimeOffset.UtcNow - _startedAt).TotalSeconds),
-        MachineFacts.Of(await servers.VersionsAsync(), _loadBefore),
+        MachineFacts.Of(await servers.VersionsAsync(), _commit, _loadBefore),
         Row.Of(run.Figures),
         run.NotMeasured,
         run.Failures,

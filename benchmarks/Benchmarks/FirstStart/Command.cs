@@ -3,8 +3,8 @@ using AspireElection.Stores.Tests.Servers;
 
 namespace AspireElection.Benchmarks.FirstStart;
 
-/// <summary>A running command such as <c>dotnet test</c>. Disposing it stops the command and its children.</summary>
-internal sealed class Command : IAsyncDisposable
+/// <summary>A running command such as <c>dotnet test</c>. Disposing it kills the command and its children.</summary>
+internal sealed class Command : IDisposable
 {
     private static readonly TimeSpan s_pollPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromMinutes(1);
@@ -34,8 +34,7 @@ internal sealed class Command : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The command failed or exceeded the timeout.</exception>
     public async Task WaitForSuccessAsync(TimeSpan timeout, CancellationToken stop)
     {
-        // WaitForExitAsync would also wait for the build servers, which inherit the command's output.
-        await WaitUntilAsync(() => Task.FromResult(_process.HasExited), timeout, stop);
+        await WaitForExitAsync(timeout, stop);
         if (_process.ExitCode != 0)
             throw CreateError($"exited with code {_process.ExitCode}");
     }
@@ -59,16 +58,22 @@ internal sealed class Command : IAsyncDisposable
         throw CreateError($"took more than {timeout.TotalMinutes} minutes");
     }
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Sends SIGTERM, and waits until the command has exited.</summary>
+    public Task StopAsync(CancellationToken stop)
     {
-        // An AppHost stops its resources only if it shuts down gracefully.
-        if (!_process.HasExited)
-            Signal.Send(_process.Id, Signal.Terminate);
-        if (!await Task.Run(() => _process.WaitForExit(s_stopTimeout)))
-            _process.Kill(entireProcessTree: true);
+        Signal.Send(_process.Id, Signal.Terminate);
+        return WaitForExitAsync(s_stopTimeout, stop);
+    }
 
+    public void Dispose()
+    {
+        _process.Kill(entireProcessTree: true);
         _process.Dispose();
     }
+
+    // Process.WaitForExitAsync would also wait for the build servers, which inherit the command's output.
+    private Task WaitForExitAsync(TimeSpan timeout, CancellationToken stop) =>
+        WaitUntilAsync(() => Task.FromResult(_process.HasExited), timeout, stop);
 
     private InvalidOperationException CreateError(string problem)
     {

@@ -13,8 +13,12 @@ internal sealed class FreshClone(string folder, CancellationToken stop)
 
     public async Task CreateAsync()
     {
-        await using var git = new Command(new ProcessStartInfo("git", ["clone", "--quiet", Folders.Root, Checkout]));
+        using var git = new Command(new ProcessStartInfo("git", ["clone", "--quiet", Folders.Root, Checkout]));
         await git.WaitForSuccessAsync(s_timeout, stop);
+
+        // The compiler server that has just built the benchmark would be faster than a newly started one.
+        using var shutdown = new Command(CreateDotnetCommand("build-server", "shutdown"));
+        await shutdown.WaitForSuccessAsync(s_timeout, stop);
     }
 
     /// <summary>Returns the time until a worker of the demo serves its products, and stops the demo.</summary>
@@ -26,7 +30,7 @@ internal sealed class FreshClone(string folder, CancellationToken stop)
 
         // The embedded servers make the result independent of what this machine has besides the SDK.
         var info = CreateDotnetCommand("run", "--project", "AppHost", "--", "--servers", "embedded");
-        await using var demo = new Command(info, line =>
+        using var demo = new Command(info, line =>
         {
             if (line.StartsWith(WorkerLinePrefix, StringComparison.Ordinal))
                 workerAddress.TrySetResult(line[WorkerLinePrefix.Length..]);
@@ -35,14 +39,17 @@ internal sealed class FreshClone(string folder, CancellationToken stop)
 
         var products = $"{await workerAddress.Task}/products";
         await demo.WaitUntilAsync(() => RespondsAsync(http, products), s_timeout, stop);
-        return Stopwatch.GetElapsedTime(startedAt);
+        var elapsed = Stopwatch.GetElapsedTime(startedAt);
+
+        await demo.StopAsync(stop);
+        return elapsed;
     }
 
     /// <summary>Returns the time that <c>dotnet test</c> takes to pass.</summary>
     public async Task<TimeSpan> TimeTestsAsync()
     {
         var startedAt = Stopwatch.GetTimestamp();
-        await using var tests = new Command(CreateDotnetCommand("test"));
+        using var tests = new Command(CreateDotnetCommand("test"));
         await tests.WaitForSuccessAsync(s_timeout, stop);
         return Stopwatch.GetElapsedTime(startedAt);
     }
@@ -54,7 +61,7 @@ internal sealed class FreshClone(string folder, CancellationToken stop)
             using var response = await http.GetAsync(address, stop);
             return response.IsSuccessStatusCode;
         }
-        catch (HttpRequestException)
+        catch (Exception exception) when (exception is HttpRequestException or { InnerException: TimeoutException })
         {
             return false;
         }

@@ -12,8 +12,8 @@ internal static class Catalog
     /// </summary>
     public static IReadOnlyList<IPart> All { get; } =
     [
-        new ReadmeCommands(),
         new IsLeaderCost(),
+        new ReadmeCommands(),
         new IdleWorkers(),
         new KilledLeaders(),
         new KilledLeaderOfMany(),

@@ -16,8 +16,8 @@ internal sealed class FirstStartTable(Findings findings)
         {TextTable.Of(["command", "time:"], s_figures.Select(FormatRow))}
 
         The commands run once each, in this order, in a fresh clone with empty NuGet caches. The times include
-        restoring packages and building, so a slow package source adds to them. The demo uses `--servers embedded`, as
-        on a machine with only the SDK, and has started when a worker serves `/products`.
+        building, and restoring from a nearby package mirror, so a slower source adds to them. The demo uses
+        `--servers embedded`, as on a machine with only the SDK, and has started when a worker serves `/products`.
         """;
 
     private string[] FormatRow(string figure) => [figure, FiguresTable.Cell(findings.Find(figure))];

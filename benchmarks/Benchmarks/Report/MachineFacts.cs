@@ -17,14 +17,14 @@ internal static class MachineFacts
     public static double Load() =>
         double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
 
-    public static Machine Of(IReadOnlyDictionary<string, string> servers, double loadBefore) => new(
+    public static Machine Of(IReadOnlyDictionary<string, string> servers, string commit, double loadBefore) => new(
         Environment.ProcessorCount,
         Math.Round(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9),
         System(),
         File.ReadAllText("/proc/sys/kernel/osrelease").Trim(),
         Environment.Version.ToString(),
         servers.Concat(Peers()).ToDictionary(),
-        Commit(),
+        commit,
         loadBefore,
         Load());
 
@@ -52,7 +52,8 @@ internal static class MachineFacts
             ? line["PRETTY_NAME=".Length..].Trim('"')
             : "Linux";
 
-    private static string Commit() => Git("rev-parse --short HEAD") is { Length: > 0 } commit
+    /// <summary>Returns the current commit, followed by a plus sign if the working tree has changes.</summary>
+    public static string Commit() => Git("rev-parse --short HEAD") is { Length: > 0 } commit
         ? commit + (Git("status --porcelain --untracked-files=no").Length > 0 ? "+" : string.Empty)
         : "unknown";
 
