@@ -141,7 +141,7 @@ public sealed record JobState
 
     /// <summary>
     /// Null in states that the application receives, and if an earlier release wrote the state. Such a release reads
-    /// only <see cref="NextRun"/>.
+    /// only <see cref="NextRun"/>, and drops the plan when it writes.
     /// </summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
