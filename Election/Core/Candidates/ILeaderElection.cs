@@ -328,8 +328,8 @@ public interface ILeaderElection
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RetryJobAsync)}.");
 
     /// <summary>
-    /// Returns which node owns each partition of a service or job. A node that runs it responds from memory, and any
-    /// other node reads the store.
+    /// Returns which node owns each partition of a service or job. A node that runs it responds from memory while its
+    /// map is current. Otherwise the call reads the store.
     /// </summary>
     /// <param name="service">The name of the partitioned service or job.</param>
     /// <param name="cancellationToken">Cancels the read.</param>

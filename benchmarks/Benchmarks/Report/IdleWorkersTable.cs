@@ -31,7 +31,7 @@ internal sealed class IdleWorkersTable(Findings findings)
         Each worker is a generic host with one hourly job, default options and the runtime's default settings, and
         exports no telemetry. It is measured after {IdleWorkers.WarmUp.TotalMinutes} minutes, because background JIT
         compilation adds to the CPU time until then. Wake-ups are counted over all threads. The working set includes
-        the store's client library and the runtime's shared libraries.
+        the store's client library, the runtime's shared libraries, and garbage that has not been collected yet.
         """);
 
     public static string TitleOf(string store, Role role) => $"{role.ToString().ToLowerInvariant()} on {store}";
