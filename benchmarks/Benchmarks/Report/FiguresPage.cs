@@ -50,8 +50,8 @@ internal static class FiguresPage
             # Benchmarks
 
             This page compares failover times and steady-state costs with other libraries on the same servers.
-            Figures are medians unless stated otherwise; `benchmarks/Benchmarks/committed.json` has the number of
-            rounds and the spread.
+            All figures are from [one commit](#environment), and are medians unless stated otherwise.
+            `benchmarks/Benchmarks/committed.json` has the number of rounds and the spread.
 
             {table.Text}
             {string.Concat(gaps)}
@@ -105,7 +105,7 @@ internal static class FiguresPage
 
             - **Run:** {findings.Began:yyyy-MM-dd}, commit {machine.Commit}.
             - **Machine:** {machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, .NET {machine.DotNet}.
-            - **Load average:** {machine.LoadBefore:0.00} at the start, {machine.LoadAfter:0.00} at the end.
+            - **Load average:** {machine.LoadBefore:0.0} just after the build, {machine.LoadAfter:0.0} at the end.
             - **Versions:** {string.Join(", ", machine.Servers.Select(s => $"{s.Key} {s.Value}"))}.
 
             ## Run the benchmarks
