@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace AspireElection.UpgradeNode;
 
 /// <summary>Executes the commands that a test writes to the node's standard input.</summary>
-internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWork leader)
+internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWork leader, IServiceProvider services)
 {
     public const string Accepted = "accepted";
     public const string Rejected = "rejected";
@@ -43,6 +43,8 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
                 return await QueryAsync(GetViewAsync);
             case ["job", var job]:
                 return await QueryAsync(() => GetJobAsync(job));
+            case ["cache"]:
+                return await QueryAsync(() => NodeCache.ReadAsync(services));
             case ["fence"]:
                 return await WriteFencedAsync();
             case ["standby", var value]:

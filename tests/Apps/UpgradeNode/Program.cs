@@ -11,11 +11,14 @@ namespace AspireElection.UpgradeNode;
 /// </summary>
 internal static class Program
 {
-    /// <param name="args">The node ID, the store, and optionally the seconds at which the billing job is due.</param>
+    /// <param name="args">
+    /// The node ID, the store, and optionally the seconds at which the billing job is due and
+    /// <see cref="NodeCache.Flag"/>.
+    /// </param>
     private static async Task Main(string[] args)
     {
         var (nodeId, store) = (args[0], new NodeStore(args[1]));
-        if (args is [_, _, var seconds])
+        if (args is [_, _, var seconds and not NodeCache.Flag, ..])
             BillingJob.ScheduleAt(seconds);
 
         var leader = new LeaderWork();
@@ -23,7 +26,7 @@ internal static class Program
         builder.Logging.SetMinimumLevel(LogLevel.Warning)
             .AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         builder.Services.Configure<ConsoleLifetimeOptions>(options => options.SuppressStatusMessages = true);
-        Workload.AddTo(store.Use(builder.AddElection(Workload.Election, options =>
+        var election = store.Use(builder.AddElection(Workload.Election, options =>
         {
             options.NodeId = nodeId;
             // A stall of several seconds must neither end a term nor cut a drain short. Nodes stop gracefully, so only
@@ -33,11 +36,14 @@ internal static class Program
             options.RetryPeriod = TimeSpan.FromMilliseconds(400);
             options.WarmUp = false;
             options.WhileLeading.Add(leader.RunAsync);
-        })));
+        }));
+        Workload.AddTo(election);
+        if (args.Contains(NodeCache.Flag))
+            NodeCache.AddTo(election, nodeId);
 
         using var host = builder.Build();
         await host.StartAsync();
-        var commands = new NodeCommands(host.GetElection(Workload.Election), store, leader);
+        var commands = new NodeCommands(host.GetElection(Workload.Election), store, leader, host.Services);
         while (await Console.In.ReadLineAsync() is { } line)
             (await commands.ExecuteAsync(line)).Print();
         await host.StopAsync();

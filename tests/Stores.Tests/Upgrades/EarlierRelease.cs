@@ -31,8 +31,11 @@ internal static class EarlierRelease
     /// <summary>The commit that defines version 1 of occurrences, cancel commands and per-key requests.</summary>
     public const string Occurrences = "3ea953a";
 
-    /// <summary>The latest release, which defines version 1 of unfinished runs, retries and stack frames.</summary>
-    public const string Latest = "c0a6234";
+    /// <summary>The commit that defines version 1 of unfinished runs, retries and stack frames.</summary>
+    public const string Retries = "c0a6234";
+
+    /// <summary>The latest release, which defines version 1 of warm caches.</summary>
+    public const string Latest = "86da8cf";
 
     private const string NodeProject = "tests/Apps/UpgradeNode";
 

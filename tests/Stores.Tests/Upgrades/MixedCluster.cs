@@ -7,7 +7,8 @@ namespace AspireElection.Stores.Tests.Upgrades;
 
 /// <summary>Nodes of different builds on a dedicated server.</summary>
 /// <param name="store">redis, postgres or mariadb.</param>
-internal sealed class MixedCluster(string store) : IAsyncDisposable
+/// <param name="hasCache">Whether the nodes have a warm cache, which needs Redis.</param>
+internal sealed class MixedCluster(string store, bool hasCache = false) : IAsyncDisposable
 {
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
@@ -36,6 +37,9 @@ internal sealed class MixedCluster(string store) : IAsyncDisposable
 
     public UpgradeNodeProcess Start(NodeBuild build, params string[] arguments)
     {
+        if (hasCache)
+            arguments = [.. arguments, NodeCache.Flag];
+
         var node = new UpgradeNodeProcess(
             $"{build.Name}-{_started.Count + 1}", build, [store, .. arguments], _server.ConnectionString, Journal);
         _started.Add(node);
@@ -108,6 +112,9 @@ internal sealed class MixedCluster(string store) : IAsyncDisposable
     /// <summary>Waits until every node reads a job state that satisfies a condition.</summary>
     public Task UntilAllReadAsync(string job, string description, Func<JobView, bool> condition) =>
         UntilAsync($"all nodes read that {description}", () => AllReportAsync($"job {job}", condition));
+
+    public Task UntilAllServeAsync(CacheView expected) =>
+        UntilAsync($"all nodes serve {expected}", () => AllReportAsync<CacheView>("cache", expected.Equals));
 
     public Task UntilAsync(string description, Func<bool> condition) =>
         UntilAsync(description, () => Task.FromResult(condition()));

@@ -5,10 +5,10 @@ namespace AspireElection.Stores.Tests.Upgrades;
 
 /// <summary>
 /// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between an
-/// earlier release and the current build.
+/// earlier release and the current build. If both have warm caches, the nodes on Redis also share one.
 /// </summary>
 [Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
-public abstract class PartitionedUpdateTests(string release, string store)
+public abstract class PartitionedUpdateTests(string release, string store, bool hasCache = false)
 {
     /// <summary>A job that is wrongly due would start with the term, so it runs before this many ticks have.</summary>
     private const int TicksToProveIdle = 3;
@@ -46,7 +46,7 @@ public abstract class PartitionedUpdateTests(string release, string store)
 
     private async Task UpdateAsync(NodeBuild outgoing, NodeBuild incoming)
     {
-        await using var cluster = new MixedCluster(store);
+        await using var cluster = new MixedCluster(store, hasCache);
         await cluster.StartAsync(outgoing, count: 2);
         var term = await cluster.UntilBalancedAsync();
         var veteran = cluster.Nodes.Single(node => node.Id == term.Node);
@@ -58,6 +58,7 @@ public abstract class PartitionedUpdateTests(string release, string store)
 
         // Each build takes over from the other one, and then obeys its commands.
         var newcomer = await cluster.ReplaceAsync(follower, incoming);
+        await AssertCacheIsSharedAsync(cluster, term);
         await TakeOverAsync(cluster, newcomer, formerLeader: veteran, request: 2);
         await TakeOverAsync(cluster, veteran, formerLeader: newcomer, request: 3);
 
@@ -76,12 +77,14 @@ public abstract class PartitionedUpdateTests(string release, string store)
     }
 
     /// <summary>Expects that the former leader has paused the job, and leaves it paused by the new one.</summary>
-    private static async Task TakeOverAsync(
+    private async Task TakeOverAsync(
         MixedCluster cluster, UpgradeNodeProcess leader, UpgradeNodeProcess formerLeader, int request)
     {
         var term = await cluster.HandOverToAsync(leader);
         Assert.Equal(NodeCommands.Accepted, await leader.SendAsync("fence"));
         Assert.Equal(NodeCommands.Rejected, await formerLeader.SendAsync("fence"));
+        if (hasCache)
+            await formerLeader.SendAsync($"run {NodeCache.Name}");
 
         await formerLeader.SendAsync($"pause {Workload.Service}");
         await AssertPausedUntilResumedAsync(cluster, term, formerLeader);
@@ -90,6 +93,14 @@ public abstract class PartitionedUpdateTests(string release, string store)
         await leader.SendAsync($"resume {Workload.Service}");
         await leader.SendAsync($"pause {Workload.PausableJob}");
         await cluster.UntilBalancedAsync();
+        await AssertCacheIsSharedAsync(cluster, term);
+    }
+
+    /// <summary>A node that had to load for itself would serve its own ID, without a term.</summary>
+    private async Task AssertCacheIsSharedAsync(MixedCluster cluster, NodeEvent term)
+    {
+        if (hasCache)
+            await cluster.UntilAllServeAsync(new CacheView(term.Token, new Catalog(term.Node!, NodeCache.Product)));
     }
 
     private static async Task AssertPausedUntilResumedAsync(
@@ -140,11 +151,17 @@ public abstract class PartitionedUpdateTests(string release, string store)
         cluster.Journal.RunsOf(Workload.PartitionedJob).Count(run => run.Value == key);
 }
 
-public sealed class LatestReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Latest, "redis");
+public sealed class LatestReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Latest, "redis", hasCache: true);
 
 public sealed class LatestReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Latest, "postgres");
 
 public sealed class LatestReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Latest, "mariadb");
+
+public sealed class RetriesReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Retries, "redis");
+
+public sealed class RetriesReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Retries, "postgres");
+
+public sealed class RetriesReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Retries, "mariadb");
 
 public sealed class OccurrencesReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Occurrences, "redis");
 

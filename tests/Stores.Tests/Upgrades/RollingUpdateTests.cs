@@ -38,6 +38,10 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
         UpdateAsync(EarlierRelease.Latest, store);
 
     [Theory, MemberData(nameof(AllStores))]
+    public Task A_rolling_update_with_the_retries_release_never_has_two_leaders(string store) =>
+        UpdateAsync(EarlierRelease.Retries, store);
+
+    [Theory, MemberData(nameof(AllStores))]
     public Task A_rolling_update_with_the_occurrences_release_never_has_two_leaders(string store) =>
         UpdateAsync(EarlierRelease.Occurrences, store);
 
