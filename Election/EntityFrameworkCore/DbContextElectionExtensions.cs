@@ -82,6 +82,7 @@ public static class DbContextElectionExtensions
         return election.AddMigrationStep(services => new ContextMigrationStep(
             election.Election,
             () => ContextScope.Create<TContext>(services, election.Election),
+            CandidateFactory.GetOptions(services, election.Election).LeaseDuration,
             BootClock.Instance,
             CandidateFactory.CreateLogger(services)));
     }

@@ -10,7 +10,7 @@ namespace AspireElection.Stores.Postgres;
 /// </summary>
 /// <remarks>
 /// For any number of elections, a process uses one connection that holds leases, at most eight that each wait for
-/// another process's session to end, one for all observers, and up to four pooled connections for the membership and
+/// another process's session to end, one for all observers, and a separate pool of two for the membership and
 /// the ledger. One heartbeat renews all leases, and the leases of a killed process fail over together. A server with
 /// default settings has room for about 12,000 advisory locks and each election uses two, so the limit is 5,000
 /// elections. The tables (<c>election_terms</c>, <c>election_marker</c>, <c>election_waiters</c>, <c>node_records</c>,

@@ -14,6 +14,9 @@ internal static class Providers
     public static bool IsSqlite(DatabaseFacade database) =>
         database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite";
 
+    public static bool IsPostgres(DatabaseFacade database) =>
+        database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
+
     /// <exception cref="UnusableConnectionException">The connection string is invalid.</exception>
     public static DbConnection GetConnection(DatabaseFacade database)
     {

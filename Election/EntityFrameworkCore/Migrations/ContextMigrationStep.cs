@@ -17,6 +17,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
 {
     private readonly string _election;
     private readonly Func<ContextScope> _createContext;
+    private readonly TimeSpan _leaseDuration;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly bool _hasSchema;
@@ -25,9 +26,14 @@ internal sealed class ContextMigrationStep : IMigrationStep
 
     /// <exception cref="InvalidOperationException">The context has no migrations.</exception>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
-    public ContextMigrationStep(string election, Func<ContextScope> createContext, TimeProvider clock, ILogger logger)
+    public ContextMigrationStep(
+        string election, Func<ContextScope> createContext, TimeSpan leaseDuration, TimeProvider clock, ILogger logger)
     {
-        (_election, _createContext, _clock, _logger) = (election, createContext, clock, logger);
+        _election = election;
+        _createContext = createContext;
+        _leaseDuration = leaseDuration;
+        _clock = clock;
+        _logger = logger;
         using var scope = createContext();
         var context = scope.Context;
         _hasSchema = !Providers.IsInMemory(context.Database);
@@ -103,6 +109,8 @@ internal sealed class ContextMigrationStep : IMigrationStep
         if (Providers.IsSqlite(database) &&
             await SqliteMigrationLock.RemoveAbandonedAsync(database, _clock, cancellationToken))
             ContextLog.MigrationLockRemoved(_logger, _election, scope.Context.GetType().Name);
+        using var transactions =
+            Providers.IsPostgres(database) ? new PostgresMigrationTransactions(scope.Context, _leaseDuration) : null;
         await (_seedsSynchronously ? RunBlockingAsync(database.Migrate) : database.MigrateAsync(cancellationToken));
         // The store could not mark a database that did not exist yet.
         if (Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is { } sibling &&

@@ -71,6 +71,15 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
         }
     }
 
+    public void ClearPools()
+    {
+        lock (_copies)
+        {
+            foreach (var copy in _copies.Values)
+                copy.Clear();
+        }
+    }
+
     public void Dispose()
     {
         lock (_copies)

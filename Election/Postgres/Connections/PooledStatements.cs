@@ -1,10 +1,11 @@
+using AspireElection.Timing;
 using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
 /// <summary>
 /// Runs membership and ledger statements on pooled connections. Every setting that they change is local to their
-/// transaction, because the application or another client of a pooler uses the connection next.
+/// transaction, because another client of a pooler may use the connection next.
 /// </summary>
 internal sealed class PooledStatements(
     StoreConnections connections, PostgresSchema schema, PostgresErrors errors, TimeProvider clock)
@@ -12,14 +13,29 @@ internal sealed class PooledStatements(
 {
     private static readonly TimeSpan YieldDuration = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a call may continue after a session has broken, in case its connection still works.</summary>
+    private static readonly TimeSpan AbandonDelay = TimeSpan.FromSeconds(1);
+
     private readonly SemaphoreSlim _slots = new(StoreConnections.PoolSize);
     private volatile bool _hasTables;
     private volatile Task _yieldDelay = Task.CompletedTask;
+    private TaskCompletionSource _sessionBroken = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
     /// Delays pooled statements after a full batch of leases was acquired, so that they do not slow the next batch.
     /// </summary>
     public void YieldToAcquisitions() => _yieldDelay = Task.Delay(YieldDuration, clock);
+
+    /// <summary>
+    /// Replaces the pooled connections and abandons their calls. Whatever has broken a lease's session, such as a new
+    /// address of the server, may have left them silent, and each would take a command timeout to show that.
+    /// </summary>
+    public void OnSessionBroken()
+    {
+        connections.ClearPool();
+        var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref _sessionBroken, next).SetResult();
+    }
 
     /// <summary>
     /// Runs the statements and returns the result rows. The statements are created after connecting, and again for each
@@ -34,7 +50,7 @@ internal sealed class PooledStatements(
             await _slots.WaitAsync(cancellationToken);
             try
             {
-                return await connections.UsePooledAsync(QueryOnAsync, cancellationToken);
+                return await UseUnlessBrokenAsync(QueryOnAsync, cancellationToken);
             }
             catch (PostgresException exception)
                 when (retries == 0 && exception.SqlState == PostgresErrorCodes.UndefinedTable)
@@ -79,4 +95,13 @@ internal sealed class PooledStatements(
         QueryAsync(statements, _ => true, cancellationToken);
 
     public void Dispose() => _slots.Dispose();
+
+    private async Task<T> UseUnlessBrokenAsync<T>(
+        Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
+    {
+        var sessionBroken = Volatile.Read(ref _sessionBroken).Task;
+        var call = connections.UsePooledAsync(statements, cancellationToken);
+        await Task.WhenAny(call, sessionBroken);
+        return await new ValueTask<T>(call).WithTimeout(AbandonDelay, clock, CancellationToken.None);
+    }
 }

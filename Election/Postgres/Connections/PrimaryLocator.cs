@@ -45,8 +45,11 @@ internal sealed class PrimaryLocator : IDisposable
     /// <summary>The server that the most recent connection reached.</summary>
     public Primary? Current => _current;
 
+    /// <summary>The host of the primary, or the first host while none is known.</summary>
+    public string CurrentHost => _current?.Host ?? _hosts[0];
+
     /// <summary>The throttle of the primary, or of the first host while none is known.</summary>
-    public LoginThrottle Logins => _logins.GetValueOrDefault(_current?.Host ?? "", _logins[_hosts[0]]);
+    public LoginThrottle Logins => _logins[CurrentHost];
 
     /// <summary>Returns the application's connection settings, restricted to one host.</summary>
     public NpgsqlConnectionStringBuilder SettingsFor(string host)
@@ -82,7 +85,11 @@ internal sealed class PrimaryLocator : IDisposable
             if (_current?.ServerStart != reached.ServerStart)
             {
                 _current?.MarkReplaced();
-                _current = new Primary(reached.ServerStart, this, _clock) { PredecessorStart = _current?.ServerStart };
+                _current = new Primary(reached.ServerStart, this, _clock)
+                {
+                    Host = reached.Host,
+                    PredecessorStart = _current?.ServerStart,
+                };
             }
 
             (_current.Host, _current.IsUnreachable) = (reached.Host, false);

@@ -11,6 +11,10 @@ internal sealed class StoreConnections : IDisposable
     /// </summary>
     public const int PoolSize = 2;
 
+    /// <summary>Leaves room for abandoned calls, which keep their connections until they time out.</summary>
+    private const int MaxPooledConnections = PoolSize * 4;
+
+    private const int PooledTimeoutSeconds = 30;
     private const string Pool = "pool";
     private const string FailedStatement = "Include Failed Batched Command";
 
@@ -18,7 +22,6 @@ internal sealed class StoreConnections : IDisposable
     private readonly DataSourceCopies _copies;
     private readonly PrimaryLocator _locator;
     private readonly TimeProvider _clock;
-    private volatile bool _sourceLacksTypes;
     private long _endSessionAt;
 
     public StoreConnections(DataSourceChoice login, PostgresErrors errors, TimeProvider clock)
@@ -60,10 +63,14 @@ internal sealed class StoreConnections : IDisposable
         void Configure(NpgsqlConnectionStringBuilder settings)
         {
             settings.KeepAlive = 0;
-            // An earlier TCP keepalive probe could end a session whose leader is still within its trust window.
-            settings.TcpKeepAlive = true;
-            settings.TcpKeepAliveTime = Sql.Seconds(leaseDuration);
-            settings.TcpKeepAliveInterval = Sql.Seconds(leaseDuration / 3);
+            if (!IsUnixSocket(settings.Host))
+            {
+                // An earlier TCP keepalive probe could end a session whose leader is still within its trust window.
+                settings.TcpKeepAlive = true;
+                settings.TcpKeepAliveTime = Sql.Seconds(leaseDuration);
+                settings.TcpKeepAliveInterval = Sql.Seconds(leaseDuration / 3);
+            }
+
             settings.CommandTimeout = Sql.Seconds(timeout);
             // A canceled statement ends its session without waiting for a server that may hang.
             settings.CancellationTimeout = -1;
@@ -75,51 +82,41 @@ internal sealed class StoreConnections : IDisposable
     }
 
     /// <summary>
-    /// Runs statements on a pooled connection. With several hosts, the store uses a separate pool that follows the
-    /// primary, because the application's pool may connect to a standby and keeps its connections to an unresponsive
-    /// host. It also uses that pool if the application's data source cannot send arrays.
+    /// Runs statements on a connection of the store's own pool, which follows the primary. The application's pool may
+    /// connect to a standby, be exhausted, or hold any number of dead connections.
     /// </summary>
     public async Task<T> UsePooledAsync<T>(
         Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.StartRequest();
         await _login.ChooseAsync(_locator.Logins, cancellationToken);
-        if (!HasSeveralHosts && !_sourceLacksTypes)
+        if (HasSeveralHosts && _locator.Current is null)
         {
-            try
-            {
-                return await RunAsync(() => Source.OpenConnectionAsync(cancellationToken).AsTask());
-            }
-            catch (InvalidCastException exception)
-                when (exception.Message.StartsWith("Writing values of", StringComparison.Ordinal))
-            {
-                // A data source from NpgsqlSlimDataSourceBuilder has no arrays by default, but the store's copies do.
-                // Npgsql rejects such a parameter before it sends the batch, so a retry is safe.
-                _sourceLacksTypes = true;
-            }
+            var located = await _locator.ConnectAsync(null, PrimaryLocator.DefaultProbeDelay, cancellationToken);
+            await located.Connection.DisposeAsync();
         }
 
-        if (_locator.Current is null)
-            await (await _locator.ConnectAsync(null, PrimaryLocator.DefaultProbeDelay, cancellationToken)).Connection
-                .DisposeAsync();
-        var primary = _locator.Current!;
-        var settings = _locator.SettingsFor(primary.Host);
-        (settings.Pooling, settings.MinPoolSize, settings.MaxPoolSize) = (true, 0, PoolSize);
-        var call = RunAsync(() => _copies.OpenAsync(settings, cancellationToken));
+        var primary = _locator.Current;
+        var settings = CreatePoolSettings();
+        var call = RunAsync();
+        if (primary is null)
+            return await call;
+
         try
         {
             await primary.WaitAsync(call, TimeSpan.Zero, PrimaryLocator.DefaultProbeDelay);
             return await call;
         }
-        catch (NpgsqlException exception) when (PostgresErrors.SuggestsFailover(exception))
+        catch (NpgsqlException exception) when (HasSeveralHosts && PostgresErrors.SuggestsFailover(exception))
         {
             _ = _locator.ProbeAsync(PrimaryLocator.DefaultProbeDelay);
             throw;
         }
 
-        async Task<T> RunAsync(Func<Task<NpgsqlConnection>> open)
+        async Task<T> RunAsync()
         {
-            await using var connection = await _locator.Logins.RunAsync(open, Pool);
+            await using var connection =
+                await _locator.Logins.RunAsync(() => _copies.OpenAsync(settings, cancellationToken), Pool);
             try
             {
                 var result = await statements(connection);
@@ -134,7 +131,25 @@ internal sealed class StoreConnections : IDisposable
         }
     }
 
+    /// <summary>Closes the idle pooled connections, and the others when they are returned.</summary>
+    public void ClearPool() => _copies.ClearPools();
+
     public void Dispose() => _locator.Dispose();
+
+    /// <summary>Npgsql sets the TCP options on any socket, and a Unix socket refuses them.</summary>
+    private static bool IsUnixSocket(string? host) => Path.IsPathRooted(host) || host is ['@', ..];
+
+    private NpgsqlConnectionStringBuilder CreatePoolSettings()
+    {
+        var settings = _locator.SettingsFor(_locator.CurrentHost);
+        settings.Pooling = true;
+        settings.MinPoolSize = 0;
+        settings.MaxPoolSize = MaxPooledConnections;
+        // The application may allow its own statements any time, for which a dead connection would hold up the ledger.
+        if (settings.CommandTimeout is 0 or > PooledTimeoutSeconds)
+            settings.CommandTimeout = PooledTimeoutSeconds;
+        return settings;
+    }
 
     /// <summary>
     /// After a switchover, the pool would keep lending its sessions on the demoted primary. Npgsql clears it when the

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -15,7 +16,7 @@ namespace AspireElection.Fencing;
 /// written is recorded in the table <c>election_fence</c>, which is created on demand in the first schema of the search
 /// path. The election's row stays locked until the transaction ends, so the transactions of one election run one at a
 /// time. The server aborts a transaction that is idle for one lease duration, so a frozen leader does not block its
-/// successor.
+/// successor. If it is not idle, the successor waits for at most 21 seconds, and then ends its session.
 /// <example>
 /// <code>
 /// await using var fenced = await PostgresFencedTransaction.BeginAsync(dataSource, term, leaseDuration, cancellation);
@@ -27,6 +28,8 @@ namespace AspireElection.Fencing;
 /// </remarks>
 public sealed class PostgresFencedTransaction : IAsyncDisposable
 {
+    private const string Table = "election_fence";
+
     // IF NOT EXISTS is not enough: two sessions that create the table concurrently collide in the catalog (23505).
     private const string LockForCreation =
         "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
@@ -76,7 +79,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
     /// A newer term, or another holder with the same fencing token, has already written.
     /// </exception>
     /// <exception cref="NpgsqlException">
-    /// The database returned an error, or a predecessor's statement is still running (55P03).
+    /// The database returned an error, or a transaction that this term may not end still holds the fence (55P03).
     /// </exception>
     public static async Task<PostgresFencedTransaction> BeginAsync(
         NpgsqlDataSource dataSource, Term term, TimeSpan leaseDuration, CancellationToken cancellationToken = default)
@@ -85,6 +88,17 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(dataSource);
         ArgumentNullException.ThrowIfNull(term);
         var connection = await dataSource.OpenConnectionAsync(cancellationToken);
+        return await BeginOnAsync(connection, dataSource, term, leaseDuration, cancellationToken);
+    }
+
+    /// <summary>Begins the transaction on an open connection to the data source's database, and owns it.</summary>
+    internal static async Task<PostgresFencedTransaction> BeginOnAsync(
+        NpgsqlConnection connection,
+        NpgsqlDataSource dataSource,
+        Term term,
+        TimeSpan leaseDuration,
+        CancellationToken cancellationToken)
+    {
         try
         {
             if (!SourcesWithFenceTable.TryGetValue(dataSource, out _))
@@ -97,6 +111,9 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
                 SourcesWithFenceTable.AddOrUpdate(dataSource, dataSource);
             }
 
+            // Inside a serializable transaction, its read of the table would conflict with other elections' fences.
+            var holders = new PostgresFenceHolders(connection, Table, term, BootClock.Instance);
+            await holders.DisplaceOlderAsync(leaseDuration, cancellationToken);
             for (var retries = 0; ; retries++)
             {
                 var transaction = await connection.BeginTransactionAsync(cancellationToken);
@@ -105,10 +122,12 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
                     var setTimeouts = Sql.Command(
                         SetTimeouts,
                         Sql.Milliseconds(leaseDuration),
-                        Sql.Milliseconds(leaseDuration * 2 + TimeSpan.FromSeconds(1)));
-                    await using var batch = connection.Batch([setTimeouts, Sql.ForTerm(term, AcquireFence)]);
+                        Sql.Milliseconds(PostgresFenceHolders.LockTimeoutFor(leaseDuration)));
+                    var announce = Sql.Command(PostgresFenceHolders.Announce, term.Election, term.Token, Table);
+                    var acquire = Sql.ForTerm(term, AcquireFence);
+                    await using var batch = connection.Batch([setTimeouts, announce, acquire]);
                     await batch.ExecuteNonQueryAsync(cancellationToken);
-                    if (batch.BatchCommands[1].RecordsAffected == 1)
+                    if (acquire.RecordsAffected == 1)
                         return new PostgresFencedTransaction(connection, transaction);
                     ElectionTelemetry.StaleWriteRefused(term, "postgres");
                     throw new StaleTermException(term);

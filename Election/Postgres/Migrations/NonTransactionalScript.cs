@@ -30,22 +30,17 @@ internal sealed partial class NonTransactionalScript(
         WHERE NOT indisvalid AND c.relname = (parse_ident($1))[1]::name AND indrelid = to_regclass($2)
         """;
 
-    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
-
     private string File => script.Migration.File;
 
     private string StepPrefix => $"{File} (step ";
 
-    public async Task ApplyAsync(CancellationToken cancellationToken)
+    public async Task ApplyAsync(ScriptConnections connections, CancellationToken cancellationToken)
     {
         // The migration file's advisory lock and settings last as long as the session, so no other client may get that
         // session.
-        var errors = new PostgresErrors(database.ConnectionString);
-        using var connections =
-            new StoreConnections(new(database), errors, BootClock.Instance) { BehindSessionPooler = true };
-        await using var session = await connections.OpenSessionAsync(leaseDuration, CommandTimeout, cancellationToken);
+        await using var session = await connections.OpenAsync(cancellationToken);
         var connection = session.Connection;
-        if (await new PoolerCheck(connections, errors).FindExclusiveBackendAsync(connection, cancellationToken) is null)
+        if (await connections.IsSharedAsync(connection, cancellationToken))
             throw new InvalidOperationException(
                 $"{File} runs outside a transaction and needs one server session, but the pooler shares sessions " +
                 "between clients. Connect to the server directly, or through a pool in session mode.");

@@ -62,14 +62,15 @@ internal sealed class SqlMigrationStep(
         var scripts = ParsePending(await ReadAppliedAsync(cancellationToken));
         if (scripts.Count > 0)
             await MigrationSessions.TerminateOlderAsync(Database, context.Term, cancellationToken);
+        using var connections = new ScriptConnections(Database, leaseDuration);
         foreach (var (index, script) in scripts.Index())
         {
             try
             {
                 await (script.IsTransactional
-                    ? ApplyAsync(script, context.Term, cancellationToken)
+                    ? ApplyAsync(script, connections, context.Term, cancellationToken)
                     : new NonTransactionalScript(script, Database, context.Term, leaseDuration)
-                        .ApplyAsync(cancellationToken));
+                        .ApplyAsync(connections, cancellationToken));
             }
             catch (PostgresException refused)
             {
@@ -131,10 +132,12 @@ internal sealed class SqlMigrationStep(
         return [.. files.Where(file => !applied.ContainsKey(file.File)).Select(SqlScript.Parse)];
     }
 
-    private async Task ApplyAsync(SqlScript script, Term term, CancellationToken cancellationToken)
+    private async Task ApplyAsync(
+        SqlScript script, ScriptConnections connections, Term term, CancellationToken cancellationToken)
     {
-        await using var fenced =
-            await PostgresFencedTransaction.BeginAsync(Database, term, leaseDuration, cancellationToken);
+        await using var session = await connections.OpenAsync(cancellationToken);
+        await using var fenced = await PostgresFencedTransaction.BeginOnAsync(
+            session.Connection, Database, term, leaseDuration, cancellationToken);
         await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
         // The applied_migrations row is inserted before the file can change the search path or the role. Its primary
         // key also excludes a leader of an earlier release, which migrates under a different lease.
@@ -144,10 +147,5 @@ internal sealed class SqlMigrationStep(
         await new ScriptSession(fenced.Connection, leaseDuration)
             .RunInTransactionAsync(script.Statements, cancellationToken);
         await fenced.CommitAsync(cancellationToken);
-        // A pool that does not reset connections keeps temporary tables, and relies on settings from its connection
-        // initializer, which were just reset.
-        var settings = new NpgsqlConnectionStringBuilder(Database.ConnectionString);
-        if (settings.NoResetOnClose || Multiplexing.IsEnabled(settings))
-            Database.Clear();
     }
 }

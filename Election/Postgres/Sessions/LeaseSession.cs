@@ -118,7 +118,12 @@ internal sealed class LeaseSession(
 
     public void Abort() => _ = _abort.CancelAsync();
 
-    public ValueTask DisposeAsync() => session.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        if (!session.IsOpen && !_abort.IsCancellationRequested)
+            pool.OnSessionBroken();
+        return session.DisposeAsync();
+    }
 
     /// <summary>
     /// Runs two terms of a private election in a transaction that is rolled back. The first run has to compile, plan

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using AspireElection.Stores;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
+using AspireElection.Timing;
 
 namespace AspireElection.Fencing;
 
@@ -43,7 +44,11 @@ internal sealed class FenceTable
         if (transaction is not null)
             await CreateGuard(transaction).ProbeAsync(cancellationToken);
         if (!_dialect.CommitsOnCreate && !await ExistsAsync(transaction, cancellationToken))
+        {
+            await DisplaceOlderAsync(transaction, term, isTableMissing: true, cancellationToken);
             await CreateAsync(_connection, transaction, cancellationToken);
+        }
+
         // A limit that outlasts the transaction is not set, because nothing would reset it.
         if (_dialect.ResetIdleTime is null)
             await LimitIdleTimeAsync(transaction, cancellationToken);
@@ -97,6 +102,7 @@ internal sealed class FenceTable
     /// <exception cref="StaleTermException">A newer term has written.</exception>
     public async Task AdvanceAsync(DbTransaction? transaction, Term term, CancellationToken cancellationToken)
     {
+        await DisplaceOlderAsync(transaction, term, isTableMissing: false, cancellationToken);
         await ExecuteAsync(transaction, _dialect.InsertFence(_table), [term.Election], cancellationToken);
         object[] values = [term.Election, term.Token, term.Candidate.NodeId, term.Candidate.Incarnation];
         await using var advance = _dialect.CreateCommand(_connection, _dialect.AdvanceFence(_table), values);
@@ -105,6 +111,21 @@ internal sealed class FenceTable
             return;
         ElectionTelemetry.StaleWriteRefused(term, SqlStore.Kind);
         throw new StaleTermException(term);
+    }
+
+    private Task DisplaceOlderAsync(
+        DbTransaction? transaction, Term term, bool isTableMissing, CancellationToken cancellationToken)
+    {
+        if (_dialect.Kind != SqlDialect.PostgreSql)
+            return Task.CompletedTask;
+
+        var holders = new PostgresFenceHolders(_connection, _table.Qualified, term, BootClock.Instance)
+        {
+            IsInTransaction = true,
+            Transaction = transaction,
+            IsTableMissing = isTableMissing,
+        };
+        return holders.DisplaceOlderAsync(_idleTimeout, cancellationToken);
     }
 
     private async Task<bool> ExistsAsync(DbTransaction? transaction, CancellationToken cancellationToken)

@@ -1,0 +1,34 @@
+using AspireElection.Stores.Postgres;
+using AspireElection.Timing;
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Opens a session for each migration file, outside the application's pool. A file's statements have no timeout, so
+/// only the session's TCP keepalives detect a dead connection. Whatever the file sets ends with the session.
+/// </summary>
+internal sealed class ScriptConnections : IDisposable
+{
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly PostgresErrors _errors;
+    private readonly StoreConnections _connections;
+    private readonly TimeSpan _leaseDuration;
+
+    public ScriptConnections(NpgsqlDataSource database, TimeSpan leaseDuration)
+    {
+        _errors = new PostgresErrors(database.ConnectionString);
+        _connections = new StoreConnections(new(database), _errors, BootClock.Instance) { BehindSessionPooler = true };
+        _leaseDuration = leaseDuration;
+    }
+
+    public Task<DedicatedSession> OpenAsync(CancellationToken cancellationToken) =>
+        _connections.OpenSessionAsync(_leaseDuration, CommandTimeout, cancellationToken);
+
+    /// <summary>Whether a pooler lends the connection's server session to other clients between transactions.</summary>
+    public async Task<bool> IsSharedAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        await new PoolerCheck(_connections, _errors).FindExclusiveBackendAsync(connection, cancellationToken) is null;
+
+    public void Dispose() => _connections.Dispose();
+}
