@@ -4,7 +4,7 @@
 # DemoPlumbing/AppHost/Servers/ServerExecutable.cs and tests/Dashboard.Tests/Browsing/Chromium.cs search
 # the same locations.
 #   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose] [wine]
-#                  [valkey-server] [garnet-server] [mariadbd] [mysqld] [azurite-blob] [prometheus]
+#                  [valkey-server] [garnet-server] [mariadbd] [mysqld] [azurite-blob] [prometheus] [ip] [nft]
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -25,7 +25,7 @@ is_available() {
         redis) command -v redis-server > /dev/null ;;
         postgres) installed_postgres ;;
         etcd) command -v etcd > /dev/null && command -v etcdctl > /dev/null ;;
-        pgbouncer | kube-apiserver | kubectl | docker-compose) command -v "$1" > /dev/null ;;
+        pgbouncer | kube-apiserver | kubectl | docker-compose | ip | nft) command -v "$1" > /dev/null ;;
         valkey-server | garnet-server | mariadbd | mysqld | azurite-blob) command -v "$1" > /dev/null ;;
         prometheus) command -v prometheus > /dev/null && command -v promtool > /dev/null ;;
         wine) command -v wine > /dev/null && command -v wineserver > /dev/null ;;
@@ -161,6 +161,26 @@ unpack_pgbouncer() {
     add_libraries "$tree/usr/sbin/pgbouncer" || return 1
     write_launcher pgbouncer usr/sbin/pgbouncer
     "$tree/bin/pgbouncer" --version | indent
+}
+
+unpack_ip() {
+    step 'ip is not installed: unpacking iproute2 into the cache (about 1 MB)'
+    download iproute2 || return 1
+    unpack_downloads
+    # Debian 12 has it outside /usr.
+    if [ -f "$tree/bin/ip" ]; then mv "$tree/bin/ip" "$tree/usr/bin/ip"; fi
+    add_libraries "$tree/usr/bin/ip" || return 1
+    write_launcher ip usr/bin/ip
+    "$tree/bin/ip" -V | indent
+}
+
+unpack_nft() {
+    step 'nft is not installed: unpacking nftables into the cache (about 1 MB)'
+    download nftables || return 1
+    unpack_downloads
+    add_libraries "$tree/usr/sbin/nft" || return 1
+    write_launcher nft usr/sbin/nft
+    "$tree/bin/nft" --version | indent
 }
 
 unpack_prometheus() {
@@ -331,6 +351,8 @@ set_up() {
         mysqld) install_mysql; return ;;
         azurite-blob) install_azurite; return ;;
         mariadbd) get=mariadb-server-core ;;
+        ip) get=iproute2 ;;
+        nft) get=nftables ;;
         redis) get=redis-server ;;
         etcd) get='etcd-server etcd-client' ;;
         postgres) get=postgresql ;;

@@ -50,6 +50,7 @@ tools_of() {
         case $shard:$(shard_field "$shard" 3) in
             *:Election | smoke-* | topology-containers:* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
             faults-redis:* | faults-postgres:*) echo redis postgres ;;
+            faults-network:*) echo postgres ip nft ;;
             packaging-update:*) echo redis ;;
             packaging-partitioned:*) echo redis postgres mariadbd ;;
             packaging-rollbacks:* | packaging-occurrences:* | packaging-*-release:*) echo redis postgres etcd kube-apiserver ;;

@@ -40,6 +40,9 @@ jobs:
       # The runner has Docker, so a skipped container test is a failure here.
       - run: sed -i '/^RealContainerTests/d' eng/expected-skips.txt
       - run: ./test ${{ matrix.suite }}
+      # Without root, the suite has skipped this shard.
+      - run: sudo --preserve-env env "PATH=$PATH" ./test faults-network
+        if: matrix.suite == 'faults'
       - uses: actions/upload-artifact@v7
         if: always()
         with:

@@ -53,7 +53,7 @@ internal sealed record LocalServer
     /// </summary>
     public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Additional flags for Redis, etcd, MariaDB or MySQL, separated by spaces.</summary>
+    /// <summary>Additional flags for Redis, PostgreSQL, etcd, MariaDB or MySQL, separated by spaces.</summary>
     public string Flags { get; init; } = "";
 
     /// <summary>How long a stopping server waits for clients to disconnect, rounded up to whole seconds.</summary>

@@ -12,7 +12,7 @@
 # SERVER_CLUSTER      etcd: the peer ports of all cluster members, starting with this one; default: a single member
 # SERVER_TIMEOUT      etcd: the election timeout in ms, default 1000; the minimum lease duration is 1.5 times this
 #                     value, in whole seconds
-# SERVER_FLAGS        redis, etcd, mariadb, mysql: additional flags
+# SERVER_FLAGS        redis, postgres, etcd, mariadb, mysql: additional flags
 # SERVER_GRACE        seconds that a stop waits for clients to disconnect, so that a leader can resign; default 2
 set -eu
 umask 077
@@ -131,9 +131,10 @@ start_postgres() {
     # ERROR, so a healthy election would fill the log.
     # No Unix socket: its path is limited to 107 bytes, and all clients use TCP.
     # No /dev/shm: it is very small in containers.
+    # shellcheck disable=SC2086 # $flags must be split into words
     exec_as_account "$executable" -D "$folder/data" -p "$port" -c listen_addresses=127.0.0.1 \
         -c unix_socket_directories= -c "max_connections=$connections" \
-        -c dynamic_shared_memory_type=mmap -c jit=off -c log_min_messages=log &
+        -c dynamic_shared_memory_type=mmap -c jit=off -c log_min_messages=log $flags &
     server=$!
 }
 

@@ -65,21 +65,60 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact, AlsoTimed]
-    public async Task The_wait_for_a_predecessors_running_statement_is_bounded_by_the_lock_timeout()
+    public async Task A_predecessors_running_statement_is_ended_after_the_lock_timeout_and_no_other_session_is()
     {
+        // The tokens differ in both halves, and the lower half of the older one is the greater.
+        const long Token = 7L << 32;
         var leaseDuration = TimeSpan.FromSeconds(2);
-        await CommitAsync(TermOf("node-0", 4));
-        await using var running = await BeginAsync(TermOf("node-1", 5));
+        await using var otherElection = await BeginAsync(new Term($"{Election}-2", new("node-1", "mine"), 1));
+        await using var unfenced = await LockAsync("SELECT FROM election_fence");
+        await using var running = await BeginAsync(TermOf("node-1", Token - 1));
         await using var sleep = new NpgsqlCommand("SELECT pg_sleep(60)", running.Connection);
-        using var ending = new CancellationTokenSource();
-        var work = sleep.ExecuteNonQueryAsync(ending.Token);
+        var work = sleep.ExecuteNonQueryAsync();
         var before = Clock.GetTimestamp();
-        var refused = await Assert.ThrowsAsync<PostgresException>(() => BeginAsync(TermOf("node-2", 6), leaseDuration));
-        Assert.Equal(PostgresErrorCodes.LockNotAvailable, refused.SqlState);
+
+        await CommitAsync(TermOf("node-2", Token), leaseDuration);
+
         Assert.True(Since(before) >= leaseDuration * 2, "The successor waited for less than two lease durations.");
         TimingBounds.AssertAtMost(TimeSpan.FromSeconds(8), Since(before), "The wait for the predecessor");
-        await ending.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => work);
+        var ended = await Assert.ThrowsAsync<PostgresException>(() => work);
+        Assert.Equal(PostgresErrorCodes.AdminShutdown, ended.SqlState);
+        await otherElection.CommitAsync();
+        await unfenced.CommitAsync();
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(6)]
+    public async Task A_transaction_of_the_same_or_a_newer_term_is_not_ended(long token)
+    {
+        await CommitAsync(TermOf("node-0", 4));
+        await using var running = await BeginAsync(TermOf("node-1", token));
+
+        var refused = await Assert.ThrowsAsync<PostgresException>(
+            () => BeginAsync(TermOf("node-1", 5), TimeSpan.FromSeconds(1)));
+
+        Assert.Equal(PostgresErrorCodes.LockNotAvailable, refused.SqlState);
+        await running.CommitAsync();
+    }
+
+    [Fact]
+    public async Task A_successor_that_may_not_end_its_predecessor_waits_for_the_lock()
+    {
+        await using var running = await BeginAsync(TermOf("node-1", 5));
+        await Server.QueryAsync("CREATE ROLE fenced LOGIN PASSWORD 'fenced'; GRANT ALL ON election_fence TO fenced");
+        await using var limited = NpgsqlDataSource.Create($"{Server.ConnectionString};Username=fenced;Password=fenced");
+        var options = new SqlFenceOptions { IdleTimeout = TimeSpan.FromSeconds(2) };
+
+        var beginning = SqlFencedTransaction.BeginAsync(limited, TermOf("node-2", 6), options);
+        await Until(
+            () => QueryScalarAsync<bool>(
+                "SELECT count(*) > 0 FROM pg_stat_activity WHERE usename = 'fenced' AND wait_event_type = 'Lock'"),
+            "the successor waits for the lock");
+        await running.CommitAsync();
+
+        await using var next = await beginning;
+        await next.CommitAsync();
     }
 
     [Fact]

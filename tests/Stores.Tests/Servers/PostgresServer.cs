@@ -19,6 +19,19 @@ public sealed class PostgresServer : RealServer
     {
     }
 
+    public override string ConnectionString =>
+        UsesUnixSocket ? $"{base.ConnectionString};Host={Folder}/data" : base.ConnectionString;
+
+    private bool UsesUnixSocket { get; init; }
+
+    /// <summary>Creates a server whose <see cref="ConnectionString"/> names a Unix socket.</summary>
+    public static PostgresServer OnUnixSocket(string flags = "", params string[] launcher) =>
+        new(() => Locate() with { Flags = $"-c unix_socket_directories=. {flags}" })
+        {
+            UsesUnixSocket = true,
+            Launcher = launcher,
+        };
+
     /// <summary>
     /// Starts a standby that replays the WAL files of <paramref name="primary"/>, which is restarted to copy its data.
     /// </summary>

@@ -34,6 +34,9 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     /// <summary>The connection string for the server's client library.</summary>
     public virtual string ConnectionString => Settings.ConnectionString;
 
+    /// <summary>A command that replaces itself with the server, such as one that enters a network namespace.</summary>
+    internal IReadOnlyList<string> Launcher { get; init; } = [];
+
     private LocalServer Settings => _settings.Value;
 
     public async ValueTask InitializeAsync()
@@ -142,7 +145,8 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     {
         _process?.Dispose();
         _log.Clear();
-        var info = new ProcessStartInfo(LocalServer.Command, Settings.Arguments)
+        string[] command = [.. Launcher, LocalServer.Command, .. Settings.Arguments];
+        var info = new ProcessStartInfo(command[0], command[1..])
         {
             WorkingDirectory = LocalServer.WorkingFolder,
             RedirectStandardOutput = true,
