@@ -74,15 +74,15 @@ internal sealed class PooledStatements(
             }
         }
 
-        async Task<List<T>> QueryOnAsync(NpgsqlConnection connection)
+        async Task<List<T>> QueryOnAsync(NpgsqlConnection connection, CancellationToken abort)
         {
             if (!_hasTables)
-                await schema.EnsureAsync(connection, cancellationToken);
+                await schema.EnsureAsync(connection, abort);
             _hasTables = true;
             var isUnreplicated = false;
             // The server sends this notice when a commit stops waiting for its standbys. The write is kept locally.
             connection.Notice += (_, e) => isUnreplicated |= e.Notice.Routine == "SyncRepWaitForLSN";
-            var rows = await schema.QueryAsync(connection, statements(), readRow, cancellationToken);
+            var rows = await schema.QueryAsync(connection, statements(), readRow, abort);
             return isUnreplicated
                 ? throw errors.CreateException(
                     "the write waits for a synchronous standby that is unavailable; restore it, " +
@@ -97,11 +97,28 @@ internal sealed class PooledStatements(
     public void Dispose() => _slots.Dispose();
 
     private async Task<T> UseUnlessBrokenAsync<T>(
-        Func<NpgsqlConnection, Task<T>> statements, CancellationToken cancellationToken)
+        Func<NpgsqlConnection, CancellationToken, Task<T>> statements, CancellationToken cancellationToken)
     {
         var sessionBroken = Volatile.Read(ref _sessionBroken).Task;
-        var call = connections.UsePooledAsync(statements, cancellationToken);
+        // The source has no timer, and an abandoned call still uses its token.
+        var abort = new CancellationTokenSource();
+        using var forwarding = cancellationToken.UnsafeRegister(_ => ElectionThreads.Default.Cancel(abort), null);
+        var call = connections.UsePooledAsync(connection => statements(connection, abort.Token), abort.Token);
         await Task.WhenAny(call, sessionBroken);
-        return await new ValueTask<T>(call).WithTimeout(AbandonDelay, clock, CancellationToken.None);
+        try
+        {
+            return await new ValueTask<T>(call).WithTimeout(AbandonDelay, clock, CancellationToken.None);
+        }
+        catch (TimeoutException)
+        {
+            // A call that is still connecting must not write after it was reported as failed.
+            ElectionThreads.Default.Cancel(abort);
+            throw;
+        }
+        catch (OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw;
+        }
     }
 }

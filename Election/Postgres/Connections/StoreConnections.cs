@@ -11,7 +11,7 @@ internal sealed class StoreConnections : IDisposable
     /// </summary>
     public const int PoolSize = 2;
 
-    /// <summary>Leaves room for abandoned calls, which keep their connections until they time out.</summary>
+    /// <summary>Leaves room for abandoned calls, which keep their connections for a while.</summary>
     private const int MaxPooledConnections = PoolSize * 4;
 
     private const int PooledTimeoutSeconds = 30;

@@ -113,7 +113,7 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
 
             // Inside a serializable transaction, its read of the table would conflict with other elections' fences.
             var holders = new PostgresFenceHolders(connection, Table, term, BootClock.Instance);
-            await holders.DisplaceOlderAsync(leaseDuration, cancellationToken);
+            var mayAnnounce = await holders.DisplaceOlderAsync(leaseDuration, cancellationToken);
             for (var retries = 0; ; retries++)
             {
                 var transaction = await connection.BeginTransactionAsync(cancellationToken);
@@ -125,7 +125,8 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
                         Sql.Milliseconds(PostgresFenceHolders.LockTimeoutFor(leaseDuration)));
                     var announce = Sql.Command(PostgresFenceHolders.Announce, term.Election, term.Token, Table);
                     var acquire = Sql.ForTerm(term, AcquireFence);
-                    await using var batch = connection.Batch([setTimeouts, announce, acquire]);
+                    await using var batch =
+                        connection.Batch(mayAnnounce ? [setTimeouts, announce, acquire] : [setTimeouts, acquire]);
                     await batch.ExecuteNonQueryAsync(cancellationToken);
                     if (acquire.RecordsAffected == 1)
                         return new PostgresFencedTransaction(connection, transaction);

@@ -122,6 +122,25 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
     }
 
     [Fact]
+    public async Task A_role_that_may_not_use_advisory_locks_can_still_fence()
+    {
+        await Server.QueryAsync("CREATE DATABASE hardened");
+        await Server.QueryAsync(
+            """
+            CREATE ROLE hardened LOGIN PASSWORD 'hardened'; GRANT ALL ON SCHEMA public TO hardened;
+            REVOKE EXECUTE ON FUNCTION pg_try_advisory_xact_lock_shared(int, int) FROM PUBLIC
+            """,
+            "hardened");
+        await using var source = NpgsqlDataSource.Create(
+            $"{Server.ConnectionString};Database=hardened;Username=hardened;Password=hardened");
+
+        await using (var native = await PostgresFencedTransaction.BeginAsync(source, TermOf("node", 6), LeaseDuration))
+            await native.CommitAsync();
+
+        await Assert.ThrowsAsync<StaleTermException>(() => SqlFencedTransaction.BeginAsync(source, TermOf("node", 5)));
+    }
+
+    [Fact]
     public async Task The_statement_of_a_disconnected_predecessor_is_canceled()
     {
         await using var proxy = new TcpProxy(Server.Port);

@@ -43,7 +43,9 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
     private const string PauseForOlder = $"SELECT pg_sleep(0.1) IS NOT NULL WHERE EXISTS ({OlderSessions})";
 
     private const string TerminateOlder = $"SELECT count(pg_terminate_backend(pid)) FROM ({OlderSessions}) older";
-    private const string InsufficientPrivilege = "42501";
+
+    /// <summary>The SQLSTATE codes of a missing permission, function and feature.</summary>
+    private static readonly string?[] Refusals = ["42501", "42883", "0A000"];
 
     /// <summary>The lock timeout of the default idle timeout. A longer one must not hold up a successor.</summary>
     private static readonly TimeSpan MaxWait = LockTimeoutFor(TimeSpan.FromSeconds(10));
@@ -66,26 +68,20 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
     /// <summary>
     /// Announces the term, waits for the transactions of older terms, and ends those that outlast the lock timeout.
     /// </summary>
-    public async Task DisplaceOlderAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
+    /// <returns>False if the server refuses <see cref="Announce"/>.</returns>
+    public async Task<bool> DisplaceOlderAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
     {
         // Once the term has committed, the fence rejects older terms, which saves reading all of the server's locks.
-        var hasCommitted =
-            IsTableMissing ? "false" : $"EXISTS (SELECT FROM {table} WHERE election = $1 AND token >= $2)";
-        if (await QueryAsync($"SELECT {hasCommitted}, * FROM ({Announce}) announced", cancellationToken) is true)
-            return;
+        var condition = IsTableMissing ? "false" : $"EXISTS (SELECT FROM {table} WHERE election = $1 AND token >= $2)";
+        var hasCommitted = false;
+        var isAnnounced = await TryAsync(AnnounceAsync, cancellationToken);
+        if (isAnnounced && !hasCommitted)
+            await TryAsync(() => WaitOrTerminateAsync(WaitFor(idleTimeout), cancellationToken), cancellationToken);
 
-        await RunInTransactionAsync("SAVEPOINT election_holders", cancellationToken);
-        try
-        {
-            await WaitOrTerminateAsync(WaitFor(idleTimeout), cancellationToken);
-        }
-        catch (DbException refused) when (refused.SqlState == InsufficientPrivilege)
-        {
-            // The lock on the fence's row still keeps the terms apart.
-            await RunInTransactionAsync("ROLLBACK TO election_holders", cancellationToken);
-        }
+        return isAnnounced;
 
-        await RunInTransactionAsync("RELEASE election_holders", cancellationToken);
+        async Task AnnounceAsync() =>
+            hasCommitted = await QueryAsync($"SELECT {condition}, * FROM ({Announce}) a", cancellationToken) is true;
     }
 
     private static TimeSpan WaitFor(TimeSpan idleTimeout)
@@ -108,6 +104,25 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
                 return;
             }
         }
+    }
+
+    /// <summary>Returns false if the server refuses. The lock on the fence's row still separates the terms.</summary>
+    private async Task<bool> TryAsync(Func<Task> statements, CancellationToken cancellationToken)
+    {
+        var isAccepted = true;
+        await RunInTransactionAsync("SAVEPOINT election_holders", cancellationToken);
+        try
+        {
+            await statements();
+        }
+        catch (DbException refused) when (Refusals.Contains(refused.SqlState))
+        {
+            isAccepted = false;
+            await RunInTransactionAsync("ROLLBACK TO election_holders", cancellationToken);
+        }
+
+        await RunInTransactionAsync("RELEASE election_holders", cancellationToken);
+        return isAccepted;
     }
 
     private async Task RunInTransactionAsync(string sql, CancellationToken cancellationToken)
