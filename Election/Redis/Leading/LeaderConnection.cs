@@ -117,6 +117,10 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
 
     private void EnableKeepAlive(Socket socket)
     {
+        // A Unix socket rejects TCP options, and has no middlebox.
+        if (socket.AddressFamily == AddressFamily.Unix)
+            return;
+
         var retries = Math.Clamp(
             candidacy.LeaseDuration.TotalSeconds / 2 / KeepAliveSeconds, MinKeepAliveRetries, MaxKeepAliveRetries);
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
