@@ -123,7 +123,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     {
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(candidacy);
-        if (DataSourceCopies.Limitation is { } limitation)
+        if ((DataSourceCopies.Limitation ?? SessionInput.Limitation) is { } limitation)
             candidacy.ReportLimitation(limitation);
         return _fence.TrackAsync(_leases.AcquireAsync(candidacy, cancellationToken));
     }

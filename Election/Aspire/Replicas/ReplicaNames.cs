@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Resources;
 
@@ -10,18 +13,27 @@ namespace AspireElection.Resources;
 /// Aspire takes the names from an annotation that lists a project's instances. That annotation is internal to Aspire.
 /// If a version of Aspire changes it, the replicas and their nodes fall back to Aspire's generated names.
 /// </remarks>
-internal static class ReplicaNames
+internal static partial class ReplicaNames
 {
     private const string Aspire = "Aspire.Hosting.ApplicationModel";
+
+    private static readonly ConstructorInfo? Instance =
+        FindType("DcpInstance")?.GetConstructor([typeof(string), typeof(string), typeof(int)]);
+
+    private static readonly ConstructorInfo? Annotation = Instance?.DeclaringType is { } type
+        ? FindType("DcpInstancesAnnotation")?.GetConstructor([typeof(ImmutableArray<>).MakeGenericType(type)])
+        : null;
+
+    private static bool s_hasLoggedFallback;
 
     /// <summary>Gives each replica a name that serves as both resource name and default node ID.</summary>
     public static IResourceBuilder<T> WithNamedReplicas<T>(this IResourceBuilder<T> project)
         where T : IResourceWithEnvironment
     {
         // The number of replicas is final only when the application starts.
-        project.ApplicationBuilder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
+        project.ApplicationBuilder.Eventing.Subscribe<BeforeStartEvent>((starting, _) =>
         {
-            Rename(project.Resource);
+            Rename(project.Resource, starting.Services);
             return Task.CompletedTask;
         });
         // Clear NODE_ID, or all replicas could inherit the same node ID from the AppHost. An empty value counts as
@@ -35,34 +47,42 @@ internal static class ReplicaNames
     /// </summary>
     internal static IResourceAnnotation? TryCreateInstancesAnnotation(string project, int replicas)
     {
-        var aspire = typeof(IResourceAnnotation).Assembly;
-        if (aspire.GetType($"{Aspire}.DcpInstance") is not { } type
-            || type.GetConstructor([typeof(string), typeof(string), typeof(int)]) is not { } instance
-            || aspire.GetType($"{Aspire}.DcpInstancesAnnotation")
-                ?.GetConstructor([typeof(ImmutableArray<>).MakeGenericType(type)]) is not { } annotation)
-        {
+        if (Instance?.DeclaringType is not { } type || Annotation is null)
             return null;
-        }
 
         var instances = Array.CreateInstance(type, replicas);
         for (var i = 0; i < replicas; i++)
         {
             var number = (i + 1).ToString(CultureInfo.InvariantCulture);
-            instances.SetValue(instance.Invoke([$"{project}-{number}", number, i]), i);
+            instances.SetValue(Instance.Invoke([$"{project}-{number}", number, i]), i);
         }
 
         var toImmutable = new Func<object[], ImmutableArray<object>>(ImmutableArray.Create).Method
             .GetGenericMethodDefinition()
             .MakeGenericMethod(type);
-        return (IResourceAnnotation)annotation.Invoke([toImmutable.Invoke(null, [instances])]);
+        return (IResourceAnnotation)Annotation.Invoke([toImmutable.Invoke(null, [instances])]);
     }
 
-    private static void Rename(IResource project)
+    private static Type? FindType(string name) => typeof(IResourceAnnotation).Assembly.GetType($"{Aspire}.{name}");
+
+    private static void Rename(IResource project, IServiceProvider services)
     {
         if (TryCreateInstancesAnnotation(project.Name, project.GetReplicaCount()) is not { } named)
+        {
+            if (!Interlocked.Exchange(ref s_hasLoggedFallback, true))
+                LogFallback(services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(ReplicaNames)));
+
             return;
+        }
+
         foreach (var generated in project.Annotations.Where(a => a.GetType() == named.GetType()).ToList())
             project.Annotations.Remove(generated);
         project.Annotations.Add(named);
     }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "WithElection cannot number the replicas with this version of Aspire, so their names and node IDs " +
+            "have random suffixes. Update AspireElection.Aspire")]
+    private static partial void LogFallback(ILogger logger);
 }

@@ -34,6 +34,16 @@ internal sealed class SessionInput
             _socket = ConnectorSocket!.GetValue(_connector) as Socket;
     }
 
+    /// <summary>What the store cannot do with this version of Npgsql, or null.</summary>
+    public static string? Limitation => CanReadSocket && CanReadBuffer
+        ? null
+        : "the store cannot read the socket of this Npgsql version, so its idle sessions wait with timeouts, which " +
+            "cost CPU time and can break a session on Windows; update AspireElection.Postgres";
+
+    private static bool CanReadSocket => Connector is not null && ConnectorSocket?.FieldType == typeof(Socket);
+
+    private static bool CanReadBuffer => ReadBuffer is not null && BytesLeft?.PropertyType == typeof(int);
+
     /// <summary>Whether the caller should let Npgsql read now.</summary>
     public bool IsAvailable => Wait(TimeSpan.Zero);
 

@@ -14,8 +14,8 @@ internal sealed class ClientCheck(IConnectionMultiplexer connection)
     private static readonly TimeSpan LongLease = TimeSpan.FromSeconds(10);
 
     private readonly bool _lacksOptions = connection.LiveOptions() is null;
-    private readonly bool _lacksSentinels =
-        connection.Sentinels() is null && connection.CopyOptions().ServiceName is { Length: > 0 };
+    private readonly bool _lacksSentinels = connection.HidesSentinels();
+    private readonly bool _lacksMembers = connection is ConnectionMultiplexer client && client.LacksMembers();
 
     /// <exception cref="StoreUnavailableException">The client is a connection group.</exception>
     public void Run(Candidacy candidacy)
@@ -43,6 +43,13 @@ internal sealed class ClientCheck(IConnectionMultiplexer connection)
             candidacy.ReportLimitation(
                 "the client's options are inaccessible, so replacing a dead connection takes four times its " +
                 $"asyncTimeout instead of two lease durations; {Remedy}");
+        }
+        else if (_lacksMembers)
+        {
+            candidacy.ReportLimitation(
+                "the options, certificate callbacks or slot map of this StackExchange.Redis version are " +
+                "inaccessible, so failover on disconnect and renewals during a full thread pool can fail with TLS " +
+                "or in a cluster; update AspireElection.Redis");
         }
     }
 

@@ -29,6 +29,28 @@ internal static class ClientInternals
     public static ConnectionMultiplexer? Sentinels(this IConnectionMultiplexer connection) =>
         Read(connection, static client => SentinelConnection(client));
 
+    /// <summary>Whether the client uses Sentinel, but its connection to the Sentinels is inaccessible.</summary>
+    public static bool HidesSentinels(this IConnectionMultiplexer connection) =>
+        connection.Sentinels() is null && connection.CopyOptions().ServiceName is { Length: > 0 };
+
+    /// <summary>Whether this version lacks a member for the options, certificate callbacks or slot map.</summary>
+    public static bool LacksMembers(this ConnectionMultiplexer client)
+    {
+        try
+        {
+            if (SlotOwners(client)?.FirstOrDefault(owner => owner is not null) is { } server)
+                _ = EndPointOf(server);
+
+            var options = RawConfig(client);
+            var lacksCallbacks = options.Ssl && options.CertificateCallbacks() is null;
+            return lacksCallbacks || SlotMap is not { FieldType.IsArray: true };
+        }
+        catch (Exception exception) when (IsInaccessible(exception))
+        {
+            return true;
+        }
+    }
+
     /// <summary>
     /// The cluster node to which the client routes a key; null if there is no cluster or the map is inaccessible. The
     /// public <c>GetServer</c> returns an arbitrary node while that one is disconnected.
@@ -36,8 +58,7 @@ internal static class ClientInternals
     public static EndPoint? SlotOwner(this IConnectionMultiplexer connection, RedisKey key) =>
         Read(connection, client =>
         {
-            var owners = SlotMap?.GetValue(Strategy(client)) as object?[];
-            var owner = owners?.ElementAtOrDefault(client.GetHashSlot(key));
+            var owner = SlotOwners(client)?.ElementAtOrDefault(client.GetHashSlot(key));
             return owner is null ? null : EndPointOf(owner);
         });
 
@@ -91,6 +112,9 @@ internal static class ClientInternals
             _ => "",
         };
     }
+
+    private static object?[]? SlotOwners(ConnectionMultiplexer client) =>
+        SlotMap?.GetValue(Strategy(client)) as object?[];
 
     private static T? Read<T>(IConnectionMultiplexer connection, Func<ConnectionMultiplexer, T?> member)
         where T : class

@@ -22,12 +22,13 @@ internal static class NewestApplication
             .Select(id => id.Contains("EntityFrameworkCore", StringComparison.Ordinal) ? $"{id}/10.*" : $"{id}/*")
             .Concat(PackageContentTests.Ids.Except(["AspireElection.Aspire"]));
 
-    /// <summary>Adds <c>LibraryReferences.cs.txt</c> to a project, and builds it with warnings as errors.</summary>
+    /// <summary>Adds the checks of dependencies to a project, and builds it with warnings as errors.</summary>
     /// <returns>The path of the executable.</returns>
     public static async Task<string> BuildAsync(string folder, params (string Name, string? Value)[] variables)
     {
-        await File.WriteAllTextAsync(
-            $"{folder}/LibraryReferences.cs", await PackagedWorker.ReadSourceAsync("Newest/LibraryReferences"));
+        foreach (var name in new[] { "LibraryReferences", "NonPublicMembers" })
+            await File.WriteAllTextAsync($"{folder}/{name}.cs", await PackagedWorker.ReadSourceAsync($"Newest/{name}"));
+
         // NU1510: a web application gets the Microsoft.Extensions packages from its framework too.
         await Command.SucceedAsync(
             "dotnet",

@@ -42,6 +42,7 @@ public sealed class NewestAspireTests(PackageFeed feed)
             [$"{worker}/Replica.csproj"],
             [.. variables, ("ConnectionStrings__store", redis.ConnectionString)]);
 
+        Assert.Contains("Non-public members: 2.", output, StringComparison.Ordinal);
         // The replicas have random names if Aspire has changed the internal annotation that lists them.
         Assert.Contains("Leaders: worker-1, worker-2.", output, StringComparison.Ordinal);
     }

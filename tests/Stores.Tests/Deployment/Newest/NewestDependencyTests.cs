@@ -12,13 +12,21 @@ public sealed class NewestDependencyTests(PackageFeed feed)
     private static Task<string>? s_worker;
     private static Task<string>? s_inspector;
 
+    private static IEnumerable<string> Assemblies =>
+        PackageContentTests.Ids.Except(["AspireElection", "AspireElection.Aspire"]);
+
     [Fact]
     public async Task The_applications_run_on_the_newest_runtime() =>
         Assert.Equal($"{NewestRuntime.Version}", await InspectAsync("runtime"));
 
     [Fact]
     public Task The_types_and_members_that_the_packages_were_compiled_against_exist() =>
-        InspectAsync(["references", .. PackageContentTests.Ids.Except(["AspireElection", "AspireElection.Aspire"])]);
+        InspectAsync(["references", .. Assemblies]);
+
+    /// <summary>The count proves that the members were discovered: 13 of Npgsql and 9 of the Redis client.</summary>
+    [Fact]
+    public async Task All_non_public_members_that_the_packages_use_exist() =>
+        Assert.Equal("22", await InspectAsync(["non-public", .. Assemblies]));
 
     [Fact]
     public Task The_members_that_the_packages_find_by_reflection_exist() => InspectAsync("reflection");
