@@ -28,4 +28,10 @@ internal static partial class CacheLog
         "Election '{Election}': the value of the cache '{Cache}' loses data when its JSON is parsed. Give its " +
         "properties public setters, or use a record")]
     public static partial void LosesData(ILogger logger, string election, string cache);
+
+    [LoggerMessage(126, LogLevel.Warning,
+        "Election '{Election}': the cache '{Cache}' can return to an older value after a failover, because its " +
+        "client's connection to the Sentinels is inaccessible. Give it an unwrapped client, and if it has one, " +
+        "update AspireElection.Redis")]
+    public static partial void SentinelsInaccessible(ILogger logger, string election, string cache);
 }

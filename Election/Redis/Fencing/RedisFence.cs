@@ -63,6 +63,18 @@ public static class RedisFence
         ArgumentNullException.ThrowIfNull(entries);
         if (expiry is { } timeToLive)
             ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromMilliseconds(1), nameof(expiry));
+        var target = new RedisTarget(database, keyPrefix: "");
+        var response = await SendAsync(target, term, entries, expiry).WaitAsync(cancellationToken);
+        ThrowIfRefused(response, term);
+    }
+
+    /// <summary>Sends a fenced write. The caller must pass the response to <see cref="ThrowIfRefused"/>.</summary>
+    internal static Task<RedisResult> SendAsync(
+        RedisTarget target,
+        Term term,
+        IReadOnlyCollection<KeyValuePair<RedisKey, RedisValue>> entries,
+        TimeSpan? expiry)
+    {
         RedisKey[] keys = [RedisKeys.Fence(term.Election), .. entries.Select(static e => e.Key)];
         RedisValue[] values =
         [
@@ -71,8 +83,12 @@ public static class RedisFence
             (long)(expiry?.TotalMilliseconds ?? 0),
             .. entries.Select(static e => e.Value),
         ];
-        var result = await database.EvaluateAsync(RedisScript.FencedSet, keys, values).WaitAsync(cancellationToken);
-        if ((int)result == 0)
+        return target.EvaluateAsync(RedisScript.FencedSet, keys, values);
+    }
+
+    internal static void ThrowIfRefused(RedisResult response, Term term)
+    {
+        if ((int)response == 0)
         {
             ElectionTelemetry.StaleWriteRefused(term, "redis");
             throw new StaleTermException(term);

@@ -34,7 +34,7 @@ internal sealed class SentinelPrimary
     public EndPoint? Last => _last?.Primary;
 
     /// <summary>
-    /// The primary resolver that all stores of a Redis client share; null if the client does not use Sentinel.
+    /// The primary resolver that all stores and caches of a Redis client share; null if it does not use Sentinel.
     /// </summary>
     public static SentinelPrimary? For(IConnectionMultiplexer connection, TimeProvider clock) =>
         connection.Sentinels() is { } sentinels && connection.CopyOptions().ServiceName is { } service

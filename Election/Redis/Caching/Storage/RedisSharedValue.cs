@@ -1,55 +1,67 @@
 using AspireElection.Fencing;
 using AspireElection.Stores.Redis;
 using AspireElection.Timing;
+using Microsoft.Extensions.Logging;
 using StackExchange.Redis;
-using StackExchange.Redis.KeyspaceIsolation;
 
 namespace AspireElection.Caching;
 
 /// <summary>A cache's value in Redis. A second key has its version, so that a check transfers no value.</summary>
-internal sealed class RedisSharedValue(RedisLocation location, string election, string name) : ISharedValue
+internal sealed class RedisSharedValue(RedisLocation location, string election, string name, ILogger logger)
+    : ISharedValue
 {
     /// <summary>The application's client may have no timeout.</summary>
     private static readonly TimeSpan MaxRequestTime = TimeSpan.FromSeconds(30);
 
     private readonly RedisKey _valueKey = RedisKeys.Cache(election, name);
     private readonly RedisKey _versionKey = RedisKeys.CacheVersion(election, name);
-    private readonly LazyConnection<IConnectionMultiplexer> _client = new(location.Connect);
+    private readonly LazyConnection<Connection> _connection = new(() => Connect(location, election, name, logger));
 
     public Task ProbeAsync(CancellationToken cancellationToken) =>
-        CallAsync(database => database.StringGetAsync(_versionKey), cancellationToken);
+        CallAsync(target => target.ExecuteAsync("GET", _versionKey), cancellationToken);
 
     public async Task<StoredValue?> ReadAsync(string? knownVersion, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.StartRequest();
-        RedisValue[] fields = [];
-        await CallAsync(ReadFieldsAsync, cancellationToken);
+        var response = await CallAsync(
+            target => target.EvaluateAsync(RedisScript.ReadCache, [_valueKey, _versionKey], [knownVersion ?? ""]),
+            cancellationToken);
+        var fields = (RedisValue[])response!;
         if (fields.Length == 0)
             return null;
 
         var milliseconds = (long)fields[1];
         TimeSpan? timeToLive = milliseconds < 0 ? null : TimeSpan.FromMilliseconds(milliseconds);
         return new(fields[0].ToString(), timeToLive, fields.ElementAtOrDefault(2));
-
-        async Task ReadFieldsAsync(IDatabase database) => fields = (RedisValue[])(await database.EvaluateAsync(
-            RedisScript.ReadCache, [_valueKey, _versionKey], [knownVersion ?? ""]))!;
     }
 
-    public Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)
+    public async Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)
     {
         KeyValuePair<RedisKey, RedisValue>[] entries = [new(_valueKey, value.Json), new(_versionKey, value.Version)];
-        return CallAsync(
-            database => RedisFence.SetAsync(database, term, entries, value.TimeToLive, cancellationToken),
-            cancellationToken);
+        var response = await CallAsync(
+            target => RedisFence.SendAsync(target, term, entries, value.TimeToLive), cancellationToken);
+        RedisFence.ThrowIfRefused(response, term);
     }
 
-    private async Task CallAsync(Func<IDatabase, Task> call, CancellationToken cancellationToken)
+    private static Connection Connect(RedisLocation location, string election, string name, ILogger logger)
     {
-        var client = await _client.OpenAsync(cancellationToken);
+        var client = location.Connect();
+        if (client.HidesSentinels())
+            CacheLog.SentinelsInaccessible(logger, election, name);
+
+        return new Connection(client, SentinelPrimary.For(client, BootClock.Instance));
+    }
+
+    private async Task<RedisResult> CallAsync(
+        Func<RedisTarget, Task<RedisResult>> request, CancellationToken cancellationToken)
+    {
+        var (client, sentinel) = await _connection.OpenAsync(cancellationToken);
         try
         {
-            var database = client.GetDatabase().WithKeyPrefix(location.KeyPrefix);
-            await new ValueTask(call(database)).WithTimeout(MaxRequestTime, BootClock.Instance, cancellationToken);
+            var pending = sentinel?.RunAsync(request, location.KeyPrefix) ??
+                request(new RedisTarget(client.GetDatabase(), location.KeyPrefix));
+            return await new ValueTask<RedisResult>(pending)
+                .WithTimeout(MaxRequestTime, BootClock.Instance, cancellationToken);
         }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
@@ -59,4 +71,6 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
             throw RedisErrors.Unavailable(client, problem, exception);
         }
     }
+
+    private sealed record Connection(IConnectionMultiplexer Client, SentinelPrimary? Sentinel);
 }

@@ -2,6 +2,7 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Stores.Redis;
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
@@ -28,7 +29,10 @@ internal static class SharedValueChoice
             var own = (store as IRedisLocation)?.Location;
             var connect = findNamed?.Invoke(services) ?? FindHostClient(services) ?? own?.Connect;
             if (connect is not null)
-                return new RedisSharedValue(new(connect, keyPrefix ?? own?.KeyPrefix ?? ""), election, name);
+            {
+                var logger = NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(services));
+                return new RedisSharedValue(new(connect, keyPrefix ?? own?.KeyPrefix ?? ""), election, name, logger);
+            }
 
             if (store is not null && StoreCapabilities.Of(store).IsLedByTest)
                 return InMemorySharedValue.Of(store, election, name, clock);
