@@ -291,9 +291,8 @@ public sealed class ElectionBuilder
         return this;
     }
 
-    /// <summary>The default name replaces the backtick of a generic class, which is invalid in a job name.</summary>
     internal ServiceRegistration Describe<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TService>(
-        string? name) => new(name ?? typeof(TService).Name.Replace('`', '-'), typeof(TService), Services);
+        string? name) => new(name ?? ServiceRegistration.DefaultName(typeof(TService)), typeof(TService), Services);
 
     internal static ScopedJob<TJob> CreateScopedJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
         IServiceProvider services)
@@ -304,6 +303,16 @@ public sealed class ElectionBuilder
 
     internal ElectionBuilder AddService(ServiceRegistration registration)
     {
+        foreach (var descriptor in Registrations<ServiceRegistration>())
+        {
+            var earlier = (ServiceRegistration)descriptor.KeyedImplementationInstance!;
+            if (earlier.TryMerge(registration) is { } merged)
+            {
+                Services[Services.IndexOf(descriptor)] = ServiceDescriptor.KeyedSingleton(Election, merged);
+                return this;
+            }
+        }
+
         Services.AddKeyedSingleton(Election, registration);
         return this;
     }
@@ -314,7 +323,9 @@ public sealed class ElectionBuilder
         instance is IElectionStore store && StoreCapabilities.Of(store).IsLedByTest;
 
     private ElectionBuilder AddOnce(ServiceRegistration registration) =>
-        Registered<ServiceRegistration>().Contains(registration) ? this : AddService(registration);
+        Registered<ServiceRegistration>().Any(earlier => (earlier.Duplicate ?? earlier) == registration)
+            ? this
+            : AddService(registration);
 
     private IEnumerable<ServiceDescriptor> Registrations<T>() =>
         Services.Where(r => r.ServiceType == typeof(T) && Equals(r.ServiceKey, Election));

@@ -151,7 +151,7 @@ public static class ElectionHostExtensions
         try
         {
             var drain = elections.Get(election).DrainLimit;
-            if (host.ShutdownTimeout <= drain)
+            if (host.ShutdownTimeout != Timeout.InfiniteTimeSpan && host.ShutdownTimeout <= drain)
                 host.ShutdownTimeout = drain + ShutdownReserve;
         }
         catch (OptionsValidationException)

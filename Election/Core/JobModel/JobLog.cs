@@ -60,7 +60,7 @@ internal static partial class JobLog
 
     [LoggerMessage(55, LogLevel.Warning,
         "Election '{Election}': a function passed to AddHostedServices added no hosted service. If the service was " +
-        "already registered, it runs on every node: register it only in that function")]
+        "already registered with the host, it runs on every node: register it only in that function")]
     public static partial void NoServicesAdded(ILogger logger, string election);
 
     [LoggerMessage(RetriesExhaustedId, LogLevel.Warning,

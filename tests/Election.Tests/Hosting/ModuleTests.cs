@@ -56,6 +56,57 @@ public sealed class ModuleTests
         Assert.EndsWith(": Invoices, Mail", line, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("direct module", "IdleService")]
+    [InlineData("module direct direct module", "IdleService")]
+    [InlineData("factory module", "IdleService")]
+    [InlineData("module factory", "IdleService")]
+    [InlineData("named module", "Mail")]
+    [InlineData("module named", "Mail")]
+    [InlineData("module named direct", "IdleService Mail")]
+    [InlineData("named-factory module", "IdleService Mail")]
+    [InlineData("module named-factory", "IdleService Mail")]
+    public async Task A_module_adds_no_second_instance_of_a_directly_registered_service(string calls, string expected)
+    {
+        await using var test = new TestElection();
+        var election = _builder.AddElection("shop").UseStore(test);
+        foreach (var call in calls.Split(' '))
+        {
+            _ = call switch
+            {
+                "direct" => election.AddHostedService<IdleService>(),
+                "named" => election.AddHostedService<IdleService>("Mail"),
+                "factory" => election.AddHostedService(_ => new IdleService()),
+                "named-factory" => election.AddHostedService(_ => new IdleService(), "Mail"),
+                _ => election.AddHostedServices(services => services.AddHostedService<IdleService>()),
+            };
+        }
+
+        using var host = _builder.Build();
+        await LeadAsync(host, test);
+
+        var jobs = await host.GetElection("shop").GetJobsAsync();
+        Assert.Equal(expected.Split(' '), jobs.Select(job => job.Job).Order(StringComparer.Ordinal));
+        Assert.Empty(host.Services.GetServices<IHostedService>().OfType<IdleService>());
+        await host.StopAsync(CancellationToken.None);
+    }
+
+    [Theory]
+    [InlineData(Timeout.Infinite, Timeout.Infinite)]
+    [InlineData(1_000, 9_000)]
+    [InlineData(60_000, 60_000)]
+    public void An_election_never_shortens_the_shutdown_timeout(int configuredMs, int expectedMs)
+    {
+        var configured = TimeSpan.FromMilliseconds(configuredMs);
+        _builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = configured);
+        _builder.AddElection("shop").UseInProcess();
+        using var host = _builder.Build();
+
+        var timeout = host.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+
+        Assert.Equal(TimeSpan.FromMilliseconds(expectedMs), timeout);
+    }
+
     private static async Task LeadAsync(IHost host, TestElection test)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));

@@ -14,7 +14,8 @@ public static class HostedServiceElectionExtensions
     /// <remarks>
     /// Each service has the lifecycle of <see cref="ElectionBuilder.AddHostedService{TService}(string)"/>. It is named
     /// after its class, with the suffix <c>-2</c>, <c>-3</c> and so on if an earlier service has the name. One that the
-    /// host already has is not moved, and a function that adds none is reported with a warning.
+    /// host already has is not moved, and one that the election already has is not added again. A function that adds
+    /// none is reported with a warning.
     /// </remarks>
     /// <param name="builder">The election.</param>
     /// <param name="register">Registers services. It is called immediately, with the host's service collection.</param>
@@ -30,16 +31,16 @@ public static class HostedServiceElectionExtensions
         ArgumentNullException.ThrowIfNull(register);
         var (services, options) = (builder.Services, new HostedServiceOptions());
         configure?.Invoke(options);
-        // A library looks for its hosted service before it adds one, so it must find those that were moved earlier.
-        List<ServiceDescriptor> moved =
-            [.. builder.Registered<ServiceRegistration>().Select(r => r.Origin).OfType<ServiceDescriptor>()];
-        moved.ForEach(services.Add);
+        // A library looks for its hosted service before it adds one, so it must find those that the election has.
+        List<ServiceDescriptor> known =
+            [.. builder.Registered<ServiceRegistration>().Select(r => r.InHost).OfType<ServiceDescriptor>()];
+        known.ForEach(services.Add);
         var before = services.ToHashSet();
         register(services);
         var added = services.Where(r => r.ServiceType == typeof(IHostedService) && !r.IsKeyedService)
             .Where(r => !before.Contains(r))
             .ToList();
-        foreach (var descriptor in moved.Concat(added))
+        foreach (var descriptor in known.Concat(added))
             services.Remove(descriptor);
         foreach (var descriptor in added)
         {
@@ -64,8 +65,7 @@ public static class HostedServiceElectionExtensions
     private static string ChooseName(ElectionBuilder builder, ServiceDescriptor descriptor)
     {
         var factory = descriptor.ImplementationFactory;
-        var type = descriptor.ImplementationType ?? descriptor.ImplementationInstance?.GetType() ??
-            factory!.GetType().GenericTypeArguments[^1];
+        var type = ServiceRegistration.ClassOf(descriptor);
         if (type == typeof(IHostedService) || type == typeof(object))
             type = factory!.Method.DeclaringType ?? type;
         while (type.Name.StartsWith('<') && type.DeclaringType is { } outer)

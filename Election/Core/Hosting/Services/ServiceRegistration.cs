@@ -32,6 +32,28 @@ internal sealed record ServiceRegistration(
     /// <summary>The registration that <c>AddHostedServices</c> has moved out of the host, or null.</summary>
     public ServiceDescriptor? Origin { get; init; }
 
+    /// <summary>The direct registration of the same class that followed <see cref="Origin"/>, or null.</summary>
+    public ServiceRegistration? Duplicate { get; init; }
+
+    /// <summary>
+    /// The registration by which the generic host would recognize a duplicate. Null for a factory that hides its class,
+    /// or that has its own name and thus describes one of several instances.
+    /// </summary>
+    public ServiceDescriptor? InHost
+    {
+        get
+        {
+            if (Origin is not null)
+                return Origin;
+
+            var isNamedInstance = Factory is not null && Name != DefaultName(Type);
+            if (isNamedInstance || Type.IsAbstract)
+                return null;
+
+            return ServiceDescriptor.Singleton(typeof(IHostedService), Type);
+        }
+    }
+
     /// <inheritdoc cref="HostedServiceOptions.StartsOncePerProcess"/>
     public bool StartsOncePerProcess { get; init; }
 
@@ -40,6 +62,35 @@ internal sealed record ServiceRegistration(
         registration.ServiceType == typeof(IHostedService) && !registration.IsKeyedService &&
         Type == (registration.ImplementationType ?? registration.ImplementationInstance?.GetType() ??
             registration.ImplementationFactory?.Method.ReturnType));
+
+    /// <summary>Replaces the backtick of a generic class, which is invalid in a job name.</summary>
+    public static string DefaultName(Type type) => type.Name.Replace('`', '-');
+
+    /// <summary>Returns the class of a service, or the type that its factory is declared to return.</summary>
+    public static Type ClassOf(ServiceDescriptor descriptor) =>
+        descriptor.ImplementationType ?? descriptor.ImplementationInstance?.GetType() ??
+        descriptor.ImplementationFactory!.GetType().GenericTypeArguments[^1];
+
+    /// <summary>
+    /// Applies a direct registration to a module's service of the same class, or returns null if they are unrelated. As
+    /// in the generic host, the first registration creates the instance.
+    /// </summary>
+    public ServiceRegistration? TryMerge(ServiceRegistration later)
+    {
+        if (Origin is null || Duplicate is not null)
+            return null;
+
+        if (later.Origin is not null || later.InHost?.ImplementationType != ClassOf(Origin))
+            return null;
+
+        return this with
+        {
+            Name = later.Name,
+            Retry = later.Retry ?? Retry,
+            RestartsAfterReturn = later.RestartsAfterReturn,
+            Duplicate = later,
+        };
+    }
 
     /// <summary>Returns why the service cannot run, or null if it can.</summary>
     public string? Validate(IServiceProvider services)
