@@ -15,6 +15,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     private readonly ILeadershipOwner _owner;
     private LazyCancellation _resigning;
     private LazyCancellation _lost;
+    private LazyCancellation _stopping;
+    private LazyCancellation _ended;
     private LazyCompletion _endNotified;
     private PoolUsage? _poolUsage;
     private int _holders;
@@ -116,6 +118,18 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         return new ValueTask(_owner.ResignAsync(this));
     }
 
+    /// <summary>
+    /// The library's counterpart of <see cref="Resigning"/>, on which the application's callbacks may block. Pass it to
+    /// a store or the application only through <see cref="Isolate"/> or <see cref="ElectionThreads.Forward"/>.
+    /// </summary>
+    internal CancellationToken Stopping => _stopping.Token;
+
+    /// <summary>The library's counterpart of <see cref="Lost"/>, with the rule of <see cref="Stopping"/>.</summary>
+    internal CancellationToken Ended => _ended.Token;
+
+    /// <inheritdoc cref="IsolatedCancellation"/>
+    internal IsolatedCancellation Isolate(CancellationToken shared) => _threads.Isolate(shared);
+
     /// <summary>Whether a caller that got this instance from a campaign has not disposed it yet.</summary>
     internal bool IsHeld => Volatile.Read(ref _holders) > 0;
 
@@ -167,8 +181,11 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
     internal void SignalStop(LossReason reason)
     {
-        if (_stopReason.TrySet(reason))
-            _resigning.Cancel(_threads);
+        if (!_stopReason.TrySet(reason))
+            return;
+
+        _resigning.Cancel(_threads);
+        _stopping.Cancel(_threads);
     }
 
     /// <summary>Ends the leadership. Only the first call has an effect and returns true.</summary>
@@ -192,6 +209,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
             // The work must be canceled even if the application's logger or a listener threw.
             SignalStop(reason);
             _lost.Cancel(_threads);
+            _ended.Cancel(_threads);
             _endNotified.Set();
         }
 

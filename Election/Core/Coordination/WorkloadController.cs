@@ -143,7 +143,7 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         return async held =>
         {
             await Task.WhenAll(Migrator?.Recorded ?? Task.CompletedTask, Admission?.AllAdmitted ?? Task.CompletedTask)
-                .WaitAsync(held.Resigning);
+                .WaitAsync(held.Stopping);
             if (held.IsTrusted)
                 await work(held);
         };
@@ -175,7 +175,8 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
     private async Task WaitAsync(WorkDefinition run, long? request, CancellationToken cancellationToken)
     {
         await StartForAsync(run, cancellationToken);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, candidate.Lifetime.Stopping);
+        using var stopping = candidate.Context.Threads.Isolate(candidate.Lifetime.Stopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping.Token);
         if (run != Migrator?.Slot.Definition)
             await new JobWait(candidate, Workload.Context!, Workload.Leader!, run, request).RunAsync(end.Token);
         else if (request is not null)

@@ -80,6 +80,9 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         List<Task> running = [];
         await new JobScheduler(term, jobs.FindAll(job => job.RunsFirst)) { OnIdle = StartOthers }.RunAsync();
         await Task.WhenAll(running);
+        // What a run has left behind must be canceled before the lease is released.
+        foreach (var job in jobs)
+            await job.TokenCanceled;
 
         void StartOthers(Func<string, bool> isAdmitted)
         {
@@ -136,7 +139,7 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         // does not cover their election. The work then runs by the commands that the last leader recorded.
         await ReadAgainIfFailedAsync().CompletesWithinAsync(RequestTimeout.Max, term.Election.Clock, term.Stopping);
         // A run that finishes during a handover can still be canceled. The handover does not wait for a poll.
-        _ = context.Commands.PollAsync(term.Leadership.Lost);
+        _ = context.Commands.PollAsync(term.Leadership.Ended);
         return entries;
 
         async Task<bool> ReadAgainIfFailedAsync() =>
@@ -171,7 +174,8 @@ internal sealed class WorkRunner(WorkContext context, IEnumerable<WorkDefinition
         {
             try
             {
-                return await context.Ledger.ReadAsync(election, JobState.KeyPrefix, term.Stopping);
+                using var call = term.Leadership.Isolate(term.Stopping);
+                return await context.Ledger.ReadAsync(election, JobState.KeyPrefix, call.Token);
             }
             catch (Exception exception) when (!term.Stopping.IsCancellationRequested)
             {

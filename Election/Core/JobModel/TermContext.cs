@@ -16,8 +16,8 @@ internal sealed record TermContext(WorkContext Context, Leadership Leadership, P
 
     public ILogger Logger => Election.Logger;
 
-    /// <summary>Canceled when the work must stop.</summary>
-    public CancellationToken Stopping => Leadership.Resigning;
+    /// <inheritdoc cref="Leadership.Stopping"/>
+    public CancellationToken Stopping => Leadership.Stopping;
 
     /// <summary>True from the moment that the work must stop, which can be before its token is canceled.</summary>
     public bool IsEnding => Leadership.StopReason is not null || !Leadership.IsTrusted;

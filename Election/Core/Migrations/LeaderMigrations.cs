@@ -24,18 +24,18 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     {
         try
         {
-            while (!await migrator.Recorded.CompletesWithinAsync(CheckInterval, Context.Clock, leadership.Resigning))
+            while (!await migrator.Recorded.CompletesWithinAsync(CheckInterval, Context.Clock, leadership.Stopping))
             {
-                leadership.Resigning.ThrowIfCancellationRequested();
-                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership.Resigning))
+                leadership.Stopping.ThrowIfCancellationRequested();
+                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership.Stopping))
                 {
                     await YieldAsync();
                     return;
                 }
             }
 
-            await migrator.Succeeded.WaitAsync(leadership.Resigning);
-            await MirrorAsync(leadership, await migrator.Reader.ReadAsync(null, leadership.Resigning));
+            await migrator.Succeeded.WaitAsync(leadership.Stopping);
+            await MirrorAsync(leadership, await migrator.Reader.ReadAsync(null, leadership.Stopping));
         }
         catch (OperationCanceledException)
         {

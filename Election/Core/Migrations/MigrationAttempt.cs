@@ -61,7 +61,7 @@ internal sealed class MigrationAttempt(
         const string Interrupted = "the migration lease was lost";
         try
         {
-            var record = await migrator.Reader.ReadAsync(null, leadership.Resigning, holdsLease: true);
+            var record = await migrator.Reader.ReadAsync(null, leadership.Stopping, holdsLease: true);
             if (isShared(record) || !migrator.MayMigrate)
             {
                 _result.SetResult(isShared(record) ? null : Withdrawn);

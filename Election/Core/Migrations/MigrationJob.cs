@@ -71,8 +71,9 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
                 continue;
             // Each migration step's success is recorded immediately, so that it is not repeated if a later step fails.
             succeeded = JobRecord.Recent([.. succeeded, IdOf(step)]);
+            using var call = context.Leadership.Isolate(context.Leadership.Ended);
             await context.Ledger.WriteAsync(
-                context.Term, MigrationRecord.StepsKey, JobRecord.ToJson(succeeded), context.Leadership.Lost);
+                context.Term, MigrationRecord.StepsKey, JobRecord.ToJson(succeeded), call.Token);
         }
 
         return JobOutcome.Done;

@@ -22,12 +22,13 @@ internal sealed class MigrationReader(
     public async Task<MigrationRecord> ReadAsync(
         WaitLog? log, CancellationToken cancellationToken, bool holdsLease = false)
     {
+        using var call = context.Threads.Isolate(cancellationToken);
         var backoff = new Backoff(TimeSpan.FromMilliseconds(100), context.Times.RetryPeriod, context.Random);
         while (true)
         {
             try
             {
-                var record = await ReadOrCreateAsync(holdsLease, cancellationToken);
+                var record = await ReadOrCreateAsync(holdsLease, call.Token);
                 if (record.Job.Versions.Contains(version))
                     MarkRecorded();
                 return record;

@@ -299,7 +299,8 @@ internal sealed class PartitionNode
         // Otherwise the store's client would start a trace for every tick.
         using var untraced = Context.Telemetry.StartUntracedWait();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var task = requests(limit.Token);
+        using var call = Context.Threads.Isolate(limit.Token);
+        var task = requests(call.Token);
         await task.CompletesWithinAsync(timeout, Clock, stopping);
         if (!task.IsCompleted)
             limit.Cancel();

@@ -12,6 +12,9 @@ namespace AspireElection.Timing;
 /// <param name="maxThreads">How many tasks may block at the same time before further ones wait.</param>
 internal sealed class DedicatedThreads(string name, int maxThreads) : TaskScheduler
 {
+    /// <summary>Keeps the tasks that application code starts off these threads.</summary>
+    public const TaskCreationOptions Detached = TaskCreationOptions.DenyChildAttach | TaskCreationOptions.HideScheduler;
+
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly object _gate = new();

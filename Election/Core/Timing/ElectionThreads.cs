@@ -9,7 +9,7 @@ namespace AspireElection.Timing;
 internal abstract class ElectionThreads
 {
     /// <summary>How many callbacks may block at the same time before further cancellations wait.</summary>
-    public const int MaxBlockedCancellations = 16;
+    public const int MaxBlockedCancellations = 256;
 
     /// <summary>The implementation that uses real threads.</summary>
     public static ElectionThreads Default { get; } = new ProcessThreads(BootClock.Instance);
@@ -40,6 +40,26 @@ internal abstract class ElectionThreads
     /// </summary>
     public abstract void Cancel(CancellationTokenSource source);
 
+    /// <summary>Cancels the source outside the thread pool, and waits for the callbacks that this call runs.</summary>
+    public Task CancelAsync(CancellationTokenSource source)
+    {
+        if (source.IsCancellationRequested)
+            return Task.CompletedTask;
+
+        return StartLongRunning(() =>
+        {
+            source.CancelQuietly();
+            return Task.CompletedTask;
+        });
+    }
+
+    /// <summary>Calls <see cref="Cancel"/> when the token is canceled, until the result is disposed.</summary>
+    public CancellationTokenRegistration Forward(CancellationTokenSource target, CancellationToken token) =>
+        token.UnsafeRegister(_ => Cancel(target), null);
+
+    /// <inheritdoc cref="IsolatedCancellation"/>
+    public IsolatedCancellation Isolate(CancellationToken shared) => new(this, shared);
+
     /// <summary>
     /// A background loop awaits this method first, so that it does not run on the thread that started it.
     /// </summary>
@@ -69,11 +89,8 @@ internal abstract class ElectionThreads
 
     internal sealed class ProcessThreads(TimeProvider clock) : ElectionThreads
     {
-        private const TaskCreationOptions Detached =
-            TaskCreationOptions.DenyChildAttach | TaskCreationOptions.HideScheduler;
-
         private readonly DeadlineThread _deadlines = new(clock);
-        private readonly DedicatedThreads _cancellations = new("election cancellations", MaxBlockedCancellations);
+        private readonly CancellationThreads _cancellations = new(MaxBlockedCancellations);
         private readonly DedicatedThreads _work = new("election work", int.MaxValue);
         private readonly DedicatedThreads _renewals = new("election renewals", int.MaxValue);
 
@@ -90,8 +107,7 @@ internal abstract class ElectionThreads
         public override void WatchDeadline(IDeadline deadline, TimeSpan checkInterval) =>
             _deadlines.Watch(deadline, checkInterval);
 
-        public override void Cancel(CancellationTokenSource source) =>
-            _ = Task.Factory.StartNew(source.CancelQuietly, CancellationToken.None, Detached, _cancellations);
+        public override void Cancel(CancellationTokenSource source) => _cancellations.Cancel(source);
 
         public override ConfiguredTaskAwaitable YieldAsync() =>
             Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -103,6 +119,6 @@ internal abstract class ElectionThreads
         public override Task StartRenewals(Func<Task> renewals) => Start(renewals, _renewals);
 
         private static Task Start(Func<Task> work, TaskScheduler scheduler) =>
-            Task.Factory.StartNew(work, CancellationToken.None, Detached, scheduler).Unwrap();
+            Task.Factory.StartNew(work, CancellationToken.None, DedicatedThreads.Detached, scheduler).Unwrap();
     }
 }

@@ -132,6 +132,27 @@ public sealed class DeadlineThreadTests
         }
     }
 
+    [Fact]
+    public async Task Tokens_are_canceled_in_the_order_of_the_requests_even_after_a_disposed_source()
+    {
+        var threads = new ElectionThreads.ProcessThreads(_clock);
+        var disposed = new CancellationTokenSource();
+        disposed.Dispose();
+        threads.Cancel(disposed);
+        for (var round = 0; round < 200; round++)
+        {
+            using var first = new CancellationTokenSource();
+            using var second = new CancellationTokenSource();
+            var wasInOrder = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            second.Token.Register(() => wasInOrder.SetResult(first.IsCancellationRequested));
+
+            threads.Cancel(first);
+            threads.Cancel(second);
+
+            Assert.True(await wasInOrder.Task.WaitAsync(WaitLimit));
+        }
+    }
+
     /// <summary>
     /// A test deadline. If <c>movedTo</c> is set, the deadline moves right after its first read, so a busy machine
     /// cannot move it too late.

@@ -91,8 +91,8 @@ internal static class WorkMutants
         InHistories("a lost lease cancels a service from the pool", "two instances work while the pool is blocked",
             new Edit(
                 Instance,
-                "_ => term.Election.Threads.Cancel(_start)",
-                "_ => term.Election.Threads.Start(_start.CancelAsync)")),
+                "Threads.Forward(_start, term.Leadership.Ended)",
+                "term.Leadership.Ended.UnsafeRegister(_ => Threads.Start(_start.CancelAsync), null)")),
         InHistories("writes of one term overtake each other", "a checkpoint moves backward",
             new Edit(
                 "Core/JobModel/PartitionContext.cs",

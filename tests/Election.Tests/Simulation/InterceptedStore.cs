@@ -24,6 +24,9 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
     /// <summary>Called with the key and the value of each write.</summary>
     public Action<string, string>? OnWriteEntry { get; set; }
 
+    /// <summary>Delays each write, given its key and its token.</summary>
+    public Func<string, CancellationToken, Task>? WriteWaitsFor { get; set; }
+
     public Action? OnReadLog { get; set; }
 
     public Action? OnList { get; set; }
@@ -121,12 +124,15 @@ internal sealed class InterceptedStore(IElectionStore store) : IElectionStore
         return store.ReadAsync(election, prefix, cancellationToken);
     }
 
-    public ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
+    public async ValueTask WriteAsync(Term term, string key, string value, CancellationToken cancellationToken)
     {
         OnWrite?.Invoke(term.Election);
         OnWriteEntry?.Invoke(key, value);
         ThrowIfFailing();
-        return store.WriteAsync(term, key, value, cancellationToken);
+        if (WriteWaitsFor is { } wait)
+            await wait(key, cancellationToken);
+
+        await store.WriteAsync(term, key, value, cancellationToken);
     }
 
     public ValueTask AppendAsync(Term term, string log, string entry, int keep, CancellationToken cancellationToken) =>

@@ -86,7 +86,7 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
         }
     }
 
-    /// <summary>Sends heartbeats until <see cref="Stop"/> is called.</summary>
+    /// <summary>Sends heartbeats until <see cref="StopAsync"/> is called.</summary>
     public async Task RunAsync()
     {
         await context.Threads.YieldAsync();
@@ -103,12 +103,12 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
     }
 
     /// <summary>Cancels the heartbeat in flight. Only <see cref="LeaveAsync"/> sends a request after this.</summary>
-    public void Stop()
+    public Task StopAsync()
     {
         _isStopped = true;
         Interlocked.MemoryBarrier();
-        _request?.Cancel();
         _wake.Set();
+        return _request is { } request ? context.Threads.CancelAsync(request) : Task.CompletedTask;
     }
 
     public async Task LeaveAsync()

@@ -35,8 +35,8 @@ internal sealed class TermRecorder(
     /// </summary>
     public void Start(bool awaitsJobs, ElectionThreads threads)
     {
-        leadership.Resigning.UnsafeRegister(_ => OnResigning(threads), null);
-        leadership.Lost.UnsafeRegister(_ => OnEnded(threads), null);
+        leadership.Stopping.UnsafeRegister(_ => OnResigning(threads), null);
+        leadership.Ended.UnsafeRegister(_ => OnEnded(threads), null);
         // Serialize a handover note now, so that JIT compilation does not delay the real one during a handover.
         _ = CreateNote(LossReason.Resigned, null).ToJson();
         _ = threads.Start(() => RecordAsync(awaitsJobs));
@@ -64,7 +64,7 @@ internal sealed class TermRecorder(
         {
             // A newer term has written to the ledger, so this term is over. The next leader records what it observed.
         }
-        catch (OperationCanceledException) when (leadership.Lost.IsCancellationRequested)
+        catch (OperationCanceledException) when (leadership.Ended.IsCancellationRequested)
         {
             // The term ended before its first job started or before the store responded.
         }
@@ -130,13 +130,13 @@ internal sealed class TermRecorder(
         {
             try
             {
-                return await CallOnceAsync(operation, leadership.Lost);
+                return await CallOnceAsync(operation, leadership.Ended);
             }
             catch (Exception exception)
                 when (exception is not StaleTermException && attempt < MaxAttempts &&
-                    !leadership.Lost.IsCancellationRequested)
+                    !leadership.Ended.IsCancellationRequested)
             {
-                await Task.Delay(times.RetryPeriod, clock, leadership.Lost);
+                await Task.Delay(times.RetryPeriod, clock, leadership.Ended);
             }
         }
     }
@@ -145,12 +145,13 @@ internal sealed class TermRecorder(
         Func<CancellationToken, ValueTask<T>> operation, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(times.LeaseDuration, clock);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        using var call = leadership.Isolate(cancellationToken);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, call.Token);
         await throttle.WaitAsync(linked.Token);
         try
         {
             // The outer timeout protects against a store that ignores its cancellation token.
-            return await operation(linked.Token).WithTimeout(times.LeaseDuration, clock, cancellationToken);
+            return await operation(linked.Token).WithTimeout(times.LeaseDuration, clock, call.Token);
         }
         finally
         {

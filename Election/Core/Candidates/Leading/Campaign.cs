@@ -14,6 +14,7 @@ internal sealed class Campaign
     private readonly LeaseObserver _observer;
     private readonly FailoverPolicy _failover;
     private readonly RetryDelay _pause;
+    private readonly CampaignRecovery _recovery;
     private Candidacy? _candidacy;
     private CancellationTokenSource? _attempt;
     private int _suspensions;
@@ -25,6 +26,7 @@ internal sealed class Campaign
         _observer = observer;
         _failover = failover;
         _pause = new RetryDelay(context);
+        _recovery = new CampaignRecovery(context);
     }
 
     /// <summary>When the current attempt started, or <see cref="long.MaxValue"/> while it backs off.</summary>
@@ -55,7 +57,7 @@ internal sealed class Campaign
             if (IsStopped)
                 return null;
 
-            using var accepted = _context.Health.IsUnsuitable ? AcceptUnlessRefused() : null;
+            using var watch = _recovery.WatchAttempt();
             if (IsSuspended)
                 await Task.Delay(Timeout.InfiniteTimeSpan, _context.Clock, attempt.Token);
 
@@ -94,6 +96,7 @@ internal sealed class Campaign
     /// </summary>
     public void Restart()
     {
+        ForgetFailureIfIdle();
         if (Volatile.Read(ref _attempt) is { } attempt)
             _context.Threads.Cancel(attempt);
     }
@@ -106,7 +109,11 @@ internal sealed class Campaign
     }
 
     /// <summary>Passes an observed state of the lease to the current attempt to acquire it.</summary>
-    public void Observe(Sighting sighting) => Volatile.Read(ref _candidacy)?.Saw(_context.StoreTime.ToStore(sighting));
+    public void Observe(Sighting sighting)
+    {
+        Volatile.Read(ref _candidacy)?.Saw(_context.StoreTime.ToStore(sighting));
+        _recovery.Observe(sighting);
+    }
 
     /// <summary>Waits until the time has passed or the campaign is stopped.</summary>
     public async Task PauseAsync(TimeSpan time) => await _pause.DelayAsync(time);
@@ -117,7 +124,7 @@ internal sealed class Campaign
     public void Stop()
     {
         _pause.Stop();
-        Volatile.Read(ref _attempt)?.Cancel();
+        Restart();
     }
 
     private void RecordSuccess(long startedAt)
@@ -125,28 +132,28 @@ internal sealed class Campaign
         _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), null);
         _context.OnCampaignEnded?.Invoke(null);
         _pause.Reset();
-        _context.Health.IsUnsuitable = false;
+        _context.Health.CampaignFailure = CampaignFailure.None;
         _context.Health.RecordSuccess();
     }
 
     private void RecordFailure(long startedAt, Exception exception)
     {
         _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), exception);
-        _context.Health.IsUnsuitable = exception is StoreUnavailableException { IsUnsuitable: true };
+        _context.Health.CampaignFailure = exception is StoreUnavailableException { IsUnsuitable: true }
+            ? CampaignFailure.Unsuitable
+            : CampaignFailure.Failed;
+        ForgetFailureIfIdle();
         _context.Health.RecordFailure(exception);
         Volatile.Write(ref _startedAt, long.MaxValue);
         _context.OnCampaignEnded?.Invoke(exception);
     }
 
-    /// <summary>
-    /// Clears the store's unsuitable flag if the campaign is not refused within the request timeout. A follower's
-    /// campaign has no other result while it waits.
-    /// </summary>
-    private ITimer AcceptUnlessRefused() => _context.Clock.CreateTimer(
-        static health => ((StoreHealth)health!).IsUnsuitable = false,
-        _context.Health,
-        RequestTimeout.Max,
-        Timeout.InfiniteTimeSpan);
+    /// <summary>A node that does not campaign is healthy whenever the store responds.</summary>
+    private void ForgetFailureIfIdle()
+    {
+        if (IsSuspended || IsStopped)
+            _context.Health.CampaignFailure = CampaignFailure.None;
+    }
 
     /// <summary>
     /// A store from outside this library, or a wrapper around a store, does not report its clock. A trust window that

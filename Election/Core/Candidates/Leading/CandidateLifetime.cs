@@ -164,9 +164,11 @@ internal sealed class CandidateLifetime(
             loop.PrepareToStop();
             var workloadStopped = workload.StopAsync();
             await loop.StopAsync();
-            _stopping.Cancel();
+            // A store's callbacks may block, and the caller may have other candidates to stop.
+            var heartbeatStopped = loop.Heartbeat.StopAsync();
+            await context.Threads.CancelAsync(_stopping);
             loop.Observer.Stop();
-            loop.Heartbeat.Stop();
+            await heartbeatStopped;
             loop.Failover.StopWatchingProcess();
             if (loop.IsStarted)
             {

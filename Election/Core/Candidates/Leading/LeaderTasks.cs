@@ -69,7 +69,7 @@ internal sealed class LeaderTasks(
         {
             await work(leadership);
         }
-        catch (OperationCanceledException) when (leadership.Resigning.IsCancellationRequested)
+        catch (OperationCanceledException) when (leadership.StopReason is not null)
         {
             // The work stopped as requested.
         }

@@ -28,13 +28,13 @@ internal sealed class StoreHealth(ElectionContext context)
     private string? _error;
     private bool _hasLoggedDenial;
     private volatile bool _refusesHeartbeats;
-    private volatile bool _isUnsuitable;
+    private volatile CampaignFailure _campaignFailure;
 
     /// <summary>
-    /// Whether the last campaign was refused because the store cannot host leases safely. Successful heartbeats do not
-    /// end that outage.
+    /// The failure of this node's campaign, until it recovers. Successful heartbeats and reads do not end that outage,
+    /// because a store can serve them while it grants no lease.
     /// </summary>
-    public bool IsUnsuitable { get => _isUnsuitable; set => _isUnsuitable = value; }
+    public CampaignFailure CampaignFailure { get => _campaignFailure; set => _campaignFailure = value; }
 
     /// <summary>A one-line description of the current error, or null while the store is available.</summary>
     public string? Error
@@ -85,7 +85,7 @@ internal sealed class StoreHealth(ElectionContext context)
 
     public void RecordSuccess()
     {
-        if (_isUnsuitable)
+        if (_campaignFailure != CampaignFailure.None)
             return;
         lock (this)
         {
@@ -109,6 +109,13 @@ internal sealed class StoreHealth(ElectionContext context)
     {
         if (!_refusesHeartbeats)
             RecordSuccess();
+    }
+
+    public void RecordRenewalByOtherNode()
+    {
+        var failure = Interlocked.CompareExchange(ref _campaignFailure, CampaignFailure.None, CampaignFailure.Failed);
+        if (failure == CampaignFailure.Failed)
+            RecordRead();
     }
 
     public void RecordHeartbeat(bool wasRefused) => _refusesHeartbeats = wasRefused;

@@ -33,7 +33,8 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
                 return;
             try
             {
-                await CheckAsync(isReadDue: check % ChecksPerRead == 0, stopping);
+                using var call = Context.Threads.Isolate(stopping);
+                await CheckAsync(isReadDue: check % ChecksPerRead == 0, call.Token);
             }
             catch (Exception exception)
             {

@@ -41,14 +41,13 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
         using var drain = new CancellationTokenSource(Timeout.InfiniteTimeSpan, term.Election.Clock);
         using var whenDraining =
             _policy.FinishOnHandover ? term.Stopping.UnsafeRegister(_ => drain.CancelAfter(DrainTime), null) : default;
-        var source = cancellation.BeginRun(_policy);
+        var token = cancellation.BeginRun(_policy);
         using var whenEnded = new Undo(cancellation.EndRun);
-        var token = source.Token;
-        using var whenDrained = drain.Token.UnsafeRegister(_ => source.CancelQuietly(), null);
+        using var whenDrained = drain.Token.UnsafeRegister(_ => cancellation.CancelRun(), null);
         using var whenTimedOut = timeout.Token.Register(() =>
         {
             _hasTimedOutFirst = !token.IsCancellationRequested;
-            source.CancelQuietly();
+            cancellation.CancelRun();
         });
         try
         {
@@ -118,7 +117,9 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
         };
         var outcome = await job.Job.RunAsync(context, token) ??
             throw new InvalidOperationException($"The job returned null instead of a {nameof(JobOutcome)}.");
-        ReturnedAfterCancellation = token.IsCancellationRequested;
+        // The job may instead have observed the leadership's token, which is canceled just before its own.
+        var termEnds = _policy.FinishOnHandover ? term.Leadership.Lost : term.Leadership.Resigning;
+        ReturnedAfterCancellation = token.IsCancellationRequested || termEnds.IsCancellationRequested;
         return outcome;
     }
 

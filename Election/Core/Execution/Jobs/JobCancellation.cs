@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
@@ -13,15 +12,18 @@ internal sealed class JobCancellation(TermContext term)
     private CancellationTokenSource? _source;
     private CancellationTokenRegistration _whenTermEnds;
 
-    /// <summary>Returns the source of the next run's token.</summary>
-    public CancellationTokenSource BeginRun(JobRetry policy)
+    /// <summary>Completes when the latest run's token is canceled and its callbacks have returned.</summary>
+    public Task Canceled { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Returns the next run's token.</summary>
+    public CancellationToken BeginRun(JobRetry policy)
     {
         _whenTermEnds.Unregister();
         if (_source is null or { IsCancellationRequested: true })
-            _source = new CancellationTokenSource();
+            _source = CreateSource();
 
-        CancelWith(_source, policy.FinishOnHandover ? term.Leadership.Lost : term.Stopping);
-        return _source;
+        CancelWith(_source, policy.FinishOnHandover ? term.Leadership.Ended : term.Stopping);
+        return _source.Token;
     }
 
     /// <summary>What a run leaves behind gets no time to finish in a handover.</summary>
@@ -35,10 +37,20 @@ internal sealed class JobCancellation(TermContext term)
     /// <summary>Cancels the current run on another thread. The next run gets a new token.</summary>
     public void CancelRun()
     {
-        term.Election.Threads.Cancel(_source!);
-        _source = null;
+        if (Interlocked.Exchange(ref _source, null) is { } source)
+            term.Election.Threads.Cancel(source);
+    }
+
+    private CancellationTokenSource CreateSource()
+    {
+        var source = new CancellationTokenSource();
+        var canceled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        // Callbacks run in reverse order, so this one follows all those of the job.
+        source.Token.UnsafeRegister(_ => canceled.SetResult(), null);
+        Canceled = canceled.Task;
+        return source;
     }
 
     private void CancelWith(CancellationTokenSource source, CancellationToken termEnds) =>
-        _whenTermEnds = termEnds.UnsafeRegister(_ => source.CancelQuietly(), null);
+        _whenTermEnds = term.Election.Threads.Forward(source, termEnds);
 }

@@ -42,6 +42,9 @@ internal sealed class ScheduledJob : ActiveWork
             Plan = JobRules.OnRecordLost(Plan, run, lost.Plan.Failures.DueSince, now);
     }
 
+    /// <inheritdoc cref="JobCancellation.Canceled"/>
+    public Task TokenCanceled => _cancellation.Canceled;
+
     public override bool IsRunning => Slot.IsBusy;
 
     public override bool HasBegun => _hasBegun;

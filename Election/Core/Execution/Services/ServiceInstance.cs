@@ -58,6 +58,8 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     /// <summary>When <c>ExecuteAsync</c> returned by itself and left the instance alive, or null.</summary>
     public DateTimeOffset? ReturnedAt { get; private set; }
 
+    private ElectionThreads Threads => term.Election.Threads;
+
     private bool IsStopping => _stopRequested.Task.IsCompleted || term.IsEnding;
 
     private IHostedLifecycleService? Lifecycle => _service as IHostedLifecycleService;
@@ -83,7 +85,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     {
         // Another node may already lead, so this cannot wait for StopAsync, which needs the thread pool. Each service
         // is canceled separately, because its callbacks may block.
-        using var whenLost = term.Leadership.Lost.UnsafeRegister(_ => term.Election.Threads.Cancel(_start), null);
+        using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
         using var whenResigning = term.Stopping.UnsafeRegister(_ => RequestStop(), null);
         await using var scope = definition.Scopes?.CreateAsyncScope();
         await CollectAsync(() => StartAsync(scope?.ServiceProvider));
@@ -125,13 +127,13 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     private void RequestStop()
     {
         if (_stopRequested.TrySetResult() && !_isEndedByStopAsync)
-            term.Election.Threads.Cancel(_start);
+            Threads.Cancel(_start);
     }
 
     private async Task StartAsync(IServiceProvider? scope)
     {
         using var timeout = new CancellationTokenSource(definition.Host.StartupTimeout, term.Election.Clock);
-        await using var whenTimedOut = timeout.Token.Register(_start.CancelQuietly);
+        await using var whenTimedOut = Threads.Forward(_start, timeout.Token);
         var token = _start.Token;
         await CallAsync(ServicePhase.Create, () =>
         {
@@ -152,7 +154,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         async Task CallAsync(ServicePhase phase, Func<Task>? call)
         {
             await _allowed[(int)phase].Task;
-            await (call is null ? Task.CompletedTask : term.Election.Threads.StartLongRunning(async () =>
+            await (call is null ? Task.CompletedTask : Threads.StartLongRunning(async () =>
             {
                 if (IsStopping || token.IsCancellationRequested)
                     throw new OperationCanceledException(token);
@@ -204,37 +206,42 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         // The cleanup gets this time after a lost lease too, because many services stop nothing with a canceled token.
         using var limit = new CancellationTokenSource(drainLimit, term.Election.Clock);
         // Another node may lead after the drain limit, even if an overridden StopAsync never calls the base class.
-        await using var whenLimitReached = limit.Token.Register(_start.CancelQuietly);
+        await using var whenLimitReached = Threads.Forward(_start, limit.Token);
+        using var cleanup = Threads.Isolate(limit.Token);
         // StopAsync may wait for work that only this token ends.
         if (!_isEndedByStopAsync)
-            _start.CancelQuietly();
+            await Threads.CancelAsync(_start);
 
         if (WasCalled)
         {
-            await CallAsync(ServicePhase.Stopping, () => Lifecycle?.StoppingAsync(limit.Token) ?? Task.CompletedTask);
-            await CallAsync(ServicePhase.Stop, () => _service!.StopAsync(limit.Token));
-            await CallAsync(ServicePhase.Stopped, () => Lifecycle?.StoppedAsync(limit.Token) ?? Task.CompletedTask);
+            var token = cleanup.Token;
+            await CallAsync(ServicePhase.Stopping, Lifecycle is null ? null : () => Lifecycle.StoppingAsync(token));
+            await CallAsync(ServicePhase.Stop, () => _service!.StopAsync(token));
+            await CallAsync(ServicePhase.Stopped, Lifecycle is null ? null : () => Lifecycle.StoppedAsync(token));
         }
 
         // An ExecuteAsync that ignores its token is awaited, so that the service never runs twice in this process.
         if (ExecuteTask is { IsCompleted: false } work)
         {
-            _start.CancelQuietly();
+            await Threads.CancelAsync(_start);
             await Task.WhenAny(work);
         }
 
         await CallAsync(ServicePhase.Dispose, () => new Disposal(_isShared ? null : _service).DisposeAsync().AsTask());
         // The generic host leaves a loop on the token of StartAsync to the process exit, but the lease moves earlier.
-        _start.CancelQuietly();
+        await Threads.CancelAsync(_start);
 
-        async Task CallAsync(ServicePhase phase, Func<Task> call)
+        async Task CallAsync(ServicePhase phase, Func<Task>? call)
         {
             await _allowed[(int)phase].Task;
             // Few services expect a stop in this state. It must neither block the restart nor hide the start's error.
             var followsIncompleteStart = WasCalled && !_hasStarted;
             try
             {
-                await call().WaitAsync(followsIncompleteStart ? limit.Token : CancellationToken.None);
+                var abandon = followsIncompleteStart ? cleanup.Token : CancellationToken.None;
+                // A service cancels its own tokens in these calls, and their callbacks must not fill the thread pool.
+                if (call is not null)
+                    await Threads.StartLongRunning(() => call().WaitAsync(abandon));
             }
             catch (Exception error) when (followsIncompleteStart)
             {

@@ -102,7 +102,7 @@ internal sealed class ServiceSupervisor(TermContext term, IReadOnlyList<Supervis
                 group.ForEach(instance => instance.AdvanceAsync(phase));
             foreach (var instance in group)
                 await instance.AdvanceAsync(phase)
-                    .CompletesWithinAsync(Clock.Until(deadline).ForTimer(), Clock, term.Leadership.Lost);
+                    .CompletesWithinAsync(Clock.Until(deadline).ForTimer(), Clock, term.Leadership.Ended);
         }
 
         group.ForEach(instance => instance.AdvanceAsync(ServicePhase.Dispose));

@@ -93,7 +93,8 @@ internal sealed class JobCommandStore(ElectionContext context)
         Func<CancellationToken, Task<JobCommands>> call, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(TimeLimit, context.Clock);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        using var isolated = context.Threads.Isolate(cancellationToken);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(isolated.Token, timeout.Token);
         try
         {
             // The limit applies even if the store ignores its cancellation token.

@@ -30,8 +30,8 @@ internal sealed class JobCatalogWriter(
     {
         for (var pause = Delay; ; pause = retryPeriod)
         {
-            await clock.PauseAsync(pause, leadership.Resigning);
-            if (leadership.Resigning.IsCancellationRequested || await TryRecordAsync(leadership))
+            await clock.PauseAsync(pause, leadership.Stopping);
+            if (leadership.Stopping.IsCancellationRequested || await TryRecordAsync(leadership))
                 return;
         }
     }
@@ -41,13 +41,14 @@ internal sealed class JobCatalogWriter(
         await throttle.WaitAsync(CancellationToken.None);
         try
         {
+            using var call = leadership.Isolate(leadership.Stopping);
             // An election that never had a job needs no job catalog.
             if (jobs.Count > 0 ||
-                (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, leadership.Resigning)).Count > 0)
+                (await ledger.ReadAsync(leadership.Term.Election, JobState.KeyPrefix, call.Token)).Count > 0)
             {
                 var versions = jobs.ToDictionary(job => job.Name, job => job.Schedule?.Version);
                 var catalog = new JobCatalog(leadership.Token, versions) { At = jobClock.GetUtcNow() };
-                await ledger.WriteAsync(leadership.Term, JobCatalog.Key, catalog.ToJson(), leadership.Resigning);
+                await ledger.WriteAsync(leadership.Term, JobCatalog.Key, catalog.ToJson(), call.Token);
             }
 
             return true;

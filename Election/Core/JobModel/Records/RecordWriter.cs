@@ -48,7 +48,8 @@ internal sealed class RecordWriter(
             if (error is StaleTermException or ArgumentException || !Leadership.IsTrusted || remaining == TimeSpan.Zero)
                 return;
             var period = term.Election.Times.RetryPeriod / 2;
-            await term.Election.Clock.PauseAsync((remaining < period ? remaining : period).ForTimer(), Leadership.Lost);
+            var pause = remaining < period ? remaining : period;
+            await term.Election.Clock.PauseAsync(pause.ForTimer(), Leadership.Ended);
         }
     }
 
@@ -93,7 +94,8 @@ internal sealed class RecordWriter(
         {
             var ledger = term.Context.Ledger;
             var writeSeparately = entry.IsFrequent ? StoreCapabilities.Of(ledger).WriteSeparatelyAsync : null;
-            await (writeSeparately ?? ledger.WriteAsync)(Leadership.Term, key, entry.Value, Leadership.Lost);
+            using var call = Leadership.Isolate(Leadership.Ended);
+            await (writeSeparately ?? ledger.WriteAsync)(Leadership.Term, key, entry.Value, call.Token);
             entry.OnWritten?.Invoke();
             return null;
         }

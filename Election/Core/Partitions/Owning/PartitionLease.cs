@@ -223,7 +223,7 @@ internal sealed class PartitionLease
     private async Task RunTermAsync(Leadership leadership)
     {
         // The previous owner may have released the lease because the key was removed.
-        await _local.ConfirmKeysAsync(leadership.Resigning);
+        await _local.ConfirmKeysAsync(leadership.Stopping);
         if (Slot.IsBusy || leadership.StopReason is not null || _local.TryAdmit(Key, leadership) is not { } partition)
         {
             _unused = leadership;

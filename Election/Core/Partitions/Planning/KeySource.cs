@@ -50,7 +50,8 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
         CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(TimeLimit, context.Clock);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
+        using var isolated = context.Threads.Isolate(cancellationToken);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(isolated.Token, timeout.Token);
         var token = limit.Token;
         HashSet<string>? keys = null;
         var call = context.Threads.StartLongRunning(async () =>

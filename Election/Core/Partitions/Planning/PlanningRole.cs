@@ -27,7 +27,7 @@ internal sealed class PlanningRole
             var keys = service.Definition.ListKeys is null ? null : new KeySource(service, MakeDue);
             _planner = new Planner(service, leadership, ledger, roster, keys);
             MakeDue();
-            return keys?.RunAsync(leadership.Resigning) ?? Task.CompletedTask;
+            return keys?.RunAsync(leadership.Stopping) ?? Task.CompletedTask;
         });
     }
 

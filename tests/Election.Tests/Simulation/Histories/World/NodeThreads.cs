@@ -57,8 +57,7 @@ internal sealed class NodeThreads(Host host) : ElectionThreads
     }
 
     /// <summary>
-    /// Cancels token sources in FIFO order even if the run queue is shuffled, because the library cancels them on a
-    /// single thread.
+    /// Cancels token sources in FIFO order even if the run queue is shuffled, as the library does.
     /// </summary>
     public override void Cancel(CancellationTokenSource source)
     {
