@@ -68,8 +68,11 @@ internal sealed class MigrationAttempt(
                 return;
             }
 
-            var end = await migrator.RunJobAsync(leadership, record, repeatsAll);
+            var job = migrator.CreateJob(leadership, record, repeatsAll);
+            var end = await job.RunAsync(RunReason.Schedule);
             _result.SetResult(end?.Outcome == RunOutcome.Done ? null : end?.Text ?? Interrupted);
+            // What a step has left behind must be canceled before the lease is released.
+            await job.TokenCanceled;
         }
         finally
         {

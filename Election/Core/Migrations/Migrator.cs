@@ -153,14 +153,13 @@ internal sealed class Migrator
     public Backoff CreatePollBackoff() =>
         new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
 
-    /// <summary>Runs the migration steps and records the run, under the migration lease.</summary>
-    /// <returns>Null if the lease was lost before the run started.</returns>
-    public Task<JobResult?> RunJobAsync(Leadership leadership, MigrationRecord record, bool repeatsAll)
+    /// <summary>Creates the job that runs the steps and records the run, under the migration lease.</summary>
+    public ScheduledJob CreateJob(Leadership leadership, MigrationRecord record, bool repeatsAll)
     {
         _job.NextRun = (record, repeatsAll);
         var term = new TermContext(Work, leadership);
         var journal = new JobJournal(Slot.Definition, term, record.Job);
-        return new ScheduledJob(Slot, term, journal, position: 0, existed: null).RunAsync(RunReason.Schedule);
+        return new ScheduledJob(Slot, term, journal, position: 0, existed: null);
     }
 
     private void CountWaiters(int change)

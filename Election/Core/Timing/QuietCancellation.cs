@@ -15,4 +15,15 @@ internal static class QuietCancellation
             // The token is canceled even if a callback throws, and a disposed source has nothing to cancel.
         }
     }
+
+    /// <summary>
+    /// Completes when the source is canceled and its callbacks have returned. It must be called before the token is
+    /// handed out, because callbacks run in reverse order.
+    /// </summary>
+    public static Task AfterCallbacksAsync(this CancellationTokenSource source)
+    {
+        var canceled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        source.Token.UnsafeRegister(_ => canceled.SetResult(), null);
+        return canceled.Task;
+    }
 }

@@ -1,4 +1,6 @@
+using AspireElection.Hosting;
 using AspireElection.Tests.Simulation;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace AspireElection.Tests.Hosting;
 
@@ -54,6 +56,9 @@ public sealed class FailedCampaignTests : SimulatedHostTests
 
         store.OnAcquire = null;
 
+        await World.DelayAsync(LeaseDuration * 1.2);
+        var readiness = await new StoreCheck(replica.Node, HealthStatus.Unhealthy).CheckHealthAsync(new());
+        Assert.Equal(HealthStatus.Degraded, readiness.Status);
         await Poll.UntilAsync(() => !HasOutage(replica), "the node is healthy", within: LeaseDuration * 3);
         Assert.False(replica.Node.IsLeader);
     });

@@ -20,6 +20,7 @@ internal sealed class StoreHealth(ElectionContext context)
     private static readonly TimeSpan ReminderInterval = TimeSpan.FromMinutes(1);
 
     private long _lastSuccessAt = context.Clock.GetTimestamp();
+    private long _respondedAt = long.MinValue;
     private long _nextReminder;
     private long _failedAt = long.MinValue;
     private long _longOutageAt = long.MinValue;
@@ -56,6 +57,20 @@ internal sealed class StoreHealth(ElectionContext context)
         }
     }
 
+    /// <summary>
+    /// The part of <see cref="Outage"/> that failures prove. A follower to which the store responds again may need a
+    /// lease duration to see a renewal, and one failed campaign must not take it out of a load balancer.
+    /// </summary>
+    public TimeSpan ProvenOutage
+    {
+        get
+        {
+            var hasResponded = FailedAt != long.MinValue && Interlocked.Read(ref _respondedAt) >= FailedAt;
+            var awaitsProof = hasResponded && _campaignFailure == CampaignFailure.Failed;
+            return awaitsProof ? context.Clock.GetElapsedTime(Interlocked.Read(ref _lastSuccessAt), FailedAt) : Outage;
+        }
+    }
+
     /// <summary>Whether a starved thread pool has recently delayed a renewal or another request.</summary>
     public bool IsStarved => WasPoolStarved && Volatile.Read(ref _error) is null or StarvedPool &&
         (Outage > TimeSpan.Zero || Interlocked.Read(ref _delayedAt) > context.Clock.After(-ReminderInterval));
@@ -85,6 +100,7 @@ internal sealed class StoreHealth(ElectionContext context)
 
     public void RecordSuccess()
     {
+        Interlocked.Exchange(ref _respondedAt, context.Clock.GetTimestamp());
         if (_campaignFailure != CampaignFailure.None)
             return;
         lock (this)

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
@@ -44,10 +45,7 @@ internal sealed class JobCancellation(TermContext term)
     private CancellationTokenSource CreateSource()
     {
         var source = new CancellationTokenSource();
-        var canceled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        // Callbacks run in reverse order, so this one follows all those of the job.
-        source.Token.UnsafeRegister(_ => canceled.SetResult(), null);
-        Canceled = canceled.Task;
+        Canceled = source.AfterCallbacksAsync();
         return source;
     }
 

@@ -83,6 +83,7 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
     /// <param name="report">Receives null when the service has started, and the reason as soon as it is down.</param>
     public async Task<JobOutcome?> RunAsync(Action<string?> report)
     {
+        var tokenCanceled = _start.AfterCallbacksAsync();
         // Another node may already lead, so this cannot wait for StopAsync, which needs the thread pool. Each service
         // is canceled separately, because its callbacks may block.
         using var whenLost = Threads.Forward(_start, term.Leadership.Ended);
@@ -103,6 +104,8 @@ internal sealed class ServiceInstance(ServiceDefinition definition, TermContext 
         if (!wasStopped || !WasCalled)
             SetThrough(_allowed, ServicePhase.Dispose);
         await StopAsync();
+        // Another thread may still be canceling the sources that the service has linked to its token.
+        await tokenCanceled;
         var isCancellationExpected = wasStopped || _errors.Count > 0;
         if (ExecuteTask is { } work && !(work.IsCanceled && isCancellationExpected))
             await CollectAsync(() => work);

@@ -24,7 +24,7 @@ internal sealed class StoreCheck(Candidate candidate, HealthStatus afterLeaseDur
             CultureInfo.InvariantCulture,
             $"the {candidate.Store.Kind} store has been unavailable for {outage.TotalSeconds:0.0} s: " +
             $"{candidate.StoreError}");
-        return Task.FromResult(new HealthCheckResult(
-            outage >= candidate.LeaseDuration ? afterLeaseDuration : HealthStatus.Degraded, description));
+        var isLong = candidate.Context.Health.ProvenOutage >= candidate.LeaseDuration;
+        return Task.FromResult(new HealthCheckResult(isLong ? afterLeaseDuration : HealthStatus.Degraded, description));
     }
 }
