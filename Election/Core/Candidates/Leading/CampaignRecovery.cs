@@ -1,5 +1,3 @@
-using AspireElection.Timing;
-
 namespace AspireElection;
 
 /// <summary>
