@@ -4,6 +4,7 @@ using AspireElection.Stores.Records;
 using AspireElection.Stores.Sql;
 using AspireElection.Timing;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 
@@ -44,6 +45,7 @@ public static class DbContextElectionExtensions
         var options = new SqlStoreOptions();
         configure?.Invoke(options);
         election.Services.TryAddSingleton<SharedRecordStores>();
+        AddDatabaseClients<TContext>(election);
         return election.UseStore(services => new ContextStore<TContext>(services, election.Election, options).Create());
     }
 
@@ -70,6 +72,11 @@ public static class DbContextElectionExtensions
     /// <c>UseAsyncSeeding</c>, the migration is synchronous and cannot be canceled.
     /// </para>
     /// <para>
+    /// On PostgreSQL, a statement may take one hour, unless the options or the connection string set a command timeout.
+    /// It then waits for a lock for 2 seconds, or 30 if a pending command runs outside a transaction, unless the
+    /// session has a <c>lock_timeout</c>.
+    /// </para>
+    /// <para>
     /// On SQLite, the step deletes the row that a killed migrator has left in <c>__EFMigrationsLock</c>. The overload
     /// that takes a function does not.
     /// </para>
@@ -79,11 +86,23 @@ public static class DbContextElectionExtensions
         where TContext : DbContext
     {
         ArgumentNullException.ThrowIfNull(election);
+        AddDatabaseClients<TContext>(election);
         return election.AddMigrationStep(services => new ContextMigrationStep(
             election.Election,
             () => ContextScope.Create<TContext>(services, election.Election),
             CandidateFactory.GetOptions(services, election.Election).LeaseDuration,
             BootClock.Instance,
             CandidateFactory.CreateLogger(services)));
+    }
+
+    private static void AddDatabaseClients<TContext>(ElectionBuilder election)
+        where TContext : DbContext
+    {
+        election.AddDatabaseClient(DatabaseClient.OfService(typeof(TContext)));
+        election.AddDatabaseClient(new(typeof(IDbContextFactory<TContext>), CreateIfUnregistered, IsCreated: true));
+
+        static TContext? CreateIfUnregistered(IServiceProvider services) => services.GetService<TContext>() is null
+            ? services.GetService<IDbContextFactory<TContext>>()?.CreateDbContext()
+            : null;
     }
 }

@@ -123,6 +123,8 @@ public static class PostgresElectionExtensions
         ArgumentNullException.ThrowIfNull(election);
         if (dataSource is null && options.ConnectionString is { } connectionString)
             return UseConnectionString(election, connectionString, options);
+        if (dataSource is not null)
+            election.AddDatabaseClient(new(dataSource, _ => dataSource));
         return UseSharedStore(election, dataSource, options, services =>
             dataSource ?? services.GetService<NpgsqlDataSource>() ?? throw new InvalidOperationException(
                 $"Election '{election.Election}': the host has no {nameof(NpgsqlDataSource)}; " +

@@ -64,6 +64,7 @@ public static class SqlElectionExtensions
         var options = new SqlStoreOptions();
         configure?.Invoke(options);
         election.Services.TryAddSingleton<SharedRecordStores>();
+        election.AddDatabaseClient(new(createConnection, createConnection, IsCreated: true));
         return election.UseStore(services =>
             SharedSqlStores.Get(services, election.Election, () => createConnection(services), options, null));
     }

@@ -1,3 +1,4 @@
+using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Timing;
 
@@ -35,7 +36,7 @@ internal sealed class JobDemand(Candidate node, string job)
     private Workload Workload => node.Work.Prepare();
 
     /// <summary>Whether the migrations of this build, if it has any, are known to have succeeded.</summary>
-    public bool IsMigrated => Workload.Migrator is null or { Recorded.IsCompleted: true };
+    public bool IsMigrated => Workload.Migrator is not { State: MigrationState.Pending };
 
     /// <summary>Why the migrations have not succeeded, if an attempt of this node has failed.</summary>
     public string? MigrationError => Workload.Migrator?.LastError;
@@ -48,10 +49,13 @@ internal sealed class JobDemand(Candidate node, string job)
         var startup = node.Work.Startup!;
         var canElect = !startup.IsPending || !StoreCapabilities.Of(node.Store).NeedsListener;
         if (!canElect)
-            return wait(Workload.Migrator?.Recorded ?? Task.CompletedTask);
+            return wait(Workload.Migrator?.Migrated ?? Task.CompletedTask);
 
         var work = Workload.Find(job)!;
-        return startup.SuperviseAsync(node, token => wait(node.Work.StartForAsync(work, token)), cancellationToken);
+        return startup.SuperviseAsync(node, StartAndWaitAsync, cancellationToken);
+
+        Task StartAndWaitAsync(CancellationToken token) =>
+            wait(node.Work.StartForAsync(work, Workload.Migrator?.RequireAsync().WaitAsync(token)));
     }
 
     public async Task<JobObservation> ObserveAsync(CancellationToken cancellationToken)

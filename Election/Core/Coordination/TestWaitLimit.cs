@@ -1,3 +1,4 @@
+using AspireElection.Migrations;
 using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
@@ -15,7 +16,7 @@ internal sealed class TestWaitLimit(Candidate node, WorkloadController controlle
     private TimeProvider Clock => node.Context.Clock;
 
     private bool AwaitsMigrations => controller.Workload.Migrator is { } migrator &&
-        (job == migrator.Slot.Definition || !migrator.Recorded.IsCompleted);
+        (job == migrator.Slot.Definition || migrator.State == MigrationState.Pending);
 
     private bool CannotBeLed => controller.Startup is { IsPending: true } && controller.LeaderTerm is null;
 

@@ -109,12 +109,11 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
     /// Starts the candidate if its host has not, waits for the migrations, and then lets a job and its prerequisites
     /// run ahead of the host.
     /// </summary>
-    public async Task StartForAsync(WorkDefinition job, CancellationToken cancellationToken)
+    /// <param name="job">The job that is needed.</param>
+    /// <param name="migrated">The wait for the migrations, or null if there are none.</param>
+    public async Task StartForAsync(WorkDefinition job, Task? migrated)
     {
-        // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
-        // node never appears to campaign.
         var isMigration = job == Migrator?.Slot.Definition;
-        var migrated = Migrator?.WaitAsync(mustCheckDatabase: isMigration, cancellationToken);
         candidate.Lifetime.TryStartRestricted(Admission!.Restrict, campaignsLast: !isMigration);
         await (migrated ?? Task.CompletedTask);
         if (!isMigration)
@@ -128,9 +127,9 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         while (true)
         {
             var held = await candidate.UntilLeadingAsync(cancellationToken);
-            if (Migrator is not { Recorded.IsCompleted: false } migrator)
+            if (Migrator is not { State: MigrationState.Pending } migrator)
                 return held.Hold();
-            await Task.WhenAny(migrator.Recorded, held.EndNotified).WaitAsync(cancellationToken);
+            await Task.WhenAny(migrator.Migrated, held.EndNotified).WaitAsync(cancellationToken);
         }
     }
 
@@ -142,7 +141,7 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
             return work;
         return async held =>
         {
-            await Task.WhenAll(Migrator?.Recorded ?? Task.CompletedTask, Admission?.AllAdmitted ?? Task.CompletedTask)
+            await Task.WhenAll(Migrator?.Migrated ?? Task.CompletedTask, Admission?.AllAdmitted ?? Task.CompletedTask)
                 .WaitAsync(held.Stopping);
             if (held.IsTrusted)
                 await work(held);
@@ -157,7 +156,7 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
 
     void ICandidateWorkload.OnStarted()
     {
-        Migrator?.Prepare();
+        Migrator?.Watch();
         if (Workload.Monitor is { } monitor)
             _ = DetachedTask.Start(new WorkWatcher(candidate, this, monitor).RunAsync);
     }
@@ -174,7 +173,10 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
 
     private async Task WaitAsync(WorkDefinition run, long? request, CancellationToken cancellationToken)
     {
-        await StartForAsync(run, cancellationToken);
+        // Waiting for the migrations suspends the campaign. The wait begins before the candidate starts, so that the
+        // node never appears to campaign.
+        var sufficient = run == Migrator?.Slot.Definition ? MigrationState.Verified : MigrationState.Migrated;
+        await StartForAsync(run, Migrator?.WaitAsync(sufficient, cancellationToken));
         using var stopping = candidate.Context.Threads.Isolate(candidate.Lifetime.Stopping);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping.Token);
         if (run != Migrator?.Slot.Definition)

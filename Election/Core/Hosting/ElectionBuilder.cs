@@ -277,16 +277,25 @@ public sealed class ElectionBuilder
         where TService : notnull
     {
         ArgumentNullException.ThrowIfNull(migrate);
+        if (NpgsqlTypes.IsContext(typeof(TService)))
+            AddDatabaseClient(DatabaseClient.OfService(typeof(TService)));
+
         return AddMigrationStep(services =>
             new ServiceMigrationStep<TService>(services.GetRequiredService<IServiceScopeFactory>(), migrate, version));
     }
+
+    internal void AddDatabaseClient(DatabaseClient client) => Services.AddKeyedSingleton(Election, client);
 
     internal ElectionBuilder AddMigrationStep(Func<IServiceProvider, IMigrationStep> step)
     {
         var election = Election;
         if (!Registrations<IMigrationStep>().Any())
-            Services.AddKeyedSingleton<ILeaderJob>(election, (services, _) =>
-                new MigrationJob([.. services.GetKeyedServices<IMigrationStep>(election)]));
+        {
+            Services.AddKeyedSingleton<ILeaderJob>(election, (services, _) => new MigrationJob(
+                [.. services.GetKeyedServices<IMigrationStep>(election)],
+                DatabaseClient.FindAll(Services, services, election)));
+        }
+
         Services.AddKeyedSingleton(election, (services, _) => step(services));
         return this;
     }

@@ -112,7 +112,7 @@ internal static class WorkloadFactory
         var runner = new WorkRunner(context, work) { OnPlanned = recorder.OnJobsStarted };
         candidate.AddWork(async held =>
         {
-            await (migrator?.Recorded.WaitAsync(held.Stopping) ?? Task.CompletedTask);
+            await (migrator?.Migrated.WaitAsync(held.Stopping) ?? Task.CompletedTask);
             await runner.RunAsync(held);
         });
         return runner;

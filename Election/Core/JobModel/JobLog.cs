@@ -48,6 +48,11 @@ internal static partial class JobLog
         "Election '{Election}': no SQL migrations were found. Check that the build copies or embeds the .sql files")]
     public static partial void NoSqlFiles(ILogger logger, string election);
 
+    [LoggerMessage(116, LogLevel.Warning,
+        "Election '{Election}': the database's types could not be reloaded, so those that a migration has created " +
+        "may be unusable until a retry succeeds: {Reason}")]
+    public static partial void TypesNotReloaded(ILogger logger, string election, string reason);
+
     [LoggerMessage(HeldId, LogLevel.Warning,
         "Election '{Election}': {Crashes} nodes in a row failed while running '{Job}', which may have caused that. " +
         "It does not start for {Seconds:0.#} s")]

@@ -15,7 +15,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
 
     public Task StartAsync(Leadership leadership)
     {
-        migrator.Start();
+        migrator.Start(MigrationState.Verified);
         _ = MonitorAsync(leadership);
         return Task.CompletedTask;
     }
@@ -24,7 +24,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
     {
         try
         {
-            while (!await migrator.Recorded.CompletesWithinAsync(CheckInterval, Context.Clock, leadership.Stopping))
+            while (!await migrator.Migrated.CompletesWithinAsync(CheckInterval, Context.Clock, leadership.Stopping))
             {
                 leadership.Stopping.ThrowIfCancellationRequested();
                 if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership.Stopping))
@@ -34,7 +34,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
                 }
             }
 
-            await migrator.Succeeded.WaitAsync(leadership.Stopping);
+            await migrator.Verified.WaitAsync(leadership.Stopping);
             await MirrorAsync(leadership, await migrator.Reader.ReadAsync(null, leadership.Stopping));
         }
         catch (OperationCanceledException)
@@ -57,7 +57,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
         using var recovered = new CancellationTokenSource();
         await Task.WhenAny(
             node.Lifetime.YieldLeadershipAsync("its migrations failed", Timeout.InfiniteTimeSpan, recovered.Token),
-            migrator.Recorded);
+            migrator.Migrated);
         await recovered.CancelAsync();
     }
 

@@ -20,6 +20,7 @@ internal sealed class MigrationAttempt(
 
     private readonly TaskCompletionSource<string?> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _hasLease;
+    private volatile bool _isMigrating;
 
     /// <returns>Null if the migrations have succeeded, otherwise the error.</returns>
     public async Task<string?> RunAsync(MigrationElection election, CancellationToken stopping)
@@ -33,7 +34,8 @@ internal sealed class MigrationAttempt(
             stopping.ThrowIfCancellationRequested();
             if (Volatile.Read(ref _hasLease) == 1)
             {
-                log.Report("this node is migrating");
+                if (_isMigrating)
+                    log.Report("this node is migrating");
                 continue;
             }
 
@@ -69,6 +71,7 @@ internal sealed class MigrationAttempt(
             }
 
             var job = migrator.CreateJob(leadership, record, repeatsAll);
+            _isMigrating = true;
             var end = await job.RunAsync(RunReason.Schedule);
             _result.SetResult(end?.Outcome == RunOutcome.Done ? null : end?.Text ?? Interrupted);
             // What a step has left behind must be canceled before the lease is released.

@@ -5,7 +5,7 @@ using AspireElection.Jobs;
 namespace AspireElection.Migrations;
 
 /// <summary>The <c>migrations</c> job, which runs all migration steps of an election in order.</summary>
-internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeaderJob
+internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps, IReadOnlyList<TypeReload> clients) : ILeaderJob
 {
     public const string JobName = "migrations";
 
@@ -28,11 +28,10 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
     /// <summary>Why no migration step can run in this process, or null.</summary>
     public string? SkipReason => steps.All(step => step.SkipReason is not null) ? steps[0].SkipReason : null;
 
-    /// <summary>
-    /// The migration record that the next run starts from, and whether that run repeats versioned migration steps that
-    /// have succeeded.
-    /// </summary>
-    public (MigrationRecord Record, bool RepeatsAll) NextRun { get; set; }
+    /// <summary>The application's clients of the databases that the steps may change.</summary>
+    public IReadOnlyList<TypeReload> Clients => clients;
+
+    public MigrationRun? NextRun { get; set; }
 
     /// <summary>
     /// True if no migration is pending, false if one is, and null if only running the steps can show it.
@@ -54,13 +53,18 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps) : ILeade
     {
         if (SkipReason is { } reason)
             return JobOutcome.Skipped(reason);
-        var (record, repeatsAll) = NextRun;
+        var (record, repeatsAll, types) = NextRun!;
         var succeeded = record.Steps;
-        // The first migration step checks itself as it runs, so only the later steps are checked in advance.
-        foreach (var later in steps.Skip(1))
-            await later.CheckAsync(steps, stopping);
+        foreach (var step in steps)
+            await step.CheckAsync(steps, stopping);
+
+        var resumesEarlierRun = record.Job.State?.Status is not (null or LeaderJobStatus.Done);
         foreach (var (index, step) in steps.Index())
         {
+            // A step, such as one that seeds data, may use the types that were created before it.
+            if (index > 0 || resumesEarlierRun)
+                await types.ReloadAsync();
+
             stopping.ThrowIfCancellationRequested();
             if (repeatsAll || step.VersionedName is null || !HasSucceeded(step, record))
                 await step.RunAsync(

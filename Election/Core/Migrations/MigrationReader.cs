@@ -9,15 +9,15 @@ namespace AspireElection.Migrations;
 /// <param name="migrationElection">The name of the migration election.</param>
 /// <param name="version">The version of this build's migrations.</param>
 /// <param name="database">The election's store, or null if it has no database to create.</param>
+/// <param name="progress">Advances when a read first shows that this build's migrations have succeeded.</param>
 internal sealed class MigrationReader(
-    ElectionContext context, string migrationElection, string version, IDatabaseStore? database)
+    ElectionContext context,
+    string migrationElection,
+    string version,
+    IDatabaseStore? database,
+    MigrationProgress progress)
 {
-    private readonly TaskCompletionSource _recorded = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-    /// <summary>Completes when this build's migration version is known to have succeeded.</summary>
-    public Task Recorded => _recorded.Task;
-
-    public void MarkRecorded() => _recorded.TrySetResult();
+    private readonly Lazy<Task> _advance = new(() => progress.AdvanceAsync(MigrationState.Migrated));
 
     public async Task<MigrationRecord> ReadAsync(
         WaitLog? log, CancellationToken cancellationToken, bool holdsLease = false)
@@ -29,8 +29,8 @@ internal sealed class MigrationReader(
             try
             {
                 var record = await ReadOrCreateAsync(holdsLease, call.Token);
-                if (record.Job.Versions.Contains(version))
-                    MarkRecorded();
+                if (progress.State == MigrationState.Pending && record.Job.Versions.Contains(version))
+                    await _advance.Value;
                 return record;
             }
             catch (Exception exception)

@@ -18,7 +18,10 @@ internal sealed class Migrator
     private readonly MigrationJob _job;
     private readonly MigrationElection _election;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly TaskCompletionSource _succeeded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TypeReloader _types;
+    private readonly MigrationProgress _progress;
+    private readonly MigrationWatch _watch;
+    private readonly TaskCompletionSource _mustVerify = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private TaskCompletionSource _runAgain = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource? _requestsServed;
@@ -37,8 +40,11 @@ internal sealed class Migrator
     {
         (_node, _context, _job, _election) = (node, node.Context, (MigrationJob)job.Job, election);
         (Work, Slot) = (work with { Clock = _context.Clock }, new WorkSlot(job));
-        Reader = new MigrationReader(_context, election.Name, _job.Version, database);
-        Recorded.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
+        _types = new TypeReloader(_context, _job.Clients, _stopping.Token);
+        _progress = new MigrationProgress(_types);
+        _watch = new MigrationWatch(node, this, _types);
+        Reader = new MigrationReader(_context, election.Name, _job.Version, database, _progress);
+        Migrated.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
     }
 
     public WorkContext Work { get; }
@@ -49,17 +55,18 @@ internal sealed class Migrator
 
     public string Version => _job.Version;
 
-    /// <summary>
-    /// Completes when this build's migration version has succeeded on any node, at any time. The leader's other work
-    /// waits for it.
-    /// </summary>
-    public Task Recorded => Reader.Recorded;
+    public MigrationState State => _progress.State;
 
-    /// <summary>Completes when this process knows the database to be up to date.</summary>
-    public Task Succeeded => _succeeded.Task;
+    /// <summary>The state that this process needs. A leader and a waiting caller check the database.</summary>
+    public MigrationState Goal => _mustVerify.Task.IsCompleted ? MigrationState.Verified : MigrationState.Migrated;
 
-    /// <summary>A process that checks the database itself does not rely on an earlier success.</summary>
-    public bool IsPending => !(Volatile.Read(ref _loop) is null ? Recorded : Succeeded).IsCompletedSuccessfully;
+    /// <inheritdoc cref="MigrationProgress.Migrated"/>
+    public Task Migrated => _progress.Migrated;
+
+    /// <inheritdoc cref="MigrationProgress.Verified"/>
+    public Task Verified => _progress.Verified;
+
+    public bool HasStarted => Volatile.Read(ref _loop) is not null;
 
     /// <summary>False on an observer, and while this node is on standby.</summary>
     public bool MayMigrate => !_context.Node.IsPassive;
@@ -69,22 +76,31 @@ internal sealed class Migrator
 
     public string? LastError { get; private set; }
 
-    /// <summary>After <see cref="Succeeded"/>, completes when <see cref="Failure"/> includes any mismatch.</summary>
+    /// <summary>After <see cref="Verified"/>, completes when <see cref="Failure"/> includes any mismatch.</summary>
     public Task MismatchCheck { get; private set; } = Task.CompletedTask;
 
     /// <summary>Why the migrations are failing, or null. A mismatch with the application holds nothing back.</summary>
-    public string? Failure => Succeeded.IsCompleted ? _mismatch : LastError;
+    public string? Failure => Verified.IsCompleted ? _mismatch : LastError;
+
+    /// <summary>Starts following the migrations of other nodes.</summary>
+    public void Watch() => _ = DetachedTask.Start(() => _context.Threads.Start(() => _watch.RunAsync(_stopping.Token)));
 
     /// <summary>
-    /// Reads the migration record ahead of a failover. This also creates the store's database on a first start, without
-    /// which no leader could be elected.
+    /// Returns <see cref="Migrated"/>, for work that a follower does too. The node keeps campaigning, and migrates only
+    /// if no other node of its build does.
     /// </summary>
-    public void Prepare() =>
-        _ = DetachedTask.Start(() => _context.Threads.Start(() => Reader.ReadAsync(null, _stopping.Token)));
-
-    /// <summary>Starts migrating. Idempotent.</summary>
-    public void Start()
+    public Task RequireAsync()
     {
+        _watch.OnNeeded();
+        return Migrated;
+    }
+
+    /// <summary>Migrates until this process has reached a state. Idempotent.</summary>
+    public void Start(MigrationState goal)
+    {
+        if (goal == MigrationState.Verified)
+            _mustVerify.TrySetResult();
+
         lock (_gate)
         {
             if (!_stopping.IsCancellationRequested)
@@ -96,19 +112,17 @@ internal sealed class Migrator
     /// Migrates for a waiting caller. The node does not campaign during the wait, because it could not work as the
     /// leader. After a canceled wait, it campaigns again only once its version has succeeded.
     /// </summary>
-    /// <param name="mustCheckDatabase">
-    /// False if a successful migration recorded in the ledger is enough, without checking the database.
-    /// </param>
+    /// <param name="sufficient">The state in which there is no need to wait.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the migrations.</param>
-    public async Task WaitAsync(bool mustCheckDatabase, CancellationToken cancellationToken)
+    public async Task WaitAsync(MigrationState sufficient, CancellationToken cancellationToken)
     {
-        if (Succeeded.IsCompletedSuccessfully || (!mustCheckDatabase && Recorded.IsCompleted))
+        if (State >= sufficient)
             return;
         CountWaiters(1);
         try
         {
-            Start();
-            await Succeeded.WaitAsync(cancellationToken);
+            Start(MigrationState.Verified);
+            await Verified.WaitAsync(cancellationToken);
         }
         finally
         {
@@ -125,7 +139,7 @@ internal sealed class Migrator
             Volatile.Read(ref _runAgain).TrySetResult();
         }
 
-        Start();
+        Start(MigrationState.Verified);
     }
 
     /// <summary>Waits until the runs that <see cref="RunAgain"/> has requested have succeeded.</summary>
@@ -143,7 +157,7 @@ internal sealed class Migrator
         lock (_gate)
             loop = _loop;
         await Task.WhenAny(loop ?? Task.CompletedTask);
-        _succeeded.TrySetCanceled(_stopping.Token);
+        _progress.Cancel(_stopping.Token);
     }
 
     /// <summary>
@@ -156,7 +170,7 @@ internal sealed class Migrator
     /// <summary>Creates the job that runs the steps and records the run, under the migration lease.</summary>
     public ScheduledJob CreateJob(Leadership leadership, MigrationRecord record, bool repeatsAll)
     {
-        _job.NextRun = (record, repeatsAll);
+        _job.NextRun = new(record, repeatsAll, _types);
         var term = new TermContext(Work, leadership);
         var journal = new JobJournal(Slot.Definition, term, record.Job);
         return new ScheduledJob(Slot, term, journal, position: 0, existed: null);
@@ -171,7 +185,7 @@ internal sealed class Migrator
             {
                 _suspension ??= _node.Loop.SuspendCampaign();
             }
-            else if (Recorded.IsCompleted)
+            else if (Migrated.IsCompleted)
             {
                 _suspension?.Dispose();
                 _suspension = null;
@@ -185,14 +199,21 @@ internal sealed class Migrator
         {
             while (true)
             {
-                if (!await (MayMigrate ? MigrateAsync(_stopping.Token) : ObserveAsync(_stopping.Token)))
+                var reached = await (MayMigrate ? MigrateAsync(_stopping.Token) : ObserveAsync(_stopping.Token));
+                if (reached == MigrationState.Pending)
                     continue;
-                Reader.MarkRecorded();
-                if (!Succeeded.IsCompleted)
-                    MismatchCheck = _context.Threads.StartLongRunning(ReportMismatchAsync);
 
                 LastError = null;
-                _succeeded.TrySetResult();
+                if (reached == MigrationState.Migrated)
+                {
+                    await _mustVerify.Task.WaitAsync(_stopping.Token);
+                    continue;
+                }
+
+                if (State != MigrationState.Verified)
+                    MismatchCheck = _context.Threads.StartLongRunning(ReportMismatchAsync);
+
+                await _progress.AdvanceAsync(reached);
                 CompleteRequests();
                 await _runAgain.Task.WaitAsync(_stopping.Token);
             }
@@ -201,29 +222,30 @@ internal sealed class Migrator
         {
             // Fail the callers that wait for the migrations, which would otherwise wait forever for a loop that has
             // ended.
-            _succeeded.TrySetException(exception);
+            _progress.Fail(exception);
             lock (_gate)
                 (_requestsServed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).SetException(exception);
         }
     }
 
-    /// <summary>Returns true when the migrations have succeeded, or false if this node entered standby.</summary>
-    private async Task<bool> MigrateAsync(CancellationToken stopping)
+    /// <summary>Returns the state that was reached, which is pending if this node entered standby.</summary>
+    private async Task<MigrationState> MigrateAsync(CancellationToken stopping)
     {
         var log = CreateLog();
         var record = await Reader.ReadAsync(log, stopping);
         if (!_runAgain.Task.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
-            return true;
+            return MigrationState.Verified;
         // A migration run that started before this point proves nothing, because the database may have been replaced
         // since.
         var baseline = record.IsComplete ? record.LastTerm : long.MaxValue;
         var repeatsAll = false;
+        var reached = MigrationState.Verified;
         for (var failures = 1; MayMigrate; failures++)
         {
             repeatsAll |= TakeRunAgain();
             if (await new MigrationAttempt(this, IsShared, repeatsAll, log).RunAsync(_election, stopping)
                 is not { } error)
-                return true;
+                return reached;
             if (error == MigrationAttempt.Withdrawn)
                 break;
             LastError = error;
@@ -234,13 +256,26 @@ internal sealed class Migrator
                 stopping.ThrowIfCancellationRequested();
                 log.Report($"the last attempt failed and will be retried: {error}");
                 if (IsShared(await Reader.ReadAsync(null, stopping)))
-                    return true;
+                    return reached;
             }
         }
 
-        return false;
+        return MigrationState.Pending;
 
-        bool IsShared(MigrationRecord latest) => !repeatsAll && latest.HasSucceededSince(baseline, Version);
+        bool IsShared(MigrationRecord latest)
+        {
+            if (repeatsAll)
+                return false;
+
+            if (latest.HasSucceededSince(baseline, Version))
+                return true;
+
+            // A follower that only needs the schema is also served by a run that was already in progress.
+            if (Goal == MigrationState.Migrated && State == MigrationState.Migrated)
+                reached = MigrationState.Migrated;
+
+            return reached == MigrationState.Migrated;
+        }
     }
 
     /// <summary>
@@ -250,7 +285,7 @@ internal sealed class Migrator
     /// </summary>
     private async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
     {
-        if (!Recorded.IsCompleted || record.Job.State?.Status is not (LeaderJobStatus.Done or LeaderJobStatus.Running))
+        if (!Migrated.IsCompleted || record.Job.State?.Status is not (LeaderJobStatus.Done or LeaderJobStatus.Running))
             return false;
         var check = _job.IsUpToDateAsync(record, stopping);
         while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping) &&
@@ -259,23 +294,23 @@ internal sealed class Migrator
         return await check.WaitAsync(stopping) == true;
     }
 
-    /// <summary>Returns true when another node has migrated, or false if this node left standby.</summary>
-    private async Task<bool> ObserveAsync(CancellationToken stopping)
+    /// <summary>Waits until another node has migrated. The result is pending if this node left standby.</summary>
+    private async Task<MigrationState> ObserveAsync(CancellationToken stopping)
     {
         var (log, polls) = (CreateLog(), CreatePollBackoff());
         TakeRunAgain();
         while (!MayMigrate)
         {
             var record = await Reader.ReadAsync(log, stopping);
-            if (Recorded.IsCompleted && await _job.IsUpToDateAsync(record, stopping) != false)
-                return true;
+            if (Migrated.IsCompleted && await _job.IsUpToDateAsync(record, stopping) != false)
+                return MigrationState.Verified;
             var role = _context.Node.IsObserver ? "an observer and never migrates" : "on standby and does not migrate";
             log.Report(
                 $"this node is {role}, so another node of the same build must; {WaitLog.StatusOf(record.Job.State)}");
             await Task.Delay(polls.Next(), _context.Clock, stopping);
         }
 
-        return false;
+        return MigrationState.Pending;
     }
 
     /// <summary>Comparing a large model takes seconds, for which neither the start nor a shutdown waits.</summary>

@@ -8,9 +8,6 @@ namespace AspireElection.Partitions;
 internal sealed class PartitionClient(
     Candidate candidate, WorkContext work, IReadOnlyList<PartitionDefinition> definitions)
 {
-    private static readonly TimeSpan MigrationPollPeriod = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan MaxWaitForLeader = TimeSpan.FromSeconds(4);
-
     private readonly Lock _gate = new();
     private bool _isStarted;
     private bool _isStopped;
@@ -31,10 +28,9 @@ internal sealed class PartitionClient(
             if (_isStarted || _isStopped || Nodes.Count == 0)
                 return;
             _isStarted = true;
-            if (migrator is not null)
-                _ = DetachedTask.Start(() => EnsureMigratedAsync(migrator, candidate.Lifetime.Stopping));
+            var migrated = migrator?.RequireAsync() ?? Task.CompletedTask;
             foreach (var node in Nodes)
-                node.Start(migrator?.Recorded ?? Task.CompletedTask);
+                node.Start(migrated);
         }
     }
 
@@ -72,26 +68,6 @@ internal sealed class PartitionClient(
 
         return await new PartitionReader(context.Store, context.Election, service, context.Clock)
             .ReadAsync(commands ?? JobCommands.None, cancellationToken);
-    }
-
-    /// <summary>
-    /// Gives the leader time to migrate. After that this node does it, because the leader may be of another build.
-    /// </summary>
-    private async Task EnsureMigratedAsync(Migrator migrator, CancellationToken stopping)
-    {
-        var clock = candidate.Context.Clock;
-        var waitsUntil = clock.After(MaxWaitForLeader);
-        while (!await migrator.Recorded.CompletesWithinAsync(MigrationPollPeriod, clock, stopping) &&
-            !stopping.IsCancellationRequested)
-        {
-            if (clock.GetTimestamp() >= waitsUntil)
-            {
-                migrator.Start();
-                return;
-            }
-
-            await Task.WhenAny(migrator.Reader.ReadAsync(null, stopping));
-        }
     }
 
     private static List<PartitionNode> CreateNodes(

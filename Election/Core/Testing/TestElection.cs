@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 using AspireElection.Partitions;
 using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
@@ -256,7 +257,7 @@ public sealed class TestElection : StoreBehind
         Task.FromResult<IElectionStore>(_store);
 
     private static bool HasBegun(Workload work, TimeSpan age) =>
-        work.Migrator is { Recorded.IsCompleted: false } migrator ? migrator.HasFailed
+        work.Migrator is { State: MigrationState.Pending } migrator ? migrator.HasFailed
         : work.Leader is not { } runner || (runner.IsPlanned &&
             ((runner.RunningFirst is not null && age > MaxWaitForOnceJob) ||
                 runner.Slots.All(slot => slot.Current!.HasBegun)));

@@ -34,6 +34,9 @@ internal sealed partial class NonTransactionalScript(
 
     private string StepPrefix => $"{File} (step ";
 
+    /// <summary>Whether a name in <c>applied_migrations</c> records one step of an unfinished file.</summary>
+    public static bool IsProgressRow(string name) => ProgressRow().IsMatch(name);
+
     public async Task ApplyAsync(ScriptConnections connections, CancellationToken cancellationToken)
     {
         // The migration file's advisory lock and settings last as long as the session, so no other client may get that
@@ -139,6 +142,9 @@ internal sealed partial class NonTransactionalScript(
         await write(fenced.Connection);
         await fenced.CommitAsync(cancellationToken);
     }
+
+    [GeneratedRegex(@" \(step [0-9a-f]{12}-[0-9]+\)\z")]
+    private static partial Regex ProgressRow();
 
     [GeneratedRegex(
         @"\ASELECT\s+(pg_catalog\.)?set_config\s*\(", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

@@ -14,12 +14,18 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
     /// The application's queries queue behind a statement that waits for a lock, so the file gives up and is retried.
     /// The limit is above the default deadlock_timeout, after which the server cancels a blocking autovacuum.
     /// </summary>
-    private const string ShortLockWait = "SET LOCAL lock_timeout = '2s'";
+    private const string ShortLockWait =
+        "SELECT least(nullif(setting::int, 0), 2000) FROM pg_settings WHERE name = 'lock_timeout'";
+
+    /// <summary>Keeps a stricter timeout of the session. Must be called before the fence replaces it.</summary>
+    public async Task<TimeSpan> ChooseLockTimeoutAsync(CancellationToken cancellationToken) =>
+        TimeSpan.FromMilliseconds((int)(await connection.RunAsync([new(ShortLockWait)], cancellationToken))!);
 
     /// <summary>Runs the statements inside the connection's transaction, in as few round trips as possible.</summary>
-    public async Task RunInTransactionAsync(IEnumerable<SqlStatement> statements, CancellationToken cancellationToken)
+    public async Task RunInTransactionAsync(
+        IEnumerable<SqlStatement> statements, TimeSpan lockTimeout, CancellationToken cancellationToken)
     {
-        List<NpgsqlBatchCommand> batch = [new(ShortLockWait)];
+        List<NpgsqlBatchCommand> batch = [new($"SET LOCAL lock_timeout = {Sql.Milliseconds(lockTimeout)}")];
         foreach (var statement in statements)
         {
             if (statement.CopyData is null)

@@ -51,8 +51,10 @@ internal sealed class SqlMigrationStep(
 
     public async Task CheckAsync(IReadOnlyList<IMigrationStep> allSteps, CancellationToken cancellationToken)
     {
-        ThrowIfAmbiguous(allSteps.OfType<SqlMigrationStep>().SelectMany(step => step.Files));
-        ParsePending(await ReadAppliedAsync(cancellationToken));
+        var all = allSteps.OfType<SqlMigrationStep>().SelectMany(step => step.Files).ToList();
+        ThrowIfAmbiguous(all);
+        var applied = await ReadAppliedAsync(cancellationToken);
+        ThrowIfRenamed(ParsePending(applied), applied, all);
     }
 
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
@@ -106,6 +108,24 @@ internal sealed class SqlMigrationStep(
                 "No file was applied.");
     }
 
+    /// <summary>Rejects a pending file that was applied under a name that this build no longer has.</summary>
+    private static void ThrowIfRenamed(
+        List<SqlScript> pending, Dictionary<string, string> applied, List<SqlMigration> all)
+    {
+        var formerNames = applied.Keys.Except(all.Select(file => file.File))
+            .Where(name => !NonTransactionalScript.IsProgressRow(name))
+            .ToLookup(name => applied[name]);
+        foreach (var file in pending.Where(script => script.Statements.Count > 0).Select(script => script.Migration))
+        {
+            if (formerNames[file.Checksum].FirstOrDefault() is { } former)
+            {
+                throw new InvalidOperationException(
+                    $"{file.File} was already applied as {former}. Restore that name, or add a comment to the file " +
+                    "if it should run again. No file was applied.");
+            }
+        }
+    }
+
     private async Task<Dictionary<string, string>> ReadAppliedAsync(CancellationToken cancellationToken)
     {
         try
@@ -123,7 +143,6 @@ internal sealed class SqlMigrationStep(
     /// <summary>Validates the migration files and parses the pending ones before any is applied.</summary>
     private List<SqlScript> ParsePending(Dictionary<string, string> applied)
     {
-        ThrowIfAmbiguous(files);
         if (files.FirstOrDefault(file => applied.TryGetValue(file.File, out var checksum) && checksum != file.Checksum)
             is { } changed)
             throw new InvalidOperationException(
@@ -136,6 +155,8 @@ internal sealed class SqlMigrationStep(
         SqlScript script, ScriptConnections connections, Term term, CancellationToken cancellationToken)
     {
         await using var session = await connections.OpenAsync(cancellationToken);
+        var statements = new ScriptSession(session.Connection, leaseDuration);
+        var lockTimeout = await statements.ChooseLockTimeoutAsync(cancellationToken);
         await using var fenced = await PostgresFencedTransaction.BeginOnAsync(
             session.Connection, Database, term, leaseDuration, cancellationToken);
         await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
@@ -144,8 +165,7 @@ internal sealed class SqlMigrationStep(
         if (!await AppliedMigrations.TryAddAsync(
             fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
             return;
-        await new ScriptSession(fenced.Connection, leaseDuration)
-            .RunInTransactionAsync(script.Statements, cancellationToken);
+        await statements.RunInTransactionAsync(script.Statements, lockTimeout, cancellationToken);
         await fenced.CommitAsync(cancellationToken);
     }
 }

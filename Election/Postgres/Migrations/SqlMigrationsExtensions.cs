@@ -14,8 +14,8 @@ public static class SqlMigrationsExtensions
     /// </summary>
     /// <remarks>
     /// Each file is one fenced transaction, unless its first line is <c>-- aspire-election:no-transaction</c>. The
-    /// table <c>applied_migrations</c> records what was applied. A file that was changed afterwards, or that cannot be
-    /// applied as it is written, fails the job before any file is applied.
+    /// table <c>applied_migrations</c> records what was applied. A file that was changed or renamed afterwards, or that
+    /// cannot be applied as it is written, fails the job before any file is applied.
     /// </remarks>
     /// <param name="election">The election, which may use any store.</param>
     /// <param name="folder">

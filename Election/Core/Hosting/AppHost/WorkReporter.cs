@@ -13,7 +13,6 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
 
     private Task _reading = Task.CompletedTask;
-    private Task _migrationsRead = Task.CompletedTask;
     private long _readAt = long.MinValue;
     private bool _hasMigrated;
     private volatile JobRows? _rows;
@@ -30,16 +29,13 @@ internal sealed class WorkReporter(Candidate node, WorkloadController controller
         // Preparing the work would create the application's jobs, which may need the migrations of another election.
         if (!controller.IsPrepared)
             return $"The election '{node.Election}' has not started.";
-        // A new leader checks the database again, which must not hold back a resource that starts later.
-        _hasMigrated |= controller.Workload.Migrator is not { IsPending: true };
-        if (_hasMigrated || controller.Workload.Migrator is not { MayMigrate: true } migrator)
+        if (controller.Workload.Migrator is not { } migrator)
             return null;
-        // A follower that does not wait for the migrations would never learn of their success.
-        if (_migrationsRead.IsCompleted && !migrator.Recorded.IsCompleted)
-        {
-            using var untraced = Untraced.Start("report");
-            _migrationsRead = migrator.Reader.ReadAsync(null, node.Lifetime.Stopping);
-        }
+
+        // A new leader checks the database again, which must not hold back a resource that starts later.
+        _hasMigrated |= migrator.State >= migrator.Goal;
+        if (_hasMigrated || !migrator.MayMigrate)
+            return null;
 
         return $"The migrations of '{node.Election}' " +
             (migrator.LastError is { } error ? $"failed: {JobReports.Line(error)}" : "have not succeeded yet.");

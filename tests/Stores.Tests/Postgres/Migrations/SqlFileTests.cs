@@ -262,6 +262,49 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         Assert.Equal(expected, await QueryAsync("SELECT * FROM seen"));
     }
 
+    [Theory]
+    [InlineData("300ms", "300ms")]
+    [InlineData("1min", "2s")]
+    [InlineData("0", "2s")]
+    public async Task A_file_keeps_a_stricter_lock_timeout_of_the_role(string ofRole, string expected)
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await postgres.QueryAsync($"ALTER ROLE postgres IN DATABASE {_database} SET lock_timeout = '{ofRole}'");
+
+        await MigrateAsync("CREATE TABLE seen AS SELECT current_setting('lock_timeout')");
+
+        Assert.Equal(expected, await QueryAsync("SELECT * FROM seen"));
+    }
+
+    [Fact]
+    public async Task A_renamed_file_is_rejected_until_it_has_a_comment()
+    {
+        const string Raise = "UPDATE prices SET cents = cents * 100";
+        await MigrateAsync(Prices, Raise);
+        await QueryAsync("UPDATE applied_migrations SET file = 'former.sql' WHERE file = '2.sql'");
+
+        var error = await FailAsync(Prices, "DELETE FROM prices", Raise);
+
+        Assert.StartsWith("3.sql was already applied as former.sql. Restore that", error, StringComparison.Ordinal);
+        Assert.Equal(10_000, await QueryAsync("SELECT cents FROM prices"));
+        await MigrateAsync(Prices, $"-- again\n{Raise}");
+        Assert.Equal(1_000_000, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Theory]
+    [InlineData("ANALYZE", "1.sql")]
+    [InlineData("ANALYZE", "former.sql (step 0123456789ab-1)")]
+    [InlineData("-- nothing", "former.sql")]
+    public async Task A_repeated_file_a_progress_row_and_an_empty_file_are_no_rename(string sql, string recordedAs)
+    {
+        await MigrateAsync(sql);
+        await QueryAsync($"UPDATE applied_migrations SET file = '{recordedAs}'");
+
+        await MigrateAsync(sql, sql);
+
+        Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM applied_migrations WHERE file = '2.sql'"));
+    }
+
     private async Task MigrateAsync(params string[] files)
     {
         await using var replica = CreateReplica(_store, files);

@@ -1,0 +1,38 @@
+namespace AspireElection.Migrations;
+
+/// <summary>The <see cref="MigrationState"/> of this process, and the only place in which it becomes ready.</summary>
+internal sealed class MigrationProgress(TypeReloader types)
+{
+    private readonly TaskCompletionSource _migrated = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _verified = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public MigrationState State
+    {
+        get
+        {
+            if (Verified.IsCompletedSuccessfully)
+                return MigrationState.Verified;
+
+            return Migrated.IsCompleted ? MigrationState.Migrated : MigrationState.Pending;
+        }
+    }
+
+    /// <summary>Completes when the state is at least <see cref="MigrationState.Migrated"/>.</summary>
+    public Task Migrated => _migrated.Task;
+
+    /// <summary>Completes in the state <see cref="MigrationState.Verified"/>, or fails if the migrator ends.</summary>
+    public Task Verified => _verified.Task;
+
+    /// <summary>Makes what the migrations have created usable, and then releases whatever waits for them.</summary>
+    public async Task AdvanceAsync(MigrationState state)
+    {
+        await types.ReloadAsync();
+        _migrated.TrySetResult();
+        if (state == MigrationState.Verified)
+            _verified.TrySetResult();
+    }
+
+    public void Fail(Exception exception) => _verified.TrySetException(exception);
+
+    public void Cancel(CancellationToken stopping) => _verified.TrySetCanceled(stopping);
+}

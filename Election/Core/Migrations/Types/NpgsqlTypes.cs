@@ -1,0 +1,100 @@
+using System.Data;
+using System.Data.Common;
+using System.Reflection;
+using AspireElection.Stores;
+
+namespace AspireElection.Migrations;
+
+/// <summary>
+/// Calls Npgsql's <c>ReloadTypesAsync</c> for a data source, a connection or an EF Core context. It finds their public
+/// members by name, because an application can use them with any store and with no other package of this library.
+/// </summary>
+internal static class NpgsqlTypes
+{
+    private const string Connection = "Npgsql.NpgsqlConnection, Npgsql";
+    private const string Context = "Microsoft.EntityFrameworkCore.DbContext, Microsoft.EntityFrameworkCore";
+    private const string Facade =
+        "Microsoft.EntityFrameworkCore.RelationalDatabaseFacadeExtensions, Microsoft.EntityFrameworkCore.Relational";
+
+    private const string MissingDatabase = "3D000";
+
+    // Only later versions of Npgsql accept a token.
+    private static readonly MethodInfo? Reload =
+        Type.GetType(Connection)?.GetMethod("ReloadTypesAsync", [typeof(CancellationToken)]) ??
+        Type.GetType(Connection)?.GetMethod("ReloadTypesAsync", Type.EmptyTypes);
+
+    private static readonly PropertyInfo? Database = Type.GetType(Context)?.GetProperty("Database");
+    private static readonly MethodInfo? IsRelational = Type.GetType(Facade)?.GetMethod("IsRelational");
+    private static readonly MethodInfo? GetConnection = Type.GetType(Facade)?.GetMethod("GetDbConnection");
+    private static readonly MethodInfo? Open = Type.GetType(Facade)?.GetMethod("OpenConnectionAsync");
+    private static readonly MethodInfo? Close = Type.GetType(Facade)?.GetMethod("CloseConnectionAsync");
+
+    /// <summary>Whether the application has Npgsql.</summary>
+    public static bool IsPresent => Reload is not null;
+
+    public static bool IsContext(Type type) => Database?.DeclaringType!.IsAssignableFrom(type) == true;
+
+    /// <summary>Only a driver's own messages are known not to quote the connection string.</summary>
+    public static string Describe(Exception exception) =>
+        exception is DbException ? UntrustedText.Line(exception.Message) : exception.GetType().Name;
+
+    /// <summary>Does nothing for a client of another database.</summary>
+    public static async Task ReloadAsync(object client, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await (client switch
+            {
+                DbDataSource source => ReloadSourceAsync(source, cancellationToken),
+                DbConnection connection => ReloadConnectionAsync(connection, cancellationToken),
+                _ => ReloadContextAsync(client, cancellationToken),
+            });
+        }
+        catch (DbException exception) when (exception.SqlState == MissingDatabase)
+        {
+            // A later step creates this database, so the client has not read its types yet.
+        }
+    }
+
+    private static bool IsNpgsql(DbConnection connection) => Reload!.DeclaringType!.IsInstanceOfType(connection);
+
+    private static async Task ReloadSourceAsync(DbDataSource source, CancellationToken cancellationToken)
+    {
+        await using var connection = source.CreateConnection();
+        await ReloadConnectionAsync(connection, cancellationToken);
+    }
+
+    private static async Task ReloadConnectionAsync(DbConnection connection, CancellationToken cancellationToken)
+    {
+        if (!IsNpgsql(connection))
+            return;
+
+        if (connection.State != ConnectionState.Open)
+            await connection.OpenAsync(cancellationToken);
+
+        object[] arguments = Reload!.GetParameters().Length == 0 ? [] : [cancellationToken];
+        await (Task)Reload.Invoke(connection, arguments)!;
+    }
+
+    /// <summary>EF Core opens the connection, because an interceptor may supply its credentials.</summary>
+    private static async Task ReloadContextAsync(object context, CancellationToken cancellationToken)
+    {
+        var database = Database!.GetValue(context);
+        if (IsRelational?.Invoke(null, [database]) is not true)
+            return;
+
+        var connection = (DbConnection)GetConnection!.Invoke(null, [database])!;
+        if (!IsNpgsql(connection))
+            return;
+
+        await (Task)Open!.Invoke(null, [database, cancellationToken])!;
+        try
+        {
+            await ReloadConnectionAsync(connection, cancellationToken);
+        }
+        finally
+        {
+            await (Task)Close!.Invoke(null, [database])!;
+        }
+    }
+}
