@@ -109,9 +109,15 @@ internal sealed class ContextMigrationStep : IMigrationStep
         if (Providers.IsSqlite(database) &&
             await SqliteMigrationLock.RemoveAbandonedAsync(database, _clock, cancellationToken))
             ContextLog.MigrationLockRemoved(_logger, _election, scope.Context.GetType().Name);
-        using var transactions =
-            Providers.IsPostgres(database) ? new PostgresMigrationTransactions(scope.Context, _leaseDuration) : null;
-        await (_seedsSynchronously ? RunBlockingAsync(database.Migrate) : database.MigrateAsync(cancellationToken));
+        if (Providers.IsPostgres(database))
+        {
+            var watch = new MigrationSessionWatch(database.GetDbConnection(), _createContext, _leaseDuration, _clock);
+            var migration = new PostgresMigration(scope.Context, _leaseDuration, watch);
+            await migration.RunAsync(token => MigrateAsync(scope.Context, token), cancellationToken);
+            return;
+        }
+
+        await MigrateAsync(scope.Context, cancellationToken);
         // The store could not mark a database that did not exist yet.
         if (Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is { } sibling &&
             File.Exists(database.GetDbConnection().DataSource + SqliteSibling.Suffix))
@@ -157,6 +163,22 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private static bool IsTestSubstitute(DatabaseFacade database) =>
         Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is null &&
         database.GetService<IMigrationsAssembly>().ModelSnapshot is not null && database.HasPendingModelChanges();
+
+    private async Task MigrateAsync(DbContext context, CancellationToken cancellationToken)
+    {
+        var database = context.Database;
+        try
+        {
+            await (_seedsSynchronously ? RunBlockingAsync(database.Migrate) : database.MigrateAsync(cancellationToken));
+        }
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            if (MigrationTimeouts.Explain(context, failure) is { } explanation)
+                throw new TimeoutException(explanation, failure);
+
+            throw;
+        }
+    }
 
     private async Task<bool> HasPendingAsync(CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Diagnostics;
 using System.Globalization;
+using AspireElection.Fencing;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -8,17 +9,17 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 namespace AspireElection.Migrations;
 
 /// <summary>
-/// Makes PostgreSQL end a context's migration transactions, and release their locks, if this machine vanishes. The
-/// settings end with each transaction, so no pool or pooler passes them on.
+/// Configures each migration transaction of a context, so that PostgreSQL limits its lock waits, and releases its locks
+/// if this machine vanishes. No pool or pooler passes the settings on.
 /// </summary>
 /// <remarks>It listens to EF Core's diagnostic events, because an existing context accepts no interceptor.</remarks>
-internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<string, object?>>, IDisposable
+internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<string, object?>>, IAsyncDisposable
 {
     private readonly DbContext _context;
     private readonly Dictionary<string, long> _settings;
     private readonly IDisposable? _subscription;
 
-    public PostgresMigrationTransactions(DbContext context, TimeSpan leaseDuration)
+    public PostgresMigrationTransactions(DbContext context, TimeSpan leaseDuration, TimeSpan? lockTimeout)
     {
         _context = context;
         var leaseSeconds = (long)Math.Ceiling(leaseDuration.TotalSeconds);
@@ -33,9 +34,18 @@ internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<str
             // Otherwise, a running statement would notice the closed connection only at its end.
             ["client_connection_check_interval"] = 1000,
         };
+        if (lockTimeout is { } limit)
+            _settings["lock_timeout"] = (long)limit.TotalMilliseconds;
+
         var listener = context.GetService<DiagnosticSource>() as DiagnosticListener;
         _subscription = listener?.Subscribe(this, name => name == RelationalEventId.TransactionStarted.Name);
     }
+
+    /// <summary>
+    /// Whether the settings also cover the commands between the transactions. The context must then have a server
+    /// session to itself, and keep it open until this object is disposed.
+    /// </summary>
+    public bool CoversSession { get; init; }
 
     public void OnNext(KeyValuePair<string, object?> value)
     {
@@ -54,7 +64,23 @@ internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<str
     {
     }
 
-    public void Dispose() => _subscription?.Dispose();
+    public async ValueTask DisposeAsync()
+    {
+        _subscription?.Dispose();
+        if (!CoversSession)
+            return;
+
+        try
+        {
+            await using var reset = _context.Database.GetDbConnection().CreateCommand();
+            reset.CommandText = string.Join(';', _settings.Keys.Select(name => $"RESET {name}"));
+            await reset.ExecuteNonQueryAsync();
+        }
+        catch (Exception exception) when (FenceTable.IsBrokenConnection(exception))
+        {
+            // The settings have ended with their session.
+        }
+    }
 
     private static void Execute(DbTransaction transaction, string sql)
     {
@@ -66,12 +92,13 @@ internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<str
 
     private void Configure(DbTransaction transaction)
     {
+        var scope = CoversSession ? "SESSION" : "LOCAL";
         foreach (var (name, value) in _settings.ToList())
         {
             Execute(transaction, "SAVEPOINT election_setting");
             try
             {
-                Execute(transaction, string.Create(CultureInfo.InvariantCulture, $"SET LOCAL {name} = {value}"));
+                Execute(transaction, string.Create(CultureInfo.InvariantCulture, $"SET {scope} {name} = {value}"));
             }
             catch (DbException refused) when (refused.SqlState is not null && !refused.IsTransient)
             {

@@ -9,6 +9,7 @@ public sealed class SilentConnectionTests
 
     [Theory]
     [InlineData("sql-migration")]
+    [InlineData("ef-migration")]
     public async Task A_migration_is_retried_if_only_its_connection_goes_silent(string work)
     {
         await using var deployment = new NetworkDeployment();
