@@ -10,6 +10,9 @@ namespace AspireElection.Hosting;
 /// <summary>Extension methods for keeping a value warm in Redis and in the memory of every replica.</summary>
 public static class CacheWarmingExtensions
 {
+    /// <summary>A reader does not know the period of the job, from which its checks and health follow.</summary>
+    private static readonly TimeSpan ReaderPeriod = TimeSpan.FromMinutes(1);
+
     /// <summary>
     /// Adds a job that loads a value on the leader and writes it to Redis with a fencing token. Every replica reads it
     /// from memory, through <see cref="WarmCache{T}"/>. The election can use any store.
@@ -22,8 +25,7 @@ public static class CacheWarmingExtensions
     /// <typeparam name="T">The type of the value, which is stored as at most 32 MiB of JSON.</typeparam>
     /// <param name="election">The election builder.</param>
     /// <param name="name">
-    /// The name of the job, and the service key of the cache: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>. Change
-    /// it when the format of <typeparamref name="T"/> changes.
+    /// The name of the job, and the service key of the cache: 1 to 128 characters from <c>A-Z a-z 0-9 . _ -</c>.
     /// </param>
     /// <param name="period">The time between two loads, at most 365 days.</param>
     /// <param name="load">
@@ -47,26 +49,68 @@ public static class CacheWarmingExtensions
         ArgumentNullException.ThrowIfNull(load);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(period, CacheDefinition<T>.MaxPeriod);
         var schedule = JobSchedule.Every(period);
+        var options = new CacheWarmingOptions<T>();
+        configure?.Invoke(options);
+        var cache = new CacheDefinition<T>(election.Election, name, period, load, options);
+        AddReplica(election, name, cache);
+        return election.AddLeaderJob(
+            name, schedule, (run, token) => GetReplica<T>(run.Services, name).WarmAsync(run, token), cache.Retry);
+    }
+
+    /// <summary>
+    /// Adds a <see cref="WarmCache{T}"/> for a value that another project loads with <c>AddCacheWarming</c>. Use that
+    /// project's election and store, and set <see cref="ElectionOptions.Observer"/>.
+    /// </summary>
+    /// <remarks>
+    /// There is no loader, so a read without a usable value waits for <see cref="CacheWarmingOptions{T}.ReadTimeout"/>,
+    /// and then throws a <see cref="TimeoutException"/> with the reason.
+    /// </remarks>
+    /// <typeparam name="T">The type of the value. It may have fewer properties than the writer's.</typeparam>
+    /// <param name="election">The election builder.</param>
+    /// <param name="name">The name of the cache in the other project, and its service key.</param>
+    /// <param name="configure">
+    /// Sets the options. It is called immediately. <c>MaxAge</c> defaults to the writer's, and must be at least two
+    /// minutes. <c>Retry</c> has no effect.
+    /// </param>
+    /// <returns>The builder, for chaining.</returns>
+    /// <exception cref="ArgumentNullException">A required argument is null.</exception>
+    /// <exception cref="ArgumentException">
+    /// The name is invalid, or the host already has a cache of this name and type.
+    /// </exception>
+    public static ElectionBuilder AddWarmCache<T>(
+        this ElectionBuilder election, string name, Action<CacheWarmingOptions<T>>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(election);
+        ArgumentNullException.ThrowIfNull(name);
+        if (!ElectionOptionsValidator.IsName(name))
+            throw new ArgumentException("A cache's name has 1 to 128 characters from A-Z a-z 0-9 . _ -", nameof(name));
+
+        var options = new CacheWarmingOptions<T>();
+        configure?.Invoke(options);
+        AddReplica(election, name, new CacheDefinition<T>(election.Election, name, ReaderPeriod, Load: null, options));
+        return election;
+    }
+
+    private static void AddReplica<T>(ElectionBuilder election, string name, CacheDefinition<T> cache)
+    {
         var services = election.Services;
         if (services.Any(service => service.ServiceType == typeof(CacheReplica<T>) && name.Equals(service.ServiceKey)))
             throw new ArgumentException($"This host already has a cache '{name}'. Choose another name.", nameof(name));
 
-        var options = new CacheWarmingOptions<T>();
-        configure?.Invoke(options);
-        var definition = new CacheDefinition<T>(election.Election, name, period, load, options);
+        var options = cache.Options;
         var findValue = SharedValueChoice.Register(election, name, options.ConnectionName, options.KeyPrefix);
-        services.AddSingleton(definition);
-        services.AddKeyedSingleton(
-            name, (provider, _) => new CacheReplica<T>(definition, findValue(provider), provider));
-        services.AddSingleton<IHostedService>(GetReplica);
-        services.AddKeyedSingleton(name, (provider, _) => new WarmCache<T>(GetReplica(provider)));
+        services.AddSingleton(cache);
+        services.AddKeyedSingleton(name, (provider, _) => new CacheReplica<T>(cache, findValue(provider), provider));
+        services.AddSingleton<IHostedService>(Get);
+        services.AddKeyedSingleton<IReplicaCache>(election.Election, (provider, _) => Get(provider));
+        services.AddKeyedSingleton(name, (provider, _) => new WarmCache<T>(Get(provider)));
         services.TryAddSingleton(GetOnlyCache<T>);
-        return election.AddLeaderJob(
-            name, schedule, (run, token) => GetReplica(run.Services).WarmAsync(run, token), options.Retry);
 
-        CacheReplica<T> GetReplica(IServiceProvider provider) =>
-            provider.GetRequiredKeyedService<CacheReplica<T>>(name);
+        CacheReplica<T> Get(IServiceProvider provider) => GetReplica<T>(provider, name);
     }
+
+    private static CacheReplica<T> GetReplica<T>(IServiceProvider services, string name) =>
+        services.GetRequiredKeyedService<CacheReplica<T>>(name);
 
     private static WarmCache<T> GetOnlyCache<T>(IServiceProvider services)
     {

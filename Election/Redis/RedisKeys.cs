@@ -70,6 +70,10 @@ internal static class RedisKeys
 
     public static RedisChannel StateChannel(string prefix) => new(prefix + "news", RedisChannel.PatternMode.Literal);
 
+    /// <summary>The channel for a cache's new versions and run requests.</summary>
+    public static RedisChannel CacheChannel(string prefix, string name) =>
+        RedisChannel.Literal($"{prefix}cache:{name}");
+
     /// <summary>The channel that notifies one waiting candidate that the lease is reserved for it.</summary>
     public static RedisChannel ReservationChannel(string prefix, CandidateId id) =>
         new(prefix + "turn:" + id, RedisChannel.PatternMode.Literal);

@@ -60,6 +60,7 @@ internal static class MissingServers
     {
         var services = election.Services;
         services.RemoveWhere(type => type.Namespace == typeof(WarmCache<>).Namespace);
+        services.RemoveAllKeyed<IReplicaCache>(election.Election);
         var registration = services.Single(service =>
             service.IsKeyedService && service.KeyedImplementationInstance is ILeaderJob { Name: CacheJob });
         var schedule = ((ILeaderJob)registration.KeyedImplementationInstance!).Schedule;

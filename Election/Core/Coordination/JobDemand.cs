@@ -4,27 +4,6 @@ using AspireElection.Timing;
 
 namespace AspireElection.Jobs;
 
-/// <summary>Whether a caller that needs a job's result can count on a run.</summary>
-internal enum RunOutlook
-{
-    /// <summary>No run starts soon, unless one is requested.</summary>
-    Idle,
-
-    /// <summary>A run is due or requested. It starts if there is a leader whose build has the job.</summary>
-    Expected,
-
-    /// <summary>The leader runs the job, or a run-once job that comes before it.</summary>
-    Running,
-
-    /// <summary>The job is paused or disabled.</summary>
-    Suspended,
-    Failing,
-}
-
-/// <param name="Outlook">What the store showed.</param>
-/// <param name="LastRequest">The ID of the job's latest run request at that time, or 0.</param>
-internal sealed record JobObservation(RunOutlook Outlook, long LastRequest);
-
 /// <summary>
 /// Serves a caller on any node that needs the result of an interval job, but can do without it. Unlike
 /// <see cref="JobWait"/>, it never moves the leadership.
@@ -35,48 +14,80 @@ internal sealed class JobDemand(Candidate node, string job)
 
     private Workload Workload => node.Work.Prepare();
 
-    /// <summary>Whether the migrations of this build, if it has any, are known to have succeeded.</summary>
-    public bool IsMigrated => Workload.Migrator is not { State: MigrationState.Pending };
+    /// <summary>A node on standby never migrates, and serves its requests on the existing schema.</summary>
+    public bool AwaitsMigrations => Workload.Migrator is { State: MigrationState.Pending } && !node.Standby;
+
+    /// <summary>Whether the caller is a migration step or a run-once job, behind which a run would be queued.</summary>
+    public bool IsHeldBackByCaller => JobAttempt.CallingJob is { Schedule.HoldsBackOtherWork: true } caller &&
+        Workload.Slots.Any(slot => slot.Definition == caller && slot.IsBusy);
+
+    /// <summary>The schedule that is in effect on this node, or null if its build does not have the job.</summary>
+    public JobSchedule? Schedule => Workload.Find(job)?.Schedule;
+
+    /// <summary>The ID of the latest run request that this node's scheduler knows, or 0.</summary>
+    public long KnownRequest => Workload.Context!.Commands.For(Workload.Find(job)!).Request;
 
     /// <summary>Why the migrations have not succeeded, if an attempt of this node has failed.</summary>
     public string? MigrationError => Workload.Migrator?.LastError;
 
     /// <summary>Runs a wait, during which the node campaigns for the job even if its host has not started.</summary>
-    /// <param name="wait">Receives a task that completes when the migrations of this build have succeeded.</param>
-    /// <param name="cancellationToken">Ends the wait for the migrations.</param>
-    public Task CampaignDuringAsync(Func<Task, Task> wait, CancellationToken cancellationToken)
+    public async Task CampaignDuringAsync(Func<Task> wait)
     {
         var startup = node.Work.Startup!;
         var canElect = !startup.IsPending || !StoreCapabilities.Of(node.Store).NeedsListener;
-        if (!canElect)
-            return wait(Workload.Migrator?.Migrated ?? Task.CompletedTask);
+        if (!canElect || Workload.Find(job) is not { } work)
+        {
+            await wait();
+            return;
+        }
 
-        var work = Workload.Find(job)!;
-        return startup.SuperviseAsync(node, StartAndWaitAsync, cancellationToken);
+        using var ended = new CancellationTokenSource();
+        using var whenEnded = new Undo(ended.Cancel);
+        await startup.SuperviseAsync(node, StartAndWaitAsync, ended.Token);
 
-        Task StartAndWaitAsync(CancellationToken token) =>
-            wait(node.Work.StartForAsync(work, Workload.Migrator?.RequireAsync().WaitAsync(token)));
+        Task StartAndWaitAsync(CancellationToken token)
+        {
+            var migrated = AwaitsMigrations ? Workload.Migrator!.RequireAsync().WaitAsync(token) : null;
+            var starting = node.Work.StartForAsync(work, migrated);
+            return starting.IsFaulted ? starting : wait();
+        }
     }
 
     public async Task<JobObservation> ObserveAsync(CancellationToken cancellationToken)
     {
-        var entries = await Context.Store.ReadAsync(Context.Election, JobState.KeyPrefix, cancellationToken)
-            .WithTimeout(RequestTimeout.Max, Context.Clock, cancellationToken);
-        var commands = await JobCommands.ReadOrNoneAsync(Context.Store, Context.Election, cancellationToken);
-        var outlook = IsRunning(entries)
-            ? RunOutlook.Running
-            : FindOutlook(new(RecordReader.Read(entries, job), commands.For(job)(null)));
-        return new(outlook, commands.RunRequestOf(job)?.Id ?? 0);
+        using var untraced = Untraced.StartRequest();
+        using var call = Context.Threads.Isolate(cancellationToken);
+        var entries = await Context.Store.ReadAsync(Context.Election, JobState.KeyPrefix, call.Token)
+            .WithTimeout(RequestTimeout.Max, Context.Clock, call.Token);
+        var commands = await JobCommands.ReadOrNoneAsync(Context.Store, Context.Election, call.Token);
+        var observed = new ObservedJob(RecordReader.Read(entries, job), commands.For(job)(null));
+        if (JobCatalog.From(entries) is { } catalog && LacksJob(catalog))
+            return new(RunOutlook.Absent, observed, RunningFor: null);
+
+        if (FindRun(entries) is { } run)
+            return new(RunOutlook.Running, observed, Workload.Context!.Clock.GetUtcNow() - run.LastRun);
+
+        return new(FindOutlook(observed), observed, RunningFor: null);
     }
 
-    /// <summary>Requests a run, unless any node has done so since the observation.</summary>
-    public Task RequestRunAsync(JobObservation observation, CancellationToken cancellationToken) =>
-        node.Work.Operator.RunUnlessRequestedAsync(job, observation.LastRequest, cancellationToken);
+    /// <summary>Requests a run, unless any node has done so since an observation. Returns the request's ID.</summary>
+    public async Task<long> RequestRunAsync(JobObservation? unlessSince, CancellationToken cancellationToken)
+    {
+        using var untraced = Untraced.StartRequest();
+        using var call = Context.Threads.Isolate(cancellationToken);
+        return await node.Work.Operator.DemandRunAsync(job, unlessSince?.LastRequest, call.Token);
+    }
 
-    private bool IsRunning(IReadOnlyDictionary<string, string> entries) => Workload.Unpartitioned
+    /// <summary>Lets a leader find a new request before its next poll. Never throws.</summary>
+    public async Task<bool> ReadRequestsAsync() =>
+        node.IsLeader && await Workload.Context!.Commands.TryReadAsync(CancellationToken.None);
+
+    private bool LacksJob(JobCatalog catalog) => catalog.Term == node.Work.LeaderTerm && !catalog.Jobs.ContainsKey(job);
+
+    private JobState? FindRun(IReadOnlyDictionary<string, string> entries) => Workload.Unpartitioned
         .Where(work => work.Name == job || work.Schedule is { HoldsBackOtherWork: true })
         .Select(work => RecordReader.Read(entries, work.Name).State)
-        .Any(state => state?.Status == LeaderJobStatus.Running && state.LastTerm == node.Work.LeaderTerm);
+        .FirstOrDefault(state => state?.Status == LeaderJobStatus.Running && state.LastTerm == node.Work.LeaderTerm);
 
     private RunOutlook FindOutlook(ObservedJob observed)
     {

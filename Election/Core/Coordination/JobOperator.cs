@@ -92,17 +92,24 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         return request;
     }
 
-    /// <summary>Requests a run of a leader job, unless the store has a later request than the given one.</summary>
-    public Task RunUnlessRequestedAsync(string job, long seenRequest, CancellationToken cancellationToken)
+    /// <summary>Requests a run of a leader job, and returns the ID of the stored request.</summary>
+    /// <param name="job">The job, which the leader's build need not have.</param>
+    /// <param name="unlessAfter">If set, a stored request with a higher ID makes this one unnecessary.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public async Task<long> DemandRunAsync(string job, long? unlessAfter, CancellationToken cancellationToken)
     {
-        return WriteAsync("run", job, Create, cancellationToken);
+        long id = 0;
+        await WriteAsync("run", job, Create, cancellationToken);
+        return id;
 
         List<(string Key, string Value)> Create(Term term, JobCommands commands)
         {
-            if (commands.RunRequestOf(job)?.Id > seenRequest)
+            id = commands.RunRequestOf(job)?.Id ?? 0;
+            if (id > unlessAfter)
                 return [];
 
-            var request = new RunRequest(NextId(job, term, seenRequest), null) { At = Now };
+            id = NextId(job, term, unlessAfter ?? id);
+            var request = new RunRequest(id, null) { At = Now };
             return [JobCommands.ToEntry(job, request), JobCommands.ToIdEntry(job, request)];
         }
     }

@@ -293,7 +293,8 @@ public sealed class ElectionBuilder
         {
             Services.AddKeyedSingleton<ILeaderJob>(election, (services, _) => new MigrationJob(
                 [.. services.GetKeyedServices<IMigrationStep>(election)],
-                DatabaseClient.FindAll(Services, services, election)));
+                DatabaseClient.FindAll(Services, services, election),
+                () => services.GetKeyedServices<IReplicaCache>(election)));
         }
 
         Services.AddKeyedSingleton(election, (services, _) => step(services));

@@ -5,7 +5,9 @@ using AspireElection.Jobs;
 namespace AspireElection.Migrations;
 
 /// <summary>The <c>migrations</c> job, which runs all migration steps of an election in order.</summary>
-internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps, IReadOnlyList<TypeReload> clients) : ILeaderJob
+internal sealed class MigrationJob(
+    IReadOnlyList<IMigrationStep> steps, IReadOnlyList<TypeReload> clients, Func<IEnumerable<IReplicaCache>> findCaches)
+    : ILeaderJob
 {
     public const string JobName = "migrations";
 
@@ -79,6 +81,10 @@ internal sealed class MigrationJob(IReadOnlyList<IMigrationStep> steps, IReadOnl
             await context.Ledger.WriteAsync(
                 context.Term, MigrationRecord.StepsKey, JobRecord.ToJson(succeeded), call.Token);
         }
+
+        // This precedes the record of the success, so that a crash cannot separate the two.
+        if (!record.Job.Versions.Contains(Version))
+            await Task.WhenAll(findCaches().Select(cache => cache.OnMigratedAsync()));
 
         return JobOutcome.Done;
     }

@@ -15,23 +15,28 @@ internal static partial class CacheLog
         "Election '{Election}': the cache '{Cache}' cannot be refreshed from Redis: {Reason}")]
     public static partial void Unavailable(ILogger logger, string election, string cache, string reason);
 
-    [LoggerMessage(123, LogLevel.Warning,
-        "Election '{Election}': the shared value of the cache '{Cache}' cannot be parsed. If its format has changed, " +
-        "give the cache a new name")]
-    public static partial void Unreadable(ILogger logger, string election, string cache, Exception error);
+    [LoggerMessage(123, LogLevel.Information,
+        "Election '{Election}': this replica does not use the shared value of the cache '{Cache}', because {Reason}")]
+    public static partial void Unreadable(ILogger logger, string election, string cache, string reason);
 
     [LoggerMessage(124, LogLevel.Information,
         "Election '{Election}': this replica uses the shared value of the cache '{Cache}' again")]
     public static partial void Recovered(ILogger logger, string election, string cache);
 
     [LoggerMessage(125, LogLevel.Warning,
-        "Election '{Election}': the value of the cache '{Cache}' loses data when its JSON is parsed. Give its " +
-        "properties public setters, or use a record")]
-    public static partial void LosesData(ILogger logger, string election, string cache);
+        "Election '{Election}': the value of the cache '{Cache}' loses data in JSON, so each replica loads it for " +
+        "itself. {Difference} To share it regardless, set AllowLossyJson")]
+    public static partial void LosesData(ILogger logger, string election, string cache, string difference);
 
     [LoggerMessage(126, LogLevel.Warning,
         "Election '{Election}': the cache '{Cache}' can return to an older value after a failover, because its " +
         "client's connection to the Sentinels is inaccessible. Give it an unwrapped client, and if it has one, " +
         "update AspireElection.Redis")]
     public static partial void SentinelsInaccessible(ILogger logger, string election, string cache);
+
+    [LoggerMessage(127, LogLevel.Warning,
+        "Election '{Election}': the schedule '{Schedule}' of the cache '{Cache}' leaves a gap above its MaxAge of " +
+        "{MaxAge}, so the value expires and reads wait for a load. Raise MaxAge, or change the schedule")]
+    public static partial void ScheduleHasGap(
+        ILogger logger, string election, string cache, string schedule, TimeSpan maxAge);
 }

@@ -15,13 +15,14 @@ public sealed class CacheWarmingOptions<T>
 
     /// <summary>
     /// How long a read without a value waits for the migrations and the leader's load, at most one day. The replica
-    /// then loads for itself, or throws if the migrations have not succeeded. The default is 30 seconds.
+    /// then loads for itself, or throws if the migrations have not succeeded. It also limits a refresh. The default is
+    /// 30 seconds.
     /// </summary>
     public TimeSpan ReadTimeout { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// The job's retry policy. Its <see cref="JobRetry.TimeLimit"/> also applies if a replica loads for itself. The
-    /// default, null, is <see cref="JobRetry.Default"/>.
+    /// The job's retry policy. Its <see cref="JobRetry.TimeLimit"/> defaults to <see cref="MaxAge"/>, and also applies
+    /// if a replica loads for itself. The default, null, is <see cref="JobRetry.Default"/>.
     /// </summary>
     public JobRetry? Retry { get; set; }
 
@@ -30,6 +31,12 @@ public sealed class CacheWarmingOptions<T>
     /// the web defaults.
     /// </summary>
     public JsonTypeInfo<T>? JsonTypeInfo { get; set; }
+
+    /// <summary>
+    /// Whether to share a value that JSON changes, for example by dropping a derived type or a string comparer. Every
+    /// replica then serves the changed value. With the default, false, each replica loads such a value for itself.
+    /// </summary>
+    public bool AllowLossyJson { get; set; }
 
     /// <summary>
     /// The service key of a Redis client, or else the name of a connection string. The default, null, uses the host's

@@ -4,23 +4,23 @@ namespace AspireElection.Caching;
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class WarmCacheEntry<T>
 {
-    internal WarmCacheEntry(T value, string? version, long expiresAt)
-    {
-        Value = value;
-        Version = version;
-        ExpiresAt = expiresAt;
-        Term = version is null ? 0 : CacheVersion.TermOf(version);
-    }
+    internal WarmCacheEntry(T value) => Value = value;
 
     /// <summary>Gets the value, which is never null.</summary>
     public T Value { get; }
 
     /// <summary>Gets the fencing token of the leader that loaded the value, or 0 for a replica's own load.</summary>
-    public long Term { get; }
+    public long Term => IsShared ? Version.Term : 0;
 
-    /// <summary>The version of the shared value, or null if this replica loaded the value for itself.</summary>
-    internal string? Version { get; }
+    /// <summary>False if this replica loaded the value for itself.</summary>
+    internal bool IsShared { get; init; }
+
+    /// <summary>The shared value's version or, for a replica's own load, what it knew when the load began.</summary>
+    internal CacheVersion Version { get; init; } = CacheVersion.None;
+
+    /// <summary>The timestamp at which the load ended.</summary>
+    internal long LoadedAt { get; init; }
 
     /// <summary>The timestamp at which the value reaches its maximum age.</summary>
-    internal long ExpiresAt { get; }
+    internal long ExpiresAt { get; init; }
 }

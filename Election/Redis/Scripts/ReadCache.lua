@@ -1,7 +1,9 @@
--- Returns a cached value's version and time to live, and the value itself unless the caller has that version.
+-- Returns a cached value's version and time to live, and the value itself if ARGV[1] is 1.
 -- Either key may have been evicted without the other.
 local version = redis.call('GET', KEYS[2])
 local ttl = redis.call('PTTL', KEYS[1])
 if not version or ttl == -2 then return {} end
-if version == ARGV[1] then return {version, ttl} end
+-- A full server evicts the keys that are used least, and PTTL does not count as a use.
+if ttl > 0 then redis.pcall('PEXPIRE', KEYS[1], string.format('%.0f', ttl)) end
+if ARGV[1] ~= '1' then return {version, ttl} end
 return {version, ttl, redis.call('GET', KEYS[1])}

@@ -103,7 +103,7 @@ public sealed class WarmCacheTests : SimulatedHostTests
     });
 
     [Fact]
-    public void A_value_in_another_format_is_loaded_locally_with_advice_and_requests_no_run() => Run(async () =>
+    public void A_value_in_another_format_is_loaded_locally_and_requests_no_run() => Run(async () =>
     {
         await using var leader = await LeadAsync();
         await ReadAsync(leader);
@@ -113,7 +113,7 @@ public sealed class WarmCacheTests : SimulatedHostTests
 
         Assert.Equal(7, await next.Host.Services.GetRequiredService<WarmCache<int>>().GetAsync());
 
-        await next.UntilLoggedAsync("give the cache a new name");
+        await next.UntilLoggedAsync("this build cannot parse it");
         await World.DelayAsync(Period / 2);
         Assert.Single(_loads);
     });

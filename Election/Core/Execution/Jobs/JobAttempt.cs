@@ -30,6 +30,11 @@ internal sealed class JobAttempt(JobDefinition job, TermContext term, JobRun run
     /// <summary>Called when an operator's command cancels the token.</summary>
     public required Action OnCanceled { get; init; }
 
+    /// <summary>The job in whose execution context the caller runs, or null.</summary>
+    public static JobDefinition? CallingJob => Current.Value?.Job;
+
+    private JobDefinition Job => job;
+
     /// <summary>Must be called in the execution context of the code that stops the host.</summary>
     public static void OnHostStopping() => Current.Value?._hasStoppedHost = true;
 

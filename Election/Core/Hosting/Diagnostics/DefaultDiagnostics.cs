@@ -49,6 +49,8 @@ internal static class DefaultDiagnostics
                 Add($"election {election} jobs", host => CreateWorkCheck(host, election, isForPartitions: false));
             if (services.GetKeyedServices<PartitionRegistration>(election).Any())
                 Add($"election {election} partitions", host => CreateWorkCheck(host, election, isForPartitions: true));
+            if (registered?.IsKeyedService(typeof(IReplicaCache), election) != false)
+                Add($"election {election} caches", host => CreateCachesCheck(host, election));
         }
 
         void Add(string name, Func<IServiceProvider, IHealthCheck> create)
@@ -57,6 +59,9 @@ internal static class DefaultDiagnostics
                 checks.Registrations.Add(new HealthCheckRegistration(name, create, HealthStatus.Degraded, tags: null));
         }
     }
+
+    private static CachesCheck CreateCachesCheck(IServiceProvider services, string election) =>
+        new(services.GetKeyedServices<IReplicaCache>(election));
 
     private static WorkCheck CreateWorkCheck(IServiceProvider services, string election, bool isForPartitions)
     {

@@ -6,9 +6,16 @@ namespace AspireElection.Caching;
 /// <summary>What the parts of one cache on one replica share.</summary>
 /// <param name="Definition">The cache.</param>
 /// <param name="Node">This replica's candidate.</param>
+/// <param name="Shared">The value that all replicas share.</param>
 /// <param name="Stopping">Canceled when the host stops or is disposed.</param>
-internal sealed record CacheContext<T>(CacheDefinition<T> Definition, Candidate Node, CancellationToken Stopping)
+internal sealed record CacheContext<T>(
+    CacheDefinition<T> Definition, Candidate Node, ISharedValue Shared, CancellationToken Stopping)
 {
+    /// <summary>The message that announces a run request. Any other message is a new version.</summary>
+    public const string RunRequested = "run";
+
+    public CacheJson<T> Json { get; } = new(Definition);
+
     public MemoryCopy<T> Copy { get; } = new(Node.Context.Clock);
 
     public JobDemand Job { get; } = new(Node, Definition.Name);
@@ -20,4 +27,16 @@ internal sealed record CacheContext<T>(CacheDefinition<T> Definition, Candidate 
     public TimeProvider Clock => Node.Context.Clock;
 
     public ILogger Logger => Node.Context.Logger;
+
+    /// <summary>Whether this replica may call the loader for itself now.</summary>
+    public bool MayLoad => Definition.HasLoader && !Job.AwaitsMigrations;
+
+    /// <inheritdoc cref="JobDemand.RequestRunAsync"/>
+    public async Task<long> RequestRunAsync(JobObservation? unlessSince = null)
+    {
+        var request = await Job.RequestRunAsync(unlessSince, Stopping);
+        Copy.LearnRequest(request);
+        Shared.Publish(RunRequested);
+        return request;
+    }
 }

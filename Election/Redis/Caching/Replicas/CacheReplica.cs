@@ -7,20 +7,21 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Caching;
 
-/// <summary>
-/// One cache on one replica: runs its job if the replica leads, follows the shared value in the background, and gets a
-/// value for the readers that find none.
-/// </summary>
-internal sealed class CacheReplica<T> : IHostedService, IDisposable
+/// <summary>One cache on one replica. It connects the parts that write, follow, read and refresh the value.</summary>
+internal sealed class CacheReplica<T> : IHostedService, IReplicaCache, IDisposable
 {
 #pragma warning disable CA2213 // The token source has no timer, and late readers still use its token.
     private readonly CancellationTokenSource _stopping;
 #pragma warning restore CA2213
     private readonly SharedCall<WarmCacheEntry<T>> _fill = new();
     private readonly CacheContext<T> _cache;
-    private readonly CacheTransfer<T> _transfer;
+    private readonly CacheMetrics _metrics;
+    private readonly CacheWriter<T> _writer;
+    private readonly CacheFetcher<T> _fetcher;
     private readonly CacheCheck<T> _check;
     private readonly LocalLoader<T> _local;
+    private readonly CacheFollower<T> _follower;
+    private readonly CacheRefresher<T> _refresher;
     private bool _isFollowing;
 
     public CacheReplica(CacheDefinition<T> definition, ISharedValue shared, IServiceProvider services)
@@ -28,13 +29,20 @@ internal sealed class CacheReplica<T> : IHostedService, IDisposable
         definition.Validate();
         var hostStopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(hostStopping);
-        _cache = new(definition, services.GetElection(definition.Election), _stopping.Token);
-        _transfer = new(_cache, shared);
-        _check = new(_cache, _transfer);
-        _local = new(_cache, services.GetRequiredService<IServiceScopeFactory>());
+        _cache = new(definition, services.GetElection(definition.Election), shared, _stopping.Token);
+        var copy = _cache.Copy;
+        _metrics = new(_cache.Node.Telemetry, definition.Name, () => copy.Age, () => copy.Latest?.Version.Size);
+        _writer = new(_cache, _metrics);
+        _fetcher = new(_cache);
+        _check = new(_cache, _fetcher);
+        _local = new(_cache, _fetcher, _metrics, services.GetRequiredService<IServiceScopeFactory>());
+        _follower = new(_cache, _fetcher, _check, _local);
+        _refresher = new(_cache, _fetcher, _local);
     }
 
     public WarmCacheEntry<T>? Usable => _cache.Copy.Usable;
+
+    public string? Problem => _isFollowing ? _follower.Problem : null;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -44,87 +52,78 @@ internal sealed class CacheReplica<T> : IHostedService, IDisposable
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public void Dispose() => _stopping.Cancel();
+    public void Dispose()
+    {
+        _metrics.Dispose();
+        _stopping.Cancel();
+    }
 
     /// <summary>Executes one run of the cache's job.</summary>
-    public async Task WarmAsync(JobContext run, CancellationToken cancellationToken)
-    {
-        // Each retry during an outage of Redis would otherwise query the database in vain.
-        await _transfer.ProbeAsync(cancellationToken);
-        var value = await _cache.Definition.LoadAsync(run.Services, cancellationToken);
-        await _transfer.PublishAsync(run.Term, value, cancellationToken);
-    }
+    public Task WarmAsync(JobContext run, CancellationToken cancellationToken) =>
+        _writer.RunAsync(run, cancellationToken);
 
     /// <summary>Gets a value once for all concurrent readers, outside the context of the first one's request.</summary>
     public Task<WarmCacheEntry<T>> FillAsync()
     {
         StartFollowing();
-        return DetachedTask.Start(() => _fill.JoinAsync(FillOnceAsync));
+        var obstacle = FindObstacleOfCaller();
+        return DetachedTask.Start(() => obstacle is null ? _fill.JoinAsync(ReadAsync) : ReadAsync());
+
+        Task<WarmCacheEntry<T>> ReadAsync() => new ColdRead<T>(_cache, _fetcher, _check, _local).RunAsync(obstacle);
     }
 
-    private async Task<WarmCacheEntry<T>> FillOnceAsync()
+    public Task<WarmCacheEntry<T>> RefreshAsync()
     {
-        await _cache.Node.Context.Threads.YieldAsync();
-        var wait = new LeaderWait<T>(_cache, _check);
-        if (!wait.Arrival.IsCompleted && !BuildTool.IsRunning)
-            await (_local.RecentFailure ?? WaitForLeaderAsync(wait));
+        if (BuildTool.IsRunning)
+            return FillAsync();
 
-        if (!wait.Arrival.IsCompleted)
+        StartFollowing();
+        var obstacle = FindObstacleOfCaller();
+        return DetachedTask.Start(() => _refresher.RunAsync(obstacle));
+    }
+
+    public Task OnMigratedAsync() => DetachedTask.Start(RequestRunIfSharedAsync)
+        .CompletesWithinAsync(RunPatience<T>.ResponseTime, _cache.Clock, _cache.Stopping);
+
+    /// <summary>Retries until a value from before the migration would have expired.</summary>
+    private async Task RequestRunIfSharedAsync()
+    {
+        var expiresAt = _cache.Clock.After(_cache.Definition.MaxAge);
+        while (_cache.Clock.GetTimestamp() < expiresAt && !_cache.Stopping.IsCancellationRequested)
         {
-            // The shared value may still arrive first.
-            var load = _local.LoadAsync(wait.Obstacle ?? "a build tool runs the application");
-            await Task.WhenAny(wait.Arrival, load).Unwrap();
-        }
+            try
+            {
+                if (await _cache.Shared.ReadAsync(withJson: false, _cache.Stopping) is null)
+                    return;
 
-        return await wait.Arrival;
+                var job = await _cache.Job.ObserveAsync(_cache.Stopping);
+                if (job.Outlook != RunOutlook.Suspended)
+                    await _cache.RequestRunAsync();
+
+                return;
+            }
+            catch (Exception)
+            {
+                // The cache's checks and the election report the outage.
+                await _cache.Clock.PauseAsync(RunPatience<T>.ResponseTime, _cache.Stopping);
+            }
+        }
     }
 
-    private async Task WaitForLeaderAsync(LeaderWait<T> wait)
+    private string? FindObstacleOfCaller()
     {
-        // If Redis has the value, the node need not campaign ahead of its host.
-        var fetch = _transfer.FetchAsync();
-        var hasResponded = await fetch.CompletesWithinAsync(LeaderWait<T>.Patience, _cache.Clock, _cache.Stopping);
-        if (wait.Arrival.IsCompleted)
-            return;
+        if (!_cache.Definition.HasLoader)
+            return null;
 
-        _cache.Stopping.ThrowIfCancellationRequested();
-        var found = new CheckResult(hasResponded ? await fetch : SharedValueState.Unavailable);
-        using var ended = new CancellationTokenSource();
-        using var whenEnded = new Undo(ended.Cancel);
-        await _cache.Job.CampaignDuringAsync(migrated => wait.RunAsync(migrated, found), ended.Token);
+        if (BuildTool.IsRunning)
+            return "a build tool runs the application";
+
+        return _cache.Job.IsHeldBackByCaller ? "its run is queued behind the job that needs it" : null;
     }
 
     private void StartFollowing()
     {
-        if (!Interlocked.Exchange(ref _isFollowing, true) && !BuildTool.IsRunning)
-            _ = DetachedTask.Start(FollowAsync);
+        if (!BuildTool.IsRunning && !Interlocked.Exchange(ref _isFollowing, true))
+            _ = DetachedTask.Start(_follower.RunAsync);
     }
-
-    private async Task FollowAsync()
-    {
-        await _cache.Node.Context.Threads.YieldAsync();
-        var startupEndsAt = _cache.Clock.After(_cache.Definition.Options.ReadTimeout);
-        while (!_cache.Stopping.IsCancellationRequested)
-        {
-            var found = await _check.RunAsync();
-            if (NeedsLocalReload(found))
-                _ = ReloadAsync(found.Obstacle ?? "there is still no shared value");
-
-            // A replica that starts during a load should have the value before its first reader comes.
-            var isStarting = Usable is null && _cache.Clock.GetTimestamp() < startupEndsAt;
-            var interval = isStarting ? TimeSpan.FromSeconds(1) : _cache.Definition.CheckInterval;
-            await _cache.Clock.PauseAsync(interval, _cache.Stopping);
-        }
-    }
-
-    private bool NeedsLocalReload(CheckResult found)
-    {
-        var isSelfLoaded = _cache.Copy.Latest is { Version: null };
-        var isOutdated = found.Value == SharedValueState.Unreadable && Usable is not null && _cache.Job.IsMigrated;
-        return (isSelfLoaded || isOutdated) && _local.IsDue;
-    }
-
-    /// <summary>The loader logs a failure, after which the previous copy stays.</summary>
-    private async Task ReloadAsync(string reason) => await _local.LoadAsync(reason)
-        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 }

@@ -4,7 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AspireElection.Caching;
 
 /// <summary>Loads the value for this replica alone, one load at a time. It writes nothing to Redis.</summary>
-internal sealed class LocalLoader<T>(CacheContext<T> cache, IServiceScopeFactory scopes)
+internal sealed class LocalLoader<T>(
+    CacheContext<T> cache, CacheFetcher<T> fetcher, CacheMetrics metrics, IServiceScopeFactory scopes)
 {
     private static readonly TimeSpan DelayAfterFailure = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
@@ -15,8 +16,8 @@ internal sealed class LocalLoader<T>(CacheContext<T> cache, IServiceScopeFactory
     private long _nextStartLogAt = long.MinValue;
     private long _nextFailureLogAt = long.MinValue;
 
-    /// <summary>Whether no load is running, and none has ended within the last period.</summary>
-    public bool IsDue => _load is null || (_load.IsCompleted && SinceLastLoad >= cache.Definition.Period);
+    /// <summary>Whether a load is running, or has just failed.</summary>
+    public bool IsBusy => _load is { IsCompleted: false } || RecentFailure is not null;
 
     /// <summary>The load that has just failed, whose exception readers receive instead of another load.</summary>
     public Task? RecentFailure =>
@@ -25,6 +26,8 @@ internal sealed class LocalLoader<T>(CacheContext<T> cache, IServiceScopeFactory
             : null;
 
     private TimeSpan SinceLastLoad => cache.Clock.GetElapsedTime(Volatile.Read(ref _endedAt));
+
+    public bool HasLoadedWithin(TimeSpan time) => _load is not null && SinceLastLoad < time;
 
     /// <summary>Starts a load, or joins the one that is running.</summary>
     public Task LoadAsync(string reason)
@@ -42,14 +45,20 @@ internal sealed class LocalLoader<T>(CacheContext<T> cache, IServiceScopeFactory
     private async Task RunLoggedAsync(string reason)
     {
         cache.Stopping.ThrowIfCancellationRequested();
-        if (IsLogDue(ref _nextStartLogAt))
+        // An unusable value is normal in a rollout, and has its own event.
+        if (fetcher.Last.State != SharedValueState.Unusable && IsLogDue(ref _nextStartLogAt))
             CacheLog.LoadsLocally(cache.Logger, cache.Election, cache.Name, reason);
 
         try
         {
-            var before = cache.Copy.Latest;
-            var value = await LoadWithinLimitAsync();
-            cache.Copy.SetUnlessOvertaken(new(value, null, cache.Clock.After(cache.Definition.MaxAge)), before);
+            var known = cache.Copy.Known;
+            var value = await metrics.CountAsync("replica", LoadWithinLimitAsync());
+            cache.Copy.Offer(new(value)
+            {
+                Version = known,
+                LoadedAt = cache.Clock.GetTimestamp(),
+                ExpiresAt = cache.Clock.After(cache.Definition.MaxAge),
+            });
         }
         catch (Exception error) when (!cache.Stopping.IsCancellationRequested)
         {
@@ -66,10 +75,10 @@ internal sealed class LocalLoader<T>(CacheContext<T> cache, IServiceScopeFactory
 
     private async Task<T> LoadWithinLimitAsync()
     {
-        // No operator can cancel this load, so it always has a limit.
-        var limit = cache.Definition.Options.Retry?.TimeLimit ?? cache.Definition.MaxAge;
+        var limit = cache.Definition.TimeLimit;
+        using var stopping = cache.Node.Context.Threads.Isolate(cache.Stopping);
         using var timeout = new CancellationTokenSource(limit.ForTimer(), cache.Clock);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cache.Stopping, timeout.Token);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token, timeout.Token);
         try
         {
             var value = await LoadInScopeAsync(end.Token).AbandonOn(end.Token);

@@ -1,43 +1,55 @@
 namespace AspireElection.Caching;
 
-/// <summary>The value that a replica serves. Reading it takes no lock.</summary>
+/// <summary>The value that a replica serves, which never goes back to an older one. Reading takes no lock.</summary>
 internal sealed class MemoryCopy<T>(TimeProvider clock)
 {
     private readonly Lock _gate = new();
     private volatile WarmCacheEntry<T>? _latest;
     private volatile TaskCompletionSource<WarmCacheEntry<T>> _next = CreateSource();
+    private volatile CacheVersion _known = CacheVersion.None with { Request = 0 };
 
     /// <summary>The latest entry, even if it is too old to be served.</summary>
     public WarmCacheEntry<T>? Latest => _latest;
 
     public WarmCacheEntry<T>? Usable => _latest is { } entry && clock.GetTimestamp() < entry.ExpiresAt ? entry : null;
 
+    public TimeSpan? Age => _latest is { } entry ? clock.GetElapsedTime(entry.LoadedAt) : null;
+
+    /// <summary>Completes with the next entry that is accepted.</summary>
+    public Task<WarmCacheEntry<T>> Next => _next.Task;
+
+    /// <summary>The latest write and run request that this replica knows. A load that begins now covers both.</summary>
+    public CacheVersion Known => _known;
+
     /// <summary>Returns the usable entry, or else waits for the next one.</summary>
     public Task<WarmCacheEntry<T>> WhenUsableAsync()
     {
         lock (_gate)
-            return Usable is { } entry ? Task.FromResult(entry) : _next.Task;
+            return Usable is { } entry ? Task.FromResult(entry) : Next;
     }
 
-    public void Set(WarmCacheEntry<T> entry)
+    public void Learn(CacheVersion version)
     {
         lock (_gate)
         {
-            _latest = entry;
-            _next.SetResult(entry);
-            _next = CreateSource();
+            var latest = version.IsWrittenBefore(_known) ? _known : version;
+            _known = latest with { Request = Math.Max(version.Request ?? 0, _known.Request ?? 0) };
         }
     }
 
-    /// <summary>Sets the result of a slow read or load, unless a shared value has arrived since it began.</summary>
-    /// <param name="entry">The result.</param>
-    /// <param name="before">The value of <see cref="Latest"/> at the beginning.</param>
-    public void SetUnlessOvertaken(WarmCacheEntry<T> entry, WarmCacheEntry<T>? before)
+    public void LearnRequest(long request) => Learn(CacheVersion.None with { Request = request });
+
+    /// <summary>Serves the entry from now on, unless the usable one is newer.</summary>
+    public void Offer(WarmCacheEntry<T> entry)
     {
         lock (_gate)
         {
-            if (_latest == before || Usable?.Version is null)
-                Set(entry);
+            Learn(entry.Version);
+            if (Usable is { } current && entry.Version.IsOlderThan(current.Version))
+                return;
+
+            _latest = entry;
+            Interlocked.Exchange(ref _next, CreateSource()).SetResult(entry);
         }
     }
 

@@ -14,6 +14,16 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
 
     private JsonTypeInfo<T> Contract => cache.Options.JsonTypeInfo ?? Reflect();
 
+    public EncodedValue<T> Encode(T value)
+    {
+        var json = Serialize(value);
+        var parsed = Parse(json);
+        if (cache.Options.AllowLossyJson || Serialize(parsed).Length >= json.Length)
+            return new(json, parsed, Difference: null);
+
+        return new(json, value, "Give its properties public setters, or use a record.");
+    }
+
     /// <exception cref="InvalidOperationException">The value is too large.</exception>
     public ReadOnlyMemory<byte> Serialize(T value)
     {

@@ -15,19 +15,28 @@ internal sealed class InMemorySharedValue(TimeProvider clock) : ISharedValue
     private long _expiresAt;
     private long _fence;
 
+    private event Action<string>? Published;
+
     public static InMemorySharedValue Of(IElectionStore store, string election, string name, TimeProvider clock) =>
         Values.GetOrAdd(store, _ => new()).GetOrAdd($"{election}:{name}", _ => new(clock));
 
-    public Task ProbeAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public void Publish(string message) => Published?.Invoke(message);
 
-    public Task<StoredValue?> ReadAsync(string? knownVersion, CancellationToken cancellationToken)
+    public Task<bool> TrySubscribeAsync(Action<string> onMessage, CancellationToken stopping)
+    {
+        Published += onMessage;
+        stopping.Register(() => Published -= onMessage);
+        return Task.FromResult(true);
+    }
+
+    public Task<StoredValue?> ReadAsync(bool withJson, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
             if (_value is null || clock.GetTimestamp() >= _expiresAt)
                 return Task.FromResult<StoredValue?>(null);
 
-            var json = _value.Version == knownVersion ? default : _value.Json;
+            var json = withJson ? _value.Json : default;
             return Task.FromResult<StoredValue?>(new(_value.Version, clock.Until(_expiresAt), json));
         }
     }

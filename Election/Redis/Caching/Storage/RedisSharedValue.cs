@@ -17,14 +17,11 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
     private readonly RedisKey _versionKey = RedisKeys.CacheVersion(election, name);
     private readonly LazyConnection<Connection> _connection = new(() => Connect(location, election, name, logger));
 
-    public Task ProbeAsync(CancellationToken cancellationToken) =>
-        CallAsync(target => target.ExecuteAsync("GET", _versionKey), cancellationToken);
-
-    public async Task<StoredValue?> ReadAsync(string? knownVersion, CancellationToken cancellationToken)
+    public async Task<StoredValue?> ReadAsync(bool withJson, CancellationToken cancellationToken)
     {
         using var untraced = Untraced.StartRequest();
         var response = await CallAsync(
-            target => target.EvaluateAsync(RedisScript.ReadCache, [_valueKey, _versionKey], [knownVersion ?? ""]),
+            target => target.EvaluateAsync(RedisScript.ReadCache, [_valueKey, _versionKey], [withJson ? 1 : 0]),
             cancellationToken);
         var fields = (RedisValue[])response!;
         if (fields.Length == 0)
@@ -32,15 +29,49 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
 
         var milliseconds = (long)fields[1];
         TimeSpan? timeToLive = milliseconds < 0 ? null : TimeSpan.FromMilliseconds(milliseconds);
-        return new(fields[0].ToString(), timeToLive, fields.ElementAtOrDefault(2));
+        return new(CacheVersion.Parse(fields[0].ToString()), timeToLive, fields.ElementAtOrDefault(2));
     }
 
     public async Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)
     {
-        KeyValuePair<RedisKey, RedisValue>[] entries = [new(_valueKey, value.Json), new(_versionKey, value.Version)];
+        KeyValuePair<RedisKey, RedisValue>[] entries =
+            [new(_valueKey, value.Json), new(_versionKey, value.Version.ToString())];
         var response = await CallAsync(
             target => RedisFence.SendAsync(target, term, entries, value.TimeToLive), cancellationToken);
         RedisFence.ThrowIfRefused(response, term);
+    }
+
+    public void Publish(string message)
+    {
+        try
+        {
+            using var untraced = Untraced.StartRequest();
+            if (_connection.Opened?.Client is { } client)
+                client.GetSubscriber().Publish(ChannelOf(client), message, CommandFlags.FireAndForget);
+        }
+        catch (Exception)
+        {
+            // The client may have no publish and subscribe commands. The other nodes poll.
+        }
+    }
+
+    public async Task<bool> TrySubscribeAsync(Action<string> onMessage, CancellationToken stopping)
+    {
+        using var untraced = Untraced.StartRequest();
+        Action<RedisChannel, RedisValue> handler = (_, message) => onMessage(message.ToString());
+        try
+        {
+            var (client, _) = await _connection.OpenAsync(stopping);
+            await client.GetSubscriber().SubscribeAsync(ChannelOf(client), handler);
+            stopping.Register(() => Unsubscribe(handler));
+            return true;
+        }
+        catch (Exception)
+        {
+            // The client keeps the handler of a failed subscription. The reads report an outage.
+            Unsubscribe(handler);
+            return false;
+        }
     }
 
     private static Connection Connect(RedisLocation location, string election, string name, ILogger logger)
@@ -50,6 +81,22 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
             CacheLog.SentinelsInaccessible(logger, election, name);
 
         return new Connection(client, SentinelPrimary.For(client, BootClock.Instance));
+    }
+
+    private RedisChannel ChannelOf(IConnectionMultiplexer client) => RedisKeys.CacheChannel(
+        RedisKeys.ChannelPrefix(location.KeyPrefix, election, client.GetDatabase().Database), name);
+
+    private void Unsubscribe(Action<RedisChannel, RedisValue> handler)
+    {
+        try
+        {
+            if (_connection.Opened?.Client is { } client)
+                client.GetSubscriber().Unsubscribe(ChannelOf(client), handler, CommandFlags.FireAndForget);
+        }
+        catch (Exception)
+        {
+            // The client is disposed, or has no subscriptions.
+        }
     }
 
     private async Task<RedisResult> CallAsync(

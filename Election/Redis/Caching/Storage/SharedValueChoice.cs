@@ -20,6 +20,9 @@ internal static class SharedValueChoice
         var findNamed = connectionName is null ? null : RedisElectionExtensions.AddNamedClient(builder, connectionName);
         return services =>
         {
+            if (services.GetService<ISharedValue>() is { } simulated)
+                return simulated;
+
             var clock = ElectionRuntime.Of(services).Clock;
             // At build time the application may lack its connection strings.
             if (BuildTool.IsRunning)

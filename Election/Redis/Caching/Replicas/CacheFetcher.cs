@@ -1,0 +1,157 @@
+using AspireElection.Stores;
+using AspireElection.Timing;
+
+namespace AspireElection.Caching;
+
+/// <summary>Brings the shared value into the replica's memory, and logs failures and recoveries.</summary>
+internal sealed class CacheFetcher<T>
+{
+    private readonly CacheContext<T> _cache;
+    private readonly NextCall<FetchResult> _fetch;
+    private readonly Backoff _transferBackoff;
+    private volatile FetchResult? _last;
+    private FetchResult? _unusable;
+    private FetchResult? _timedOut;
+    private long _nextTransferAt;
+    private bool _isDegraded;
+
+    public CacheFetcher(CacheContext<T> cache)
+    {
+        _cache = cache;
+        _fetch = new(async () => _last = await TryReadAsync());
+        _transferBackoff = new(TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(5), cache.Node.Context.Random);
+    }
+
+    public FetchResult Last => _last ?? FetchResult.NoResponse;
+
+    /// <summary>Updates the copy with a read that begins after this call. Never throws.</summary>
+    public Task<FetchResult> FetchAsync() => _fetch.JoinAsync();
+
+    private async Task<FetchResult> TryReadAsync()
+    {
+        _isDegraded |= _last?.State is SharedValueState.Unavailable or SharedValueState.Unusable;
+        _isDegraded |= _cache.Copy.Latest is { IsShared: false };
+        try
+        {
+            var found = await ReadAsync();
+            if (found.State == SharedValueState.Current && _isDegraded)
+            {
+                _isDegraded = false;
+                CacheLog.Recovered(_cache.Logger, _cache.Election, _cache.Name);
+            }
+
+            return found;
+        }
+        catch (Exception error)
+        {
+            // The message of another exception may quote the connection string.
+            var reason = error is StoreUnavailableException
+                ? error.Message
+                : $"its client threw {error.GetType().Name}; check the connection string";
+            if (_last?.State != SharedValueState.Unavailable && !_cache.Stopping.IsCancellationRequested)
+                CacheLog.Unavailable(_cache.Logger, _cache.Election, _cache.Name, reason);
+
+            return new(SharedValueState.Unavailable, $"Redis is unavailable: {reason}");
+        }
+    }
+
+    private async Task<FetchResult> ReadAsync()
+    {
+        var copy = _cache.Copy.Usable;
+        var header = await _cache.Shared.ReadAsync(withJson: false, _cache.Stopping);
+        if (JudgeVersion(header, copy) is { } known)
+            return known;
+
+        // A transfer that has timed out still occupies the connection, which the election may share.
+        if (_timedOut is not null && _cache.Clock.GetTimestamp() < _nextTransferAt)
+            return _timedOut;
+
+        try
+        {
+            var requestedAt = _cache.Clock.GetTimestamp();
+            var stored = await _cache.Shared.ReadAsync(withJson: true, _cache.Stopping);
+            _timedOut = null;
+            _transferBackoff.Reset();
+            return JudgeVersion(stored, copy) ?? Adopt(stored!, requestedAt);
+        }
+        catch (StoreUnavailableException error) when (error.InnerException is TimeoutException)
+        {
+            return BackOff(TransferTimeout.Explain(error, header!.Version.Size).Message);
+        }
+    }
+
+    /// <summary>Returns null if only the JSON can decide.</summary>
+    /// <param name="stored">What was read.</param>
+    /// <param name="copy">The usable copy before the read.</param>
+    private FetchResult? JudgeVersion(StoredValue? stored, WarmCacheEntry<T>? copy)
+    {
+        if (stored is null || AgeOf(stored) >= _cache.Definition.SharedMaxAge)
+            return FetchResult.Missing;
+
+        var version = stored.Version;
+        _cache.Copy.Learn(version);
+        // A leader may have written during the read.
+        if (IsServed(version, copy) || IsServed(version, _cache.Copy.Usable))
+            return new(SharedValueState.Current, Version: version);
+
+        if (version.IsSameWriteAs(_unusable?.Version))
+            return _unusable;
+
+        if (version.IsLossy)
+            return Reject(version, "it loses data in JSON, as the leader's event 125 explains");
+
+        return copy is not null && version.IsOlderThan(copy.Version) ? FetchResult.Missing : null;
+    }
+
+    private static bool IsServed(CacheVersion version, WarmCacheEntry<T>? copy) =>
+        copy is { IsShared: true } && version.IsSameWriteAs(copy.Version);
+
+    private FetchResult Adopt(StoredValue stored, long requestedAt)
+    {
+        T value;
+        try
+        {
+            value = _cache.Json.Parse(stored.Json);
+        }
+        catch (Exception error)
+        {
+            // The application's constructors and converters can throw any exception.
+            return Reject(stored.Version, $"this build cannot parse it: {UntrustedText.Line(error.Message)}");
+        }
+
+        var age = AgeOf(stored);
+        var allowed = _cache.Definition.SharedMaxAge - age;
+        var remaining = stored.TimeToLive < allowed ? stored.TimeToLive.Value : allowed;
+        _cache.Copy.Offer(new(value)
+        {
+            IsShared = true,
+            Version = stored.Version with { Size = stored.Json.Length },
+            LoadedAt = requestedAt - age.ToTicksOf(_cache.Clock),
+            ExpiresAt = requestedAt + remaining.ToTicksOf(_cache.Clock),
+        });
+        return new(SharedValueState.Current, Version: stored.Version);
+    }
+
+    private TimeSpan AgeOf(StoredValue stored)
+    {
+        var lifetime = stored.Version.Lifetime ?? _cache.Definition.MaxAge;
+        return stored.TimeToLive < lifetime ? lifetime - stored.TimeToLive.Value : TimeSpan.Zero;
+    }
+
+    private FetchResult Reject(CacheVersion version, string reason)
+    {
+        if (Last.State != SharedValueState.Unusable)
+            CacheLog.Unreadable(_cache.Logger, _cache.Election, _cache.Name, reason);
+
+        return _unusable = new(SharedValueState.Unusable, $"the shared value is unusable: {reason}", version);
+    }
+
+    private FetchResult BackOff(string reason)
+    {
+        if (_timedOut is null)
+            CacheLog.Unavailable(_cache.Logger, _cache.Election, _cache.Name, reason);
+
+        _nextTransferAt = _cache.Clock.After(_transferBackoff.Next());
+        return _timedOut = new(SharedValueState.Unavailable, reason);
+    }
+}

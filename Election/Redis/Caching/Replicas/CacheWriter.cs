@@ -1,0 +1,63 @@
+using AspireElection.Jobs;
+using AspireElection.Timing;
+
+namespace AspireElection.Caching;
+
+/// <summary>The cache's job: loads the value on the leader, writes it, and notifies the replicas.</summary>
+internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics)
+{
+    private long _writes;
+    private string? _loggedDifference;
+
+    public async Task RunAsync(JobContext run, CancellationToken cancellationToken)
+    {
+        // Each retry during an outage of Redis would otherwise query the database in vain.
+        await cache.Shared.ReadAsync(withJson: false, cancellationToken);
+        cache.Copy.LearnRequest(cache.Job.KnownRequest);
+        var request = cache.Copy.Known.Request;
+        var value = await metrics.CountAsync("leader", cache.Definition.LoadAsync(run.Services, cancellationToken));
+        var loadedAt = cache.Clock.GetTimestamp();
+        var encoded = Encode(value);
+        var version = new CacheVersion(run.Term.Token, Interlocked.Increment(ref _writes))
+        {
+            Request = request,
+            Size = encoded.Json.Length,
+            Lifetime = cache.Definition.MaxAge,
+            IsLossy = encoded.Difference is not null,
+        };
+
+        // A loader that swallows its cancellation may have returned only a part of the data.
+        cancellationToken.ThrowIfCancellationRequested();
+        await WriteAsync(run.Term, new(version, version.Lifetime, encoded.Json), cancellationToken);
+        cache.Copy.Offer(new(encoded.Served)
+        {
+            IsShared = true,
+            Version = version,
+            LoadedAt = loadedAt,
+            ExpiresAt = loadedAt + cache.Definition.MaxAge.ToTicksOf(cache.Clock),
+        });
+        cache.Shared.Publish(version.ToString());
+    }
+
+    private EncodedValue<T> Encode(T value)
+    {
+        var encoded = cache.Json.Encode(value);
+        if (encoded.Difference is { } difference && difference != _loggedDifference)
+            CacheLog.LosesData(cache.Logger, cache.Election, cache.Name, difference);
+
+        _loggedDifference = encoded.Difference;
+        return encoded;
+    }
+
+    private async Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await cache.Shared.WriteAsync(term, value, cancellationToken);
+        }
+        catch (StoreUnavailableException error) when (error.InnerException is TimeoutException)
+        {
+            throw TransferTimeout.Explain(error, value.Version.Size);
+        }
+    }
+}

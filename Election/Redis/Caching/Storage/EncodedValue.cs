@@ -1,0 +1,7 @@
+namespace AspireElection.Caching;
+
+/// <summary>A loaded value, prepared for sharing.</summary>
+/// <param name="Json">The value in UTF-8.</param>
+/// <param name="Served">What the leader serves: the parsed JSON, or the loaded instance if that differs.</param>
+/// <param name="Difference">What JSON loses and the remedy, in full sentences, or null if it can be shared.</param>
+internal sealed record EncodedValue<T>(ReadOnlyMemory<byte> Json, T Served, string? Difference);
