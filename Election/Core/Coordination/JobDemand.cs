@@ -17,6 +17,8 @@ internal sealed class JobDemand(Candidate node, string job)
     /// <summary>A node on standby never migrates, and serves its requests on the existing schema.</summary>
     public bool AwaitsMigrations => Workload.Migrator is { State: MigrationState.Pending } && !node.Standby;
 
+    public Task Migrated => Workload.Migrator?.Migrated ?? Task.CompletedTask;
+
     /// <summary>Whether the caller is a migration step or a run-once job, behind which a run would be queued.</summary>
     public bool IsHeldBackByCaller => JobAttempt.CallingJob is { Schedule.HoldsBackOtherWork: true } caller &&
         Workload.Slots.Any(slot => slot.Definition == caller && slot.IsBusy);
@@ -85,8 +87,10 @@ internal sealed class JobDemand(Candidate node, string job)
     private bool LacksJob(JobCatalog catalog) => catalog.Term == node.Work.LeaderTerm && !catalog.Jobs.ContainsKey(job);
 
     private JobState? FindRun(IReadOnlyDictionary<string, string> entries) => Workload.Unpartitioned
-        .Where(work => work.Name == job || work.Schedule is { HoldsBackOtherWork: true })
-        .Select(work => RecordReader.Read(entries, work.Name).State)
+        .Where(work => work.Schedule is { HoldsBackOtherWork: true })
+        .Select(work => work.Name)
+        .Prepend(job)
+        .Select(name => RecordReader.Read(entries, name).State)
         .FirstOrDefault(state => state?.Status == LeaderJobStatus.Running && state.LastTerm == node.Work.LeaderTerm);
 
     private RunOutlook FindOutlook(ObservedJob observed)

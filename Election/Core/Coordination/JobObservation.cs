@@ -32,6 +32,10 @@ internal sealed record JobObservation(RunOutlook Outlook, ObservedJob Job, TimeS
     /// <summary>Returns how the first attempt for a request, or a later one, has ended, or null if none has.</summary>
     public string? FindOutcome(long request, JobObservation? earlier)
     {
+        // A leader closes the requests of a disabled job without a run.
+        if (Job.Record.Control.IsDisabled)
+            return PastRun.Canceled;
+
         var isServed = Job.HasServed(request);
         // The read may have begun before the request was stored.
         if (!isServed && LastRequest < request)

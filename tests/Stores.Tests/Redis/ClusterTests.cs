@@ -77,6 +77,10 @@ public sealed class ClusterTests : IAsyncLifetime
         await Wait.UntilAsync(() => Volatile.Read(ref plain) > 0, "a subscriber of the unrouted channel is notified");
     }
 
+    [Fact]
+    public Task A_refresh_of_a_cache_reaches_all_replicas() =>
+        CacheNotificationTests.AssertRefreshSpreadsAsync(ConnectionString);
+
     /// <summary>The ACL imitates ElastiCache Serverless, which refuses channels in other hash slots.</summary>
     [Fact]
     public async Task A_handover_with_a_channel_prefix_needs_only_the_channel_in_the_hash_slot_of_the_election()

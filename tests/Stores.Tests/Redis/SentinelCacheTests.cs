@@ -40,7 +40,7 @@ public sealed class SentinelCacheTests : RespServerTests
 
         node.Standby = true;
         await Until(() => !node.IsLeader, "the node stops loading");
-        await redis.Primary.SendAsync($"MSET {ValueKey} \"newer\" {ValueKey}:version another");
+        await redis.Primary.SendAsync($"MSET {ValueKey} \"newer\" {ValueKey}:version {long.MaxValue}:1");
 
         var cache = host.Services.GetRequiredService<WarmCache<string>>();
         await Until(

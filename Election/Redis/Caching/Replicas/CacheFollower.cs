@@ -79,10 +79,10 @@ internal sealed class CacheFollower<T>(
             _ = LoadAsync(found);
     }
 
-    /// <summary>The job's own health reports a value that is missing for all replicas.</summary>
+    /// <summary>The job's own health reports a first load that is late.</summary>
     private string? FindWhyBehind(FetchResult found) => found.State switch
     {
-        SharedValueState.Missing when cache.Definition.HasLoader => null,
+        SharedValueState.Missing when cache.Definition.HasLoader && cache.Copy.Latest is null => null,
         SharedValueState.Unusable when HasCopyOf(found.Version!) => null,
         _ => found.Reason,
     };

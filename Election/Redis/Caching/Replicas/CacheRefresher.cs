@@ -31,17 +31,26 @@ internal sealed class CacheRefresher<T>
     public async Task<WarmCacheEntry<T>> RunAsync(string? obstacle)
     {
         var patience = new RunPatience<T>(_cache);
-        var requesting = _request.JoinAsync();
-        if (!await CompletesInTimeAsync(requesting, patience))
-            throw patience.CreateTimeout("is not refreshed", "the election's store has not responded");
-
-        var request = await requesting;
         if (obstacle is not null)
-            return await LoadLocallyAsync(request, obstacle);
+            return await LoadLocallyAsync(await RequestAsync(patience), obstacle, patience);
 
         WarmCacheEntry<T>? entry = null;
-        await _cache.Job.CampaignDuringAsync(async () => entry = await WaitForRunAsync(request, patience));
+        await _cache.Job.CampaignDuringAsync(async () =>
+        {
+            // A leader of another build would otherwise load before this build's migrations.
+            if (_cache.Job.AwaitsMigrations)
+                await WaitAsync(_cache.Job.Migrated, patience, "the migrations have not ended");
+
+            entry = await WaitForRunAsync(await RequestAsync(patience), patience);
+        });
         return entry!;
+    }
+
+    private async Task<long> RequestAsync(RunPatience<T> patience)
+    {
+        var requesting = _request.JoinAsync();
+        await WaitAsync(requesting, patience, "the election's store has not responded");
+        return await requesting;
     }
 
     private async Task<WarmCacheEntry<T>> WaitForRunAsync(long request, RunPatience<T> patience)
@@ -49,7 +58,6 @@ internal sealed class CacheRefresher<T>
         patience.ExpectStart();
         JobObservation? earlier = null;
         string? reason = null;
-        var isDone = false;
         var poll = _poll.JoinAsync();
         while (true)
         {
@@ -57,65 +65,56 @@ internal sealed class CacheRefresher<T>
             if (FindCopy(request) is { } entry)
                 return entry;
 
-            if (!await CompletesInTimeAsync(Task.WhenAny(nextCopy, poll), patience))
-                throw patience.CreateTimeout("is not refreshed", reason ?? "the run has not ended");
-
+            await WaitAsync(Task.WhenAny(nextCopy, poll), patience, reason ?? "the run has not ended");
             if (!poll.IsCompleted || FindCopy(request) is not null)
                 continue;
 
             var (value, job) = await poll;
-            isDone = isDone || value.Version?.Request >= request || HasSucceeded(job, earlier, request);
+            var outcome = value.Version?.Request >= request ? PastRun.Done : job?.FindOutcome(request, earlier);
             // A leader of an earlier release names no request, so only the job's record shows the end of its run.
             var isUnnamed = value is { State: SharedValueState.Current, Version.Request: null };
-            if (isDone && isUnnamed && _cache.Copy.Usable is { } fetched)
+            if (outcome == PastRun.Done && isUnnamed && _cache.Copy.Usable is { } fetched)
                 return fetched;
 
             var whyNoRunComes = patience.FindWhyNoRunComes(job);
             reason = whyNoRunComes ?? value.Reason;
-            if (_cache.MayLoad && NeedsOwnLoad(value, isDone, whyNoRunComes is null))
-                return await LoadLocallyAsync(request, reason!);
+            if (_cache.MayLoad && NeedsOwnLoad(value, hasRunEnded: outcome is not null, whyNoRunComes is null))
+                return await LoadLocallyAsync(request, reason!, patience);
 
+            ThrowIfFailed(outcome, job?.Job.Record.State);
             earlier = job ?? earlier;
             poll = _poll.JoinAsync();
         }
     }
 
-    private static bool NeedsOwnLoad(FetchResult value, bool isDone, bool isRunExpected) => value.State switch
+    /// <summary>The loader of another build may fail on the new schema, while this build's works.</summary>
+    private static bool NeedsOwnLoad(FetchResult value, bool hasRunEnded, bool isRunExpected) => value.State switch
     {
-        SharedValueState.Unusable => isDone || !isRunExpected,
+        SharedValueState.Unusable => hasRunEnded || !isRunExpected,
         SharedValueState.Missing => !isRunExpected,
         _ => false,
     };
 
-    /// <exception cref="InvalidOperationException">The run has ended without a value.</exception>
-    private bool HasSucceeded(JobObservation? job, JobObservation? earlier, long request)
+    private void ThrowIfFailed(string? outcome, JobState? state)
     {
-        // A leader closes the requests of a disabled job without a run.
-        if (job is null || job.Job.Record.Control.IsDisabled)
-            return false;
-
         var failure = $"The cache '{_cache.Name}' is not refreshed, because its run";
-        var state = job.Job.Record.State;
-        return job.FindOutcome(request, earlier) switch
-        {
-            PastRun.Done => true,
-            PastRun.Canceled => throw new InvalidOperationException($"{failure} was canceled."),
-            PastRun.Failed =>
-                throw new InvalidOperationException($"{failure} failed on {state?.LastNode}: {state?.LastError}"),
-            _ => false,
-        };
+        if (outcome == PastRun.Canceled)
+            throw new InvalidOperationException($"{failure} was canceled, or its job is disabled.");
+
+        if (outcome == PastRun.Failed)
+            throw new InvalidOperationException($"{failure} failed on {state?.LastNode}: {state?.LastError}");
     }
 
     private WarmCacheEntry<T>? FindCopy(long request) =>
         _cache.Copy.Usable is { } entry && entry.Version.Request >= request ? entry : null;
 
-    private async Task<WarmCacheEntry<T>> LoadLocallyAsync(long request, string reason)
+    private async Task<WarmCacheEntry<T>> LoadLocallyAsync(long request, string reason, RunPatience<T> patience)
     {
         // A load that is running may have begun before the request, and a shared value may overtake the next one.
         const int MaxLoads = 3;
         for (var load = 0; load < MaxLoads; load++)
         {
-            await _local.LoadAsync(reason);
+            await WaitAsync(_local.LoadAsync(reason), patience, "this replica's own load has not ended");
             if (FindCopy(request) is { } entry)
                 return entry;
         }
@@ -140,10 +139,13 @@ internal sealed class CacheRefresher<T>
         return new(await _fetcher.FetchAsync(), job);
     }
 
-    private async Task<bool> CompletesInTimeAsync(Task task, RunPatience<T> patience)
+    private async Task WaitAsync(Task task, RunPatience<T> patience, string timeoutReason)
     {
         var hasCompleted = await task.CompletesWithinAsync(patience.Remaining, _cache.Clock, _cache.Stopping);
         _cache.Stopping.ThrowIfCancellationRequested();
-        return hasCompleted;
+        if (!hasCompleted)
+            throw patience.CreateTimeout("is not refreshed", timeoutReason);
+
+        await task;
     }
 }

@@ -93,11 +93,11 @@ internal sealed class CacheReplica<T> : IHostedService, IReplicaCache, IDisposab
         {
             try
             {
-                if (await _cache.Shared.ReadAsync(withJson: false, _cache.Stopping) is null)
-                    return;
-
+                // A load in progress may write the first value, with the rows from before the migration.
                 var job = await _cache.Job.ObserveAsync(_cache.Stopping);
-                if (job.Outlook != RunOutlook.Suspended)
+                var stored = await _cache.Shared.ReadAsync(withJson: false, _cache.Stopping);
+                var isShared = stored is not null || job.Job.IsRunning;
+                if (isShared && job.Outlook != RunOutlook.Suspended)
                     await _cache.RequestRunAsync();
 
                 return;

@@ -5,7 +5,7 @@ internal static class TransferTimeout
 {
     public static StoreUnavailableException Explain(StoreUnavailableException timeout, long? bytes)
     {
-        var size = bytes is null ? "the value" : FormattableString.Invariant($"{bytes / 1e6:0.###} MB");
+        var size = bytes is null ? "the value" : FormattableString.Invariant($"{bytes} bytes");
         return new(
             $"the transfer of {size} timed out; raise asyncTimeout in the Redis connection string, or load less",
             timeout);

@@ -47,7 +47,12 @@ internal sealed record CacheVersion(long Term, long Write)
     public bool IsWrittenBefore(CacheVersion other) => Term < other.Term || (Term == other.Term && Write < other.Write);
 
     /// <summary>Whether this value was written before the other, or may lack a refresh that the other has.</summary>
-    public bool IsOlderThan(CacheVersion other) => IsWrittenBefore(other) || Request < other.Request;
+    public bool IsOlderThan(CacheVersion other)
+    {
+        // An earlier release names no request, so only its next write can include one.
+        var request = IsSameWriteAs(other) ? Request ?? 0 : Request;
+        return IsWrittenBefore(other) || request < other.Request;
+    }
 
     public override string ToString()
     {
