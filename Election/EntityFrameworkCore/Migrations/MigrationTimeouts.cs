@@ -13,10 +13,7 @@ internal static class MigrationTimeouts
     {
         var name = context.GetType().Name;
         if (CausesOf(failure).Any(cause => cause is DbException { SqlState: LockNotAvailable }))
-        {
-            return $"A migration of {name} reached its lock_timeout (55P03), because another session, such as a " +
-                "backup, holds the lock. It is retried; to wait longer, set lock_timeout in the migration.";
-        }
+            return $"{name} reached its lock_timeout behind another session, such as a backup.";
 
         if (CausesOf(failure).FirstOrDefault(IsTimeout) is not { } timeout)
             return null;

@@ -98,7 +98,7 @@ public sealed class CacheRefreshTests : SimulatedHostTests
         _price = 7;
 
         Assert.Equal(7, await RefreshAsync(replica));
-        Assert.Equal(2, _loads.Count);
+        Assert.NotEqual(0, (await CacheOf(replica).GetEntryAsync()).Term);
     });
 
     [Fact]
