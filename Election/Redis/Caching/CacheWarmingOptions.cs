@@ -27,8 +27,9 @@ public sealed class CacheWarmingOptions<T>
     public JobRetry? Retry { get; set; }
 
     /// <summary>
-    /// The JSON contract of the value, which a trimmed application must set. The default, null, uses reflection with
-    /// the web defaults.
+    /// The JSON contract of the value, which a trimmed application must set. It is used unchanged. The default, null,
+    /// uses reflection with the web defaults, and also restores public fields, non-public setters and get-only
+    /// properties. With either, a replica uses a shared value only if it is complete and JSON has not changed it.
     /// </summary>
     public JsonTypeInfo<T>? JsonTypeInfo { get; set; }
 

@@ -245,6 +245,6 @@ public sealed class WarmCacheTests : SimulatedHostTests
 
     private sealed class Basket
     {
-        public List<string> Items { get; } = [];
+        public List<object> Items { get; } = [];
     }
 }

@@ -1,0 +1,61 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+
+namespace AspireElection.Caching;
+
+/// <summary>Finds out how a dictionary or a set compares its keys.</summary>
+internal static class KeyComparers
+{
+    private static readonly ConcurrentDictionary<Type, PropertyInfo?> Properties = new();
+
+    /// <summary>Returns the collection's comparer, or null if it has none or an equivalent of the default.</summary>
+    public static object? Of(object collection)
+    {
+        var comparer = Properties.GetOrAdd(collection.GetType(), FindProperty)?.GetValue(collection);
+
+        // The namespace has the default comparers, and the reference comparer of EF Core's navigations.
+        var isDefault = StringComparer.Ordinal.Equals(comparer) ||
+            comparer?.GetType().Namespace == "System.Collections.Generic";
+        return isDefault ? null : comparer;
+    }
+
+    public static bool Match(object loaded, object copy)
+    {
+        var expected = Of(loaded);
+        var actual = Of(copy);
+        var isSame = expected is StringComparer ? expected.Equals(actual) : expected?.GetType() == actual?.GetType();
+        return isSame && TreatCaseAlike(loaded, copy);
+    }
+
+    /// <summary>Tries a key in another case, because a read-only wrapper does not expose its comparer.</summary>
+    private static bool TreatCaseAlike(object loaded, object copy) => (loaded, copy) switch
+    {
+        (IDictionary { Keys: IEnumerable<string> keys } left, IDictionary right) =>
+            InOtherCase(keys) is not { } key || !left.Contains(key) || right.Contains(key),
+        (IReadOnlySet<string> left, ICollection<string> right) =>
+            InOtherCase(left) is not { } key || !left.Contains(key) || right.Contains(key),
+        _ => true,
+    };
+
+    private static string? InOtherCase(IEnumerable<string?> keys)
+    {
+        var key = keys.FirstOrDefault(key => key is not null && key.Any(char.IsAsciiLetter));
+        var upper = key?.ToUpperInvariant();
+        return upper == key ? key?.ToLowerInvariant() : upper;
+    }
+
+    [DynamicDependency("Comparer", typeof(Dictionary<,>))]
+    [DynamicDependency("Comparer", typeof(HashSet<>))]
+    [DynamicDependency("Comparer", typeof(SortedDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(SortedSet<>))]
+    [DynamicDependency("Comparer", typeof(ConcurrentDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(FrozenDictionary<,>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableDictionary<,>))]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "Other collections are tried with a key.")]
+    private static PropertyInfo? FindProperty(Type type) =>
+        type.GetProperties().FirstOrDefault(property => property.Name is "Comparer" or "KeyComparer");
+}

@@ -1,0 +1,59 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace AspireElection.Caching;
+
+/// <summary>Names and classifies the types and members of a cached value.</summary>
+internal static class Members
+{
+    public const BindingFlags Declared =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    public static string NameOf(Type type) => type.IsGenericType
+        ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
+        : type.Name;
+
+    public static string NameOf(JsonPropertyInfo property) =>
+        (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;
+
+    /// <summary>Returns the name in the source code, also if the compiler generated the field.</summary>
+    public static string NameOf(FieldInfo field) => IsGenerated(field) ? field.Name[1..].Split('>')[0] : field.Name;
+
+    public static bool IsGenerated(FieldInfo field) => field.Name.StartsWith('<');
+
+    public static bool IsCollection(Type type) => type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable));
+
+    public static bool IsFramework(Type type) => type.Namespace?.Split('.')[0] is "System" or "Microsoft";
+
+    /// <summary>Whether the field's name follows a convention for the property's backing field.</summary>
+    public static bool Backs(FieldInfo field, string property)
+    {
+        var name = NameOf(field);
+        var bare = name.StartsWith("m_", StringComparison.Ordinal) ? name[2..] : name.TrimStart('_');
+        return bare.Equals(property, StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>Whether the field is declared like one that is computed on first use.</summary>
+    public static bool IsLazy(FieldInfo field) =>
+        field is { IsPrivate: true, IsInitOnly: false } &&
+        !IsGenerated(field) &&
+        new NullabilityInfoContext().Create(field).ReadState == NullabilityState.Nullable;
+
+    public static JsonIgnoreCondition? IgnoreCondition(ICustomAttributeProvider? member) =>
+        member?.GetCustomAttributes(typeof(JsonIgnoreAttribute), inherit: false) is [JsonIgnoreAttribute ignore]
+            ? ignore.Condition
+            : null;
+
+    /// <summary>Whether parsing assigns the property.</summary>
+    public static bool IsAssigned(JsonPropertyInfo property) =>
+        property.Set is not null || property.AssociatedParameter is not null;
+
+    /// <summary>Lists the fields, including inherited ones, except for the framework's non-public fields.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A trimmed field is only not compared.")]
+    public static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null
+        ? []
+        : type.GetFields(Declared).Where(field => field.IsPublic || !IsFramework(type)).Concat(FieldsOf(type.BaseType));
+}
