@@ -24,7 +24,10 @@ internal sealed class Bench(Options options, CancellationToken stop)
         Write(findings);
         Console.WriteLine(RunReport.Page(findings));
         if (!options.Quick && options.Only.Count == 0)
-            Console.WriteLine(FiguresTable.Of(findings).Text);
+            Console.WriteLine(new FiguresTable(findings).Text);
+        var cache = new CacheTable(findings);
+        if (cache.HasFigures)
+            Console.WriteLine($"\n{cache.Table}");
         var busyJobs = new BusyJobsTable(findings);
         if (busyJobs.HasFigures)
             Console.WriteLine($"\n{busyJobs.Table}");

@@ -18,6 +18,7 @@ internal static class Catalog
         new KilledLeaders(),
         new KilledLeaderOfMany(),
         new JobFailovers(),
+        new WarmCaches(),
         new BusyJobs(),
         new RecordStoreFailovers(),
         new SqlStatements(),

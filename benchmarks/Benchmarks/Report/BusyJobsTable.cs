@@ -36,6 +36,8 @@ internal sealed class BusyJobsTable(Findings findings)
 
                 {Table}
 
+                {findings.Caption(BusySubject.All.SelectMany(CellsOf).Select(cell => cell.StartsFigure))}
+
                 Each cell is one round with two node processes and the default thread pool settings.
                 An attempt works for {jobSeconds} s from its own start, unless its token is canceled.
                 In the first two columns, each item blocks its thread for {itemMilliseconds} ms, and the cells run

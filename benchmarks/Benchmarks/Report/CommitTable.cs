@@ -10,7 +10,10 @@ internal static class CommitTable
     {
         var (previous, quick) =
             (Committed.Read(Folders.CommittedFile), Committed.ReadFile<QuickHistory>($"{Folders.Quick}.json"));
-        var full = Committed.ReadFile<Findings>($"{Folders.Full}.json") ?? previous.Full;
+        var full = Committed.ReadFile<Findings>($"{Folders.Full}.json");
+        // Copying a full run again would discard the parts that were committed after it.
+        if (full is null || full.Began <= previous.Full?.Began)
+            full = previous.Full;
         if (remeasuredParts.Count > 0)
         {
             var partial = Committed.ReadFile<Findings>($"{Folders.Partial}.json")
@@ -34,6 +37,8 @@ internal static class CommitTable
             full is null
                 ? "No full run was found; the table is unchanged"
                 : $"Full run of {full.Began:u}, commit {full.Machine.Commit}");
+        foreach (var run in full?.PartRuns ?? [])
+            Console.WriteLine($"Part {run.Part} of {run.Began:u}, commit {run.Machine.Commit}");
         Console.WriteLine(
             quick is null
                 ? "No quick run was found; the ratios are unchanged"

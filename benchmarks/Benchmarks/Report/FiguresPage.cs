@@ -39,18 +39,20 @@ internal static class FiguresPage
 
     public static string Text(Findings findings)
     {
-        var (machine, table) = (findings.Machine, FiguresTable.Of(findings));
+        var (machine, table) = (findings.Machine, new FiguresTable(findings));
         var gaps = findings.NotMeasured
             .Where(n => !n.Why.StartsWith(PartitionNames.NotReached, StringComparison.Ordinal))
             .Select(n => $"\nNot measured: {n.Name} ({n.Why}).\n").Distinct()
             .Concat(findings.Rows.Where(r => r.Failed > 0).Select(
                 r => $"\n\"{r.Figure}\": {r.Failed} of {r.Failed + r.Rounds} rounds failed and are excluded.\n"));
+        var cache = new CacheTable(findings).Section;
+        var partRuns = findings.PartRuns.Select(run => Describe(run, machine));
         var firstStart = new FirstStartTable(findings).Section;
         return string.Create(CultureInfo.InvariantCulture, $"""
             # Benchmarks
 
             This page compares failover times and steady-state costs with other libraries on the same servers.
-            All figures are from [one commit](#environment), and are medians unless stated otherwise.
+            Figures are medians unless stated otherwise, and each table names the commit of [its run](#environment).
             `benchmarks/Benchmarks/committed.json` has the number of rounds and the spread.
 
             {table.Text}
@@ -61,7 +63,7 @@ internal static class FiguresPage
 
             {new IdleWorkersTable(findings).Section}
 
-            {new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}{firstStart}
+            {cache}{new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}{firstStart}
 
             ## Method
 
@@ -103,17 +105,34 @@ internal static class FiguresPage
 
             All libraries ran as real processes against the same servers, on one machine.
 
-            - **Run:** {findings.Began:yyyy-MM-dd}, commit {machine.Commit}.
-            - **Machine:** {machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, .NET {machine.DotNet}.
+            - **Full run:** {findings.Began:yyyy-MM-dd}, commit {machine.Commit}.
+            - **Machine:** {Describe(machine)}.
             - **Load average:** {machine.LoadBefore:0.0} just after the build, {machine.LoadAfter:0.0} at the end.
             - **Versions:** {string.Join(", ", machine.Servers.Select(s => $"{s.Key} {s.Value}"))}.
-
+            {string.Concat(partRuns)}
             ## Run the benchmarks
 
             `./run bench` takes about {findings.Seconds / 60:0} minutes, and `--only PART` selects a part.
             `--quick` takes under two minutes, and fails on a regression. `--commit-table` regenerates this page.
+            To update one part, run `./run bench --only PART`, and then `./run bench --commit-table --only PART`.
             The Kubernetes rows need `kube-apiserver`, from `PATH` or fetched from conda-forge.
 
             """).ReplaceLineEndings("\n");
+    }
+
+    private static string Describe(Machine machine) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{machine.Cores} cores, {machine.Memory:0} GB, {machine.System}, .NET {machine.DotNet}");
+
+    private static string Describe(PartRun run, Machine fullRun)
+    {
+        var machine = run.Machine;
+        var otherVersions = machine.Servers.Except(fullRun.Servers).Select(s => $", {s.Key} {s.Value}");
+        return string.Create(CultureInfo.InvariantCulture, $"""
+            - **Separate run of `{run.Part}`:** {run.Began:yyyy-MM-dd}, commit {machine.Commit}.
+              {Describe(machine)}{string.Concat(otherVersions)}.
+              The load average was {machine.LoadBefore:0.0} at the start, and {machine.LoadAfter:0.0} at the end.
+
+            """);
     }
 }

@@ -1,18 +1,27 @@
 namespace AspireElection.Benchmarks.Report;
 
 /// <summary>Formats the medians of a benchmark run as tables that compare this library with the alternatives.</summary>
-internal sealed class FiguresTable(Dictionary<string, Row> rows)
+internal sealed class FiguresTable(Findings findings)
 {
     private static readonly string[] s_headers = ["measurement", $"{Names.Own}:", "others:", ":"];
     private static readonly string[] s_otherStores = [Names.Etcd, Names.Quorum, Names.Files];
     private static readonly string[] s_otherStoreMeasurements = [Names.Resigned, Names.Killed];
 
-    public static FiguresTable Of(Findings findings) =>
-        new(findings.Rows.DistinctBy(r => r.Figure).ToDictionary(r => r.Figure));
+    private static IEnumerable<string> ComparedFigures =>
+        from comparison in Group.All
+        from row in comparison.Rows
+        from library in comparison.Others.Prepend(Names.Own)
+        select Names.Of(comparison.Store, library, row.What);
+
+    private static IEnumerable<string> OtherStoreFigures =>
+        from store in s_otherStores
+        from measurement in s_otherStoreMeasurements
+        select Names.Of(store, Names.Own, measurement);
 
     public string Text => $"""
         {TextTable.Of(s_headers, Group.All.SelectMany(Lines))}
 
+        {findings.Caption(ComparedFigures)}
         A dash means that the library has no such mode, so its failover row applies.
 
         {Names.Own} on the other stores:
@@ -20,11 +29,15 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
         {TextTable.Of(
             ["measurement", .. s_otherStores.Select(s => $"{s}:")], s_otherStoreMeasurements.Select(OnOtherStores))}
 
+        {findings.Caption(OtherStoreFigures)}
+
         The SQL store on MariaDB, and the Azure Blob store on Azurite, which is an emulator:
 
         {TextTable.Of(["measurement", $"{Names.Own}:", $"{Names.GetLock}:"], Target.All.Select(OnRecordStore))}
 
-        Reading `IsLeader` takes {Cell(rows.GetValueOrDefault(Names.IsLeader))} on every store.
+        {findings.Caption(Target.All.Select(target => Names.Of(target.Store, Names.Own, target.Measurement)))}
+
+        Reading `IsLeader` takes {Cell(findings.Find(Names.IsLeader))} on every store.
         """;
 
     /// <summary>
@@ -77,7 +90,7 @@ internal sealed class FiguresTable(Dictionary<string, Row> rows)
     }
 
     private Row? Find(string store, string library, string measurement) =>
-        rows.GetValueOrDefault(Names.Of(store, library, measurement));
+        findings.Find(Names.Of(store, library, measurement));
 
     private static string[] PadRow(string[] cells) =>
         [.. cells, .. Enumerable.Repeat(string.Empty, s_headers.Length - cells.Length)];

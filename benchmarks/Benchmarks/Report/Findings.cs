@@ -23,6 +23,9 @@ internal sealed record Findings(
     IReadOnlyList<string> Broken,
     [property: JsonPropertyName("told")] IReadOnlyList<string> Notes)
 {
+    /// <summary>The benchmark parts whose figures come from a separate run.</summary>
+    public IReadOnlyList<PartRun> PartRuns { get; init; } = [];
+
     /// <summary>Each figure's ratio to its baseline figure.</summary>
     [JsonIgnore]
     public IReadOnlyDictionary<string, double> Ratios =>
@@ -31,19 +34,22 @@ internal sealed record Findings(
     /// <summary>Returns the statistics of a figure, or null if it was not measured.</summary>
     public Row? Find(string figure) => Rows.FirstOrDefault(row => row.Figure == figure);
 
+    /// <summary>Returns a sentence that names the commits on which the figures of a table were measured.</summary>
+    public string Caption(IEnumerable<string> figures)
+    {
+        var commits = figures.Select(Find).OfType<Row>().Select(CommitOf).Distinct().ToList();
+        return commits.Count switch
+        {
+            0 => "Not measured.",
+            1 => $"Measured on commit {commits[0]}.",
+            _ => $"Measured on commits {string.Join(" and ", commits)}.",
+        };
+    }
+
     /// <summary>Replaces the results of the given benchmark parts with those from a later run.</summary>
-    /// <exception cref="FormatException">
-    /// The later run measured another commit, or did not measure one of the benchmark parts.
-    /// </exception>
+    /// <exception cref="FormatException">The later run did not measure one of the benchmark parts.</exception>
     public Findings With(Findings later, IReadOnlyList<string> parts)
     {
-        if (later.Machine.Commit != Machine.Commit)
-        {
-            throw new FormatException(
-                $"--only: the last partial run measured commit {later.Machine.Commit}, but the full run measured " +
-                $"{Machine.Commit}; all figures must be from one commit, so run ./run bench");
-        }
-
         if (parts.FirstOrDefault(p => !later.Rows.Any(r => r.Part == p)) is { } missing)
             throw new FormatException(
                 $"--only {missing}: the last partial run did not measure this part; " +
@@ -53,10 +59,11 @@ internal sealed record Findings(
         return this with
         {
             Rows = [.. rows],
-            Machine = Machine with
-            {
-                Servers = Machine.Servers.Concat(later.Machine.Servers).DistinctBy(s => s.Key).ToDictionary(),
-            },
+            PartRuns =
+            [
+                .. PartRuns.Where(run => !parts.Contains(run.Part)),
+                .. parts.Distinct().Select(part => new PartRun(part, later.Began, later.Machine)),
+            ],
             NotMeasured =
             [
                 .. NotMeasured.Where(n => !parts.Contains(n.Part)),
@@ -66,6 +73,9 @@ internal sealed record Findings(
             Notes = [.. Notes.Where(n => !BelongsTo(parts, n)), .. later.Notes.Where(n => BelongsTo(parts, n))],
         };
     }
+
+    private string CommitOf(Row row) =>
+        PartRuns.FirstOrDefault(run => run.Part == row.Part)?.Machine.Commit ?? Machine.Commit;
 
     private static bool BelongsTo(IReadOnlyList<string> parts, string message) =>
         parts.Any(p => message.StartsWith($"{p}: ", StringComparison.Ordinal));

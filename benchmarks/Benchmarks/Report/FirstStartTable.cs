@@ -15,6 +15,8 @@ internal sealed class FirstStartTable(Findings findings)
 
         {TextTable.Of(["command", "time:"], s_figures.Select(FormatRow))}
 
+        {findings.Caption(s_figures)}
+
         The commands run once each, in this order, in a fresh clone with empty NuGet caches. The times include
         building, and restoring from a nearby package mirror, so a slower source adds to them. The demo uses
         `--servers embedded`, as on a machine with only the SDK, and has started when a worker serves `/products`.

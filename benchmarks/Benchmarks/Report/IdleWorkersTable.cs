@@ -28,6 +28,8 @@ internal sealed class IdleWorkersTable(Findings findings)
 
         {TextTable.Of(["worker", .. s_measurements.Select(m => $"{m}:")], s_workers.Select(FormatRow))}
 
+        {findings.Caption(s_workers.Select(worker => FigureName(worker, Cpu)))}
+
         Each worker is a generic host with one hourly job, default options and the runtime's default settings, and
         exports no telemetry. It is measured after {IdleWorkers.WarmUp.TotalMinutes} minutes, because background JIT
         compilation adds to the CPU time until then. Wake-ups are counted over all threads. The working set includes

@@ -40,6 +40,7 @@ internal static class MachineFacts
             typeof(Hangfire.PostgreSql.PostgreSqlStorage),
             typeof(IKubernetes),
             typeof(MySqlConnector.MySqlConnection),
+            typeof(ZiggyCreatures.Caching.Fusion.FusionCache),
         }
         let name = peer.Assembly.GetName()
         let version = peer.Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()

@@ -62,17 +62,25 @@ internal sealed class PartitionTables(Findings findings)
     private string? Compare(string store, params NodeKind[] kinds)
     {
         var subjects = kinds.Select(kind => new Subject(store, kind, Subject.ComparedCount)).ToList();
-        return !subjects.Any(HasFigures) ? null : TextTable.Of(
+        if (!subjects.Any(HasFigures))
+            return null;
+
+        var table = TextTable.Of(
             [$"{Subject.ComparedCount} partitions on {store}", .. subjects.Select(s => $"{s.Library}:")],
             s_rows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
+        return WithCaption(table, subjects, s_rows);
     }
 
     private string? ListLimits()
     {
         var subjects = s_limitStores.Select(store => new Subject(store, NodeKind.Own, 0) { IsLimit = true }).ToList();
-        return !subjects.Any(HasFigures) ? null : TextTable.Of(
+        if (!subjects.Any(HasFigures))
+            return null;
+
+        var table = TextTable.Of(
             ["at each store's limit", .. subjects.Select(s => $"{s.Store}:")],
             s_limitRows.Select(row => (string[])[row, .. subjects.Select(s => Cell(s, row))]));
+        return WithCaption(table, subjects, s_limitRows);
     }
 
     private string? ListTraffic()
@@ -81,9 +89,16 @@ internal sealed class PartitionTables(Findings findings)
         if (subjects.All(subject => Find(subject, Requests) is null))
             return null;
 
-        return TextTable.Of(
+        var table = TextTable.Of(
             ["3 idle nodes", "partitions:", $"{Requests}:", $"{Traffic}:"],
             subjects.Select(s => (string[])[s.Store, Numbers.Text(s.Count), Cell(s, Requests), Cell(s, Traffic)]));
+        return WithCaption(table, subjects, [Requests, Traffic]);
+    }
+
+    private string WithCaption(string table, IEnumerable<Subject> subjects, string[] measurements)
+    {
+        var figures = subjects.SelectMany(subject => measurements.Select(subject.FigureName));
+        return $"{table}\n\n{findings.Caption(figures)}";
     }
 
     private bool HasFigures(Subject subject) => s_rows.Any(row => Find(subject, row) is not null);

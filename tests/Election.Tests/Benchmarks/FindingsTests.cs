@@ -14,13 +14,24 @@ public sealed class FindingsTests
     }
 
     [Fact]
-    public void A_part_that_was_measured_on_another_commit_is_refused()
+    public void A_table_names_the_commits_of_its_own_figures()
     {
-        var later = CreateRun("bbbbbbb", ("failovers", 25));
+        var merged = s_fullRun.With(CreateRun("bbbbbbb", ("cache", 25)), ["cache"]);
 
-        var error = Assert.Throws<FormatException>(() => s_fullRun.With(later, ["failovers"]));
+        Assert.Equal("Measured on commit aaaaaaa.", merged.Caption(["handovers", "failovers"]));
+        Assert.Equal("Measured on commit bbbbbbb.", merged.Caption(["cache"]));
+        Assert.Equal("Measured on commits aaaaaaa and bbbbbbb.", merged.Caption(["handovers", "cache"]));
+    }
 
-        Assert.Matches("bbbbbbb.*aaaaaaa", error.Message);
+    [Fact]
+    public void Repeating_a_part_changes_only_the_commit_of_that_part()
+    {
+        var merged = s_fullRun
+            .With(CreateRun("bbbbbbb", ("cache", 25), ("failovers", 21)), ["cache", "failovers"])
+            .With(CreateRun("ccccccc", ("cache", 24)), ["cache"]);
+
+        Assert.Equal("Measured on commit bbbbbbb.", merged.Caption(["failovers"]));
+        Assert.Equal("Measured on commit ccccccc.", merged.Caption(["cache"]));
     }
 
     private static Findings CreateRun(string commit, params (string Part, double Value)[] results)
