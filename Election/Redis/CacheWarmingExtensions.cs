@@ -59,7 +59,7 @@ public static class CacheWarmingExtensions
 
     /// <summary>
     /// Adds a <see cref="WarmCache{T}"/> for a value that another project loads with <c>AddCacheWarming</c>. Use that
-    /// project's election and store, and set <see cref="ElectionOptions.Observer"/>.
+    /// project's election and store, and set its option <c>Observer</c>.
     /// </summary>
     /// <remarks>
     /// There is no loader, so a read without a usable value waits for <see cref="CacheWarmingOptions{T}.ReadTimeout"/>,

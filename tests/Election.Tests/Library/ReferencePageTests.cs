@@ -37,6 +37,7 @@ public sealed partial class ReferencePageTests
     {
         RuntimeHelpers.RunClassConstructor(typeof(AspireElection.Jobs.WorkloadController).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(PartitionMetrics).TypeHandle);
+        RuntimeHelpers.RunClassConstructor(typeof(AspireElection.Caching.CacheMetrics).TypeHandle);
         RuntimeHelpers.RunClassConstructor(typeof(Alerts).TypeHandle);
         var instruments = new SortedSet<string>(StringComparer.Ordinal);
         using var listener = new MeterListener
