@@ -13,6 +13,7 @@ public sealed class ShopTests
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.ExistingAppHost>(token);
         await using var app = await builder.BuildAsync(token);
         await app.StartAsync(token);
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("api", token);
 
         var leader = await app.WaitForLeaderAsync("shop", token);
         var successor = await app.ResignLeaderAsync("shop", token);

@@ -19,6 +19,21 @@ public sealed class JobRowTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_test_causes_a_failover_and_gets_the_successor_in_one_call()
+    {
+        await StartAsync(_ => { });
+        await app.ResourceNotifications.WaitForResourceHealthyAsync("plain", timeout.Token);
+        var first = await app.WaitForLeaderAsync("shop");
+
+        var successor = await app.FailLeaderAsync("shop");
+
+        Assert.NotEqual(first, successor);
+        Assert.Equal(successor, (await app.RunJobAsync("shop", "report")).Replica);
+        await app.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(first).SelectMany(batch => batch)
+            .FirstAsync(line => line.Content.Contains("expired", StringComparison.OrdinalIgnoreCase), timeout.Token);
+    }
+
+    [Fact]
     public async Task A_test_runs_jobs_and_moves_the_leadership_without_sleeping()
     {
         await StartAsync(_ => { }, "report", "bill-2");

@@ -49,7 +49,8 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
         return leader!;
     }
 
-    public async Task<string> ResignAsync(CancellationToken cancellationToken)
+    /// <summary>Sends the leader a command that ends its term, and returns its successor.</summary>
+    public async Task<string> ReplaceLeaderAsync(string command, CancellationToken cancellationToken)
     {
         await UntilAsync(
             "a follower",
@@ -57,7 +58,7 @@ internal sealed class ElectionDriver(ElectionState election, ResourceNotificatio
                 (!Starting.Any() && Current.TrueForAll(replica => replica.IsLeader || replica.IsPassive)),
             cancellationToken);
         var leader = await WaitForLeaderAsync(afterTerm: 0, cancellationToken);
-        await SendAsync(leader, [AppHostProtocol.Resign, election.Name], cancellationToken);
+        await SendAsync(leader, [command, election.Name], cancellationToken);
         return (await WaitForLeaderAsync(leader.Term, cancellationToken)).Name;
     }
 

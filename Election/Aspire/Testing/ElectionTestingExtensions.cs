@@ -1,3 +1,4 @@
+using AspireElection.Hosting;
 using AspireElection.Resources;
 
 namespace Aspire.Hosting;
@@ -27,7 +28,22 @@ public static class ElectionTestingExtensions
     /// <exception cref="InvalidOperationException">The leader lost its lease first, or did not respond.</exception>
     public static Task<string> ResignLeaderAsync(
         this DistributedApplication application, string election, CancellationToken cancellationToken = default) =>
-        ElectionDriver.Of(application, election).ResignAsync(cancellationToken);
+        ElectionDriver.Of(application, election).ReplaceLeaderAsync(AppHostProtocol.Resign, cancellationToken);
+
+    /// <summary>
+    /// Waits for a leader and a follower, causes a failover, and returns the resource name of the successor. The leader
+    /// stops renewing, so the call takes about one lease duration. Its process keeps running, and campaigns again after
+    /// one and a half lease durations. The only candidate then succeeds itself.
+    /// </summary>
+    /// <param name="application">The application, which has been started.</param>
+    /// <param name="election">The name of the election or, if several have that name, of its project.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="ArgumentException">The application has no such election.</exception>
+    /// <exception cref="TimeoutException">No replica leads or takes over within five minutes.</exception>
+    /// <exception cref="InvalidOperationException">The leader lost its lease first, or did not respond.</exception>
+    public static Task<string> FailLeaderAsync(
+        this DistributedApplication application, string election, CancellationToken cancellationToken = default) =>
+        ElectionDriver.Of(application, election).ReplaceLeaderAsync(AppHostProtocol.PauseRenewals, cancellationToken);
 
     /// <summary>
     /// Requests a run of a job, waits until its first attempt has ended, in each partition, and returns the outcome.
