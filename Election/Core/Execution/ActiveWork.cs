@@ -79,7 +79,7 @@ internal abstract class ActiveWork(WorkSlot slot, TermContext term)
         }
         catch (Exception error)
         {
-            ElectionLog.JobFailed(term.Logger, Name, election, token, error);
+            ElectionLog.JobFailed(term.Logger, Name, election, token, logScope.ScheduledTime ?? "none", error);
             ElectionTelemetry.Fail(span, error);
             result = new(RunOutcome.Failed, default, ErrorText.Of(error))
             {

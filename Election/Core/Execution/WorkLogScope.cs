@@ -13,12 +13,16 @@ internal sealed class WorkLogScope : List<KeyValuePair<string, object?>>
             Add(new("Partition", partition));
     }
 
+    /// <summary>The formatted time of the run, or null for a service.</summary>
+    public string? ScheduledTime { get; private set; }
+
     /// <summary>Returns a scheduled time in the form in which the admin API accepts it for a retry.</summary>
     public static string Format(DateTimeOffset time) => time.ToString("O", CultureInfo.InvariantCulture);
 
     public WorkLogScope WithRun(DateTimeOffset scheduledTime, int attempt)
     {
-        Add(new("ScheduledTime", Format(scheduledTime)));
+        ScheduledTime = Format(scheduledTime);
+        Add(new("ScheduledTime", ScheduledTime));
         Add(new("Attempt", attempt));
         return this;
     }

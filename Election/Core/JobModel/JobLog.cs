@@ -88,6 +88,11 @@ internal static partial class JobLog
     [LoggerMessage(77, LogLevel.Information, "Election '{Election}': '{Job}' has no problem any more")]
     public static partial void Recovered(ILogger logger, string election, string job);
 
+    [LoggerMessage(117, LogLevel.Information,
+        "Election '{Election}': this node no longer runs the work of '{Job}' that had a problem, which may continue " +
+        "on another node")]
+    public static partial void ProblemMoved(ILogger logger, string election, string job);
+
     [LoggerMessage(78, LogLevel.Warning, "Election '{Election}': no node runs {Jobs}. {Advice}")]
     public static partial void LeaderLacksWork(ILogger logger, string election, string jobs, string advice);
 

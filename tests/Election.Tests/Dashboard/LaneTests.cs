@@ -1,6 +1,7 @@
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
+using AspireElection.Jobs;
 using static AspireElection.Dashboard.Snapshots;
 
 namespace AspireElection.Dashboard;
@@ -95,6 +96,24 @@ public sealed class LaneTests
         }
 
         Assert.Equal(["start", "middle", "end"], new[] { 0.0, 50, 100 }.Select(LaneLabels.Anchor));
+    }
+
+    [Theory]
+    [InlineData("14:02", 0)]
+    [InlineData("14:00", 25)]
+    public void A_run_whose_node_was_killed_is_drawn_until_the_end_of_its_term(string from, double expectedLeft)
+    {
+        var snapshot =
+            Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 500, previous: 5, before: "n1"));
+        var timeline = LeadershipTimeline.Build(snapshot, new FixedClock());
+        var lane = Lane.Create(timeline, FixedClock.At(from), FixedClock.At("14:04"), TimelineRange.Minute);
+        var run = new PastRun { Started = FixedClock.At("14:01"), Node = "n1", Term = 5, Outcome = "interrupted" };
+
+        var rows = JobRunsLane.Create([new JobState { Job = "outbox", Schedule = "service", LastRuns = [run] }], lane);
+
+        var (_, left, width) = Assert.Single(Assert.Single(rows).Runs);
+        Assert.Equal(expectedLeft, left, precision: 6);
+        Assert.Equal(lane.Gaps[0].Left, left + width, precision: 6);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
     public static IReadOnlyList<JobRunsLane> Create(IReadOnlyList<JobState> jobs, Lane lane) =>
     [
         .. from job in jobs
-        let runs = job.LastRuns.Where(run => run.Started >= lane.From && run.Started <= lane.To).ToList()
+        let runs = job.LastRuns.Where(run => EndOf(run, lane) >= lane.From && run.Started <= lane.To).ToList()
         where runs.Count > 0
         orderby JobFailure.Of(job) is null, runs.TrueForAll(run => run.Outcome is PastRun.Done or PastRun.Stopped)
         select new JobRunsLane(job.Job, runs.ConvertAll(run => Place(run, lane))),
@@ -33,8 +33,17 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
     private static (PastRun Run, double Left, double Width) Place(PastRun run, Lane lane)
     {
         var left = Math.Min(lane.Position(run.Started), 100 - MinWidth);
-        var milliseconds = Math.Clamp(run.DurationMs ?? 0, 0, (lane.To - lane.From).TotalMilliseconds);
-        var right = lane.Position(run.Started + TimeSpan.FromMilliseconds(milliseconds));
+        var right = lane.Position(EndOf(run, lane));
         return (run, left, Math.Max(MinWidth, right - left));
+    }
+
+    /// <summary>A node that was killed has recorded no duration. Its run lasted as long as its term.</summary>
+    private static DateTimeOffset EndOf(PastRun run, Lane lane)
+    {
+        if (run is not { Outcome: PastRun.Interrupted, DurationMs: null })
+            return run.Ended ?? run.Started;
+
+        var term = lane.Segments.LastOrDefault(segment => segment.Kind == SegmentKind.Led && segment.Term == run.Term);
+        return term?.To > run.Started ? term.To : run.Started;
     }
 }

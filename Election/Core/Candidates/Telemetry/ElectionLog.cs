@@ -69,8 +69,10 @@ internal static partial class ElectionLog
     [LoggerMessage(14, LogLevel.Information, "Election '{Election}': job '{Job}' ended in term {Term}: {Outcome}")]
     public static partial void JobEnded(ILogger logger, string job, string election, long term, string outcome);
 
-    [LoggerMessage(15, LogLevel.Error, "Election '{Election}': job '{Job}' failed in term {Term}")]
-    public static partial void JobFailed(ILogger logger, string job, string election, long term, Exception exception);
+    [LoggerMessage(15, LogLevel.Error,
+        "Election '{Election}': job '{Job}' failed in term {Term} (scheduled time: {ScheduledTime})")]
+    public static partial void JobFailed(
+        ILogger logger, string job, string election, long term, string scheduledTime, Exception exception);
 
     [LoggerMessage(16, LogLevel.Warning, "Election '{Election}': the state of job '{Job}' could not be written")]
     public static partial void JobStateNotWritten(ILogger logger, string job, string election, Exception? exception);

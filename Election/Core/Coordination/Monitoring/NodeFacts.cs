@@ -87,6 +87,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
 
             return new()
             {
+                IsOwn = true,
                 Waiting = wait is { } duration ? new(duration, ExplainWait(slot, leadership)) : null,
                 Outcomes = service?.Outcomes ?? Outcomes.None,
             };
@@ -99,17 +100,35 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         return new() { Waiting = StoredFacts.Of(state, leader, reading.At).Leases[0].Waiting };
     }
 
-    /// <summary>A job that has begun its term waits only for its schedule, which the deadline covers.</summary>
+    /// <summary>Returns why a job waits, unless that is for its schedule, which the deadline covers.</summary>
     private Delay? FindJobWait(WorkSlot slot, Leadership leadership)
     {
         var current = Workload.Leader!.IsPlanned ? slot.Current : null;
         var hasNothingToDo = current is ScheduledJob { Plan.HasWork: false } &&
             !context.Commands.For(slot.Definition).RequestApplies;
-        if (current is { HasBegun: true } || hasNothingToDo)
+        if (hasNothingToDo)
             return null;
 
         var waited = current is null ? leadership.Age : context.Clock.GetElapsedTime(current.Term.StartedAt);
+        if (current is ScheduledJob job && FindCanceledPredecessor(job) is { } canceled)
+            return new(waited, $"the Once job '{canceled.Name}' before it was canceled. Run or disable that job");
+
+        if (current is { HasBegun: true })
+            return null;
+
         return new(waited, ExplainWait(slot, leadership) ?? "a job's state cannot be written");
+    }
+
+    /// <summary>A canceled job has no problem itself, but later run-once jobs wait for its success.</summary>
+    private ScheduledJob? FindCanceledPredecessor(ScheduledJob job)
+    {
+        if (job.Plan is not { Schedule.Version: not null, HasWork: true } || job.IsRunning)
+            return null;
+
+        return Workload.Leader!.Slots.TakeWhile(slot => slot != job.Slot)
+            .Select(slot => slot.Current)
+            .OfType<ScheduledJob>()
+            .FirstOrDefault(earlier => earlier is { BlocksLaterJobs: true, IsVersionCanceled: true });
     }
 
     private string? ExplainWait(WorkSlot slot, Leadership leadership) => Workload switch
@@ -171,6 +190,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         return new()
         {
             Key = lease.Key,
+            IsOwn = current is not null,
             Waiting = lease.Slot.Definition.IsService ? FindPartitionWait(lease, current as SupervisedService) : null,
             Signals = lease.Slot.Signals,
             Outcomes = current?.Outcomes ?? Outcomes.None,

@@ -15,7 +15,9 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
     private static readonly TimeSpan MissingWarningTime = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<(string Job, ProblemReason? Reason), long> _loggedAt = [];
-    private readonly HashSet<string> _unhealthy = [];
+
+    /// <summary>For each job with a problem, the keys of this node's leases that last had it.</summary>
+    private readonly Dictionary<string, HashSet<string?>> _unhealthy = [];
     private readonly ProblemReporter _reporter = new(node.Context, controller.Operator.Store);
     private readonly LostStates _lostStates = new(node.Context, controller);
     private bool _needsReads;
@@ -75,16 +77,23 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
     private void Log(JobStanding standing)
     {
         foreach (var problem in standing.Problems.Where(problem => IsLogDue(standing.Job, problem.Reason)))
-        {
-            _unhealthy.Add(standing.Job);
             JobLog.Unhealthy(Context.Logger, Context.Election, problem.Text);
+
+        if (standing.Problems.Count > 0)
+        {
+            _unhealthy[standing.Job] = [.. standing.OwnKeysWithProblem];
+            return;
         }
 
-        if (standing.Problems.Count == 0 && _unhealthy.Remove(standing.Job))
-        {
+        if (!_unhealthy.Remove(standing.Job, out var keys))
+            return;
+
+        if (keys.IsSubsetOf(standing.OwnKeys))
             JobLog.Recovered(Context.Logger, Context.Election, standing.Job);
-            Array.ForEach(Enum.GetValues<ProblemReason>(), reason => _loggedAt.Remove((standing.Job, reason)));
-        }
+        else
+            JobLog.ProblemMoved(Context.Logger, Context.Election, standing.Job);
+
+        Array.ForEach(Enum.GetValues<ProblemReason>(), reason => _loggedAt.Remove((standing.Job, reason)));
     }
 
     /// <summary>Returns whether the leader lacks any work.</summary>

@@ -71,6 +71,10 @@ internal sealed class ScheduledJob : ActiveWork
     public bool BlocksLaterJobs => RunsFirst && !_journal.Versions.Contains(Plan.Schedule.Version) &&
         !Plan.Control.IsDisabled && _journal.State.Status != LeaderJobStatus.Skipped;
 
+    /// <summary>Whether this is a run-once job that was canceled, and runs again only on request.</summary>
+    public bool IsVersionCanceled => Plan is { Schedule.Version: { } version, HasWork: false } plan && !IsRunning &&
+        CanceledVersion.Contains(plan.CanceledVersions, version);
+
     /// <summary>When to read the job's schedule again. A node reads it once for all partitions.</summary>
     public long PollAt => Term.Partition is null ? _job.PollAt : long.MaxValue;
 

@@ -15,6 +15,12 @@ internal sealed record JobStanding(string Job, IReadOnlyList<WorkProblem> Proble
 
     public int? OverduePartitions { get; init; }
 
+    /// <summary>The <see cref="LeaseFacts.Key"/> of each lease that is <see cref="LeaseFacts.IsOwn"/>.</summary>
+    public IEnumerable<string?> OwnKeys { get; init; } = [];
+
+    /// <summary>Those of <see cref="OwnKeys"/> whose work has failed, is blocked or is late.</summary>
+    public IEnumerable<string?> OwnKeysWithProblem { get; init; } = [];
+
     public bool Has(ProblemReason reason) => Problems.Any(problem => problem.Reason == reason);
 }
 

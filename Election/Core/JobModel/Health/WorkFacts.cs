@@ -36,6 +36,9 @@ internal sealed record LeaseFacts
     /// <summary>The partition's key, or null for the election's lease.</summary>
     public string? Key { get; init; }
 
+    /// <summary>Whether the observer holds the lease, and would not know these facts otherwise.</summary>
+    public bool IsOwn { get; init; }
+
     /// <summary>
     /// For how long the work should have been executing, and has not. Null without a leader, and during a backoff or a
     /// wait for a slot.

@@ -41,6 +41,8 @@ internal static class WorkHealth
             LastSuccess = work.Leases.Min(lease => lease.LastSuccess),
             Overdue = isJob && !work.IsStateUnknown ? overdue : null,
             OverduePartitions = isJob && work.Placement is not null ? late.Count : null,
+            OwnKeys = OwnKeysOf(work.Leases),
+            OwnKeysWithProblem = OwnKeysOf([.. failed, .. blocked, .. late]),
         };
     }
 
@@ -62,6 +64,9 @@ internal static class WorkHealth
 
     /// <summary>Whether a partition has failed. A single failure counts, because another node may do better.</summary>
     public static bool HasPartitionFailed(Outcomes outcomes) => outcomes.IsDown || KeepsFailing(outcomes);
+
+    private static IEnumerable<string?> OwnKeysOf(IEnumerable<LeaseFacts> leases) =>
+        leases.Where(lease => lease.IsOwn).Select(lease => lease.Key);
 
     /// <summary>Only the leader's jobs get a few attempts before their failure is a problem.</summary>
     private static bool HasFailed(WorkFacts work, Outcomes outcomes)

@@ -55,6 +55,58 @@ public sealed class StalledWorkTests
     });
 
     [Fact]
+    public void A_Once_job_behind_a_canceled_one_is_reported_until_that_has_run() => Deployment.Run(async cluster =>
+    {
+        var replica = await cluster.StartAsync(election => election
+            .AddLeaderJob("seed", JobSchedule.Once("v1"), (_, token) => cluster.DelayAsync(20, token))
+            .AddJob("index", JobSchedule.Once("v1"), () => { }));
+        await cluster.DelayAsync(5);
+
+        await replica.Node.CancelJobAsync("seed");
+        await cluster.DelayAsync(70);
+        await cluster.AssertReportedAsync(replica, "'index' has not started, because the Once job 'seed' before it");
+
+        await replica.Node.RunJobAsync("seed");
+        await cluster.DelayAsync(40);
+        await cluster.AssertHealthyAsync();
+    });
+
+    [Theory]
+    [InlineData(true, "may continue on another node")]
+    [InlineData(false, "no problem any more")]
+    public void A_failing_partition_is_logged_as_recovered_only_if_it_has_not_moved(bool moves, string expected) =>
+        Deployment.Run(async cluster =>
+        {
+            var isBroken = true;
+            var replica = await cluster.StartAsync(election => election.AddPartitionedJob(
+                "bill",
+                JobSchedule.Every(TimeSpan.FromHours(1)),
+                1,
+                (_, _) => isBroken ? throw new IOException("No route.") : Task.CompletedTask));
+            await replica.UntilLoggedAsync("of this node's partitions failed");
+
+            replica.Node.Standby = isBroken = moves;
+            await cluster.StartAsync(election => election.AddPartitionedJob(
+                "bill", JobSchedule.Every(TimeSpan.FromHours(1)), 1, (_, _) => throw new IOException("No route.")));
+            await cluster.DelayAsync(60);
+
+            var line = Assert.Single(replica.Log, line => line.Contains("any more") || line.Contains("may continue"));
+            Assert.Contains(expected, line);
+        });
+
+    [Fact]
+    public void The_log_of_a_failed_run_has_the_time_that_a_retry_needs() => Deployment.Run(async cluster =>
+    {
+        var replica = await cluster.StartAsync(election => election.AddLeaderJob(
+            "nightly", JobSchedule.Cron(cluster.DailyIn(2)), (_, _) => throw new IOException(), JobRetry.Never));
+        await cluster.DelayAsync(130);
+
+        var line = Assert.Single(replica.Log, line => line.Contains("failed in term"));
+        var time = DateTimeOffset.Parse(line.Split("scheduled time: ")[1].TrimEnd(')'), formatProvider: null);
+        Assert.True(await replica.Node.RetryJobAsync("nightly", time));
+    });
+
+    [Fact]
     public void A_background_job_waits_for_earlier_Once_jobs_and_holds_nothing_back() => Deployment.Run(async cluster =>
     {
         List<string> started = [];
