@@ -56,7 +56,7 @@ public sealed class AspireDashboardTests(AspireRun run)
     }
 
     [Fact]
-    public async Task Pause_command_in_the_leaders_details_causes_a_failover()
+    public async Task Pause_command_in_the_leaders_details_causes_a_failover_with_a_trace()
     {
         var leader = (await run.ElectionAsync()).Leader!;
         var page = await run.OpenAsync($"/?resource={leader.NodeId}");
@@ -66,6 +66,14 @@ public sealed class AspireDashboardTests(AspireRun run)
         await page.GetByRole(AriaRole.Menuitem, new() { Name = "Pause renewals" }).ClickAsync();
         var next = await run.ElectionAsync(afterTerm: leader.Term);
         Assert.NotEqual(leader.NodeId, next.Leader!.NodeId);
+
+        await page.GotoAsync(run.AddressOf("/traces"));
+        await page.GetByRole(AriaRole.Searchbox).First.FillAsync("failover");
+        await page.GetByText("worker: failover").Last.ClickAsync();
+        await AspireRun.Expect(page.GetByText("campaign").First).ToBeVisibleAsync();
+        await page.GetByRole(AriaRole.Row).GetByText("failover").First.ClickAsync();
+        await AspireRun.Expect(page.GetByText("election.previous_leader").First).ToBeVisibleAsync();
+        await AspireRun.TakeScreenshotAsync(page, "aspire-traces", width: 1280, height: 800);
     }
 
     [Fact]
@@ -95,8 +103,6 @@ public sealed class AspireDashboardTests(AspireRun run)
         await AspireRun.Expect(trace).ToContainTextAsync("hand-over");
         await trace.GetByText("worker: hand-over").ClickAsync();
         await AspireRun.Expect(page.GetByText("campaign").First).ToBeVisibleAsync();
-        await page.SetViewportSizeAsync(900, 340);
-        await AspireRun.TakeScreenshotAsync(page, "aspire-traces", width: 900, height: 340);
 
         await page.GotoAsync(run.AddressOf("/traces"));
         await page.GetByRole(AriaRole.Searchbox).First.FillAsync("HttpRequestIn");

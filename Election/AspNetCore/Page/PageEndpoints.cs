@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using AspireElection.Dashboard.Components;
 using AspireElection.Dashboard.Drills;
@@ -6,6 +7,7 @@ using AspireElection.Dashboard.JobViews;
 using AspireElection.Dashboard.Live;
 using AspireElection.Dashboard.Partitioning;
 using AspireElection.Dashboard.Watching;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.OutputCaching;
 
 namespace AspireElection.Dashboard;
@@ -27,8 +29,7 @@ internal static class PageEndpoints
         group.MapGet("/", ToDelegate(http => RenderAsync(http, page)));
         foreach (var asset in OwnAssembly.GetManifestResourceNames()
             .Where(n => ContentTypes.ContainsKey(Path.GetExtension(n))))
-            group.MapGet($"/{asset}", () =>
-                Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, ContentTypes[Path.GetExtension(asset)]));
+            group.MapGet($"/{asset}", (HttpContext http) => ServeAsset(http, asset));
         group.MapJobPage(page);
         group.MapLiveUpdates(page);
         group.MapIncidentExport(page);
@@ -40,6 +41,15 @@ internal static class PageEndpoints
 
     public static RequestDelegate ToDelegate(Func<HttpContext, Task<IResult>> handler) =>
         async http => await (await handler(http)).ExecuteAsync(http);
+
+    private static IResult ServeAsset(HttpContext http, string asset)
+    {
+        // Each view of the page requests about ten assets, whose traces would bury those of the election.
+        if (http.Features.Get<IHttpActivityFeature>()?.Activity is { } request)
+            request.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
+
+        return Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, ContentTypes[Path.GetExtension(asset)]);
+    }
 
     private static async Task<IResult> RenderAsync(HttpContext http, ElectionPage page)
     {

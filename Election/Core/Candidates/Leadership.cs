@@ -174,6 +174,12 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     internal Succession Succession { get; init; } = Succession.None;
 
     /// <summary>
+    /// The context whose current activity is the span that led up to this term, or null without tracing. An activity
+    /// that has stopped cannot be made current in any other way.
+    /// </summary>
+    internal ExecutionContext? TakeoverContext { get; set; }
+
+    /// <summary>
     /// Why the leader work was signaled to stop, or null if it was not. The leadership may still end for a different
     /// reason.
     /// </summary>

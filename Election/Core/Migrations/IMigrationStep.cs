@@ -5,6 +5,9 @@ namespace AspireElection.Migrations;
 /// <summary>The migration step that one call of <c>AddMigrations</c> or <c>AddSqlMigrations</c> adds.</summary>
 internal interface IMigrationStep
 {
+    /// <summary>What the step migrates, for the name of its span.</summary>
+    string Name { get; }
+
     /// <summary>Identifies the migrations that this build would apply.</summary>
     string Version { get; }
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.Jobs;
+using AspireElection.Telemetry;
 
 namespace AspireElection.Migrations;
 
@@ -69,10 +70,13 @@ internal sealed class MigrationJob(
 
             stopping.ThrowIfCancellationRequested();
             if (repeatsAll || step.VersionedName is null || !HasSucceeded(step, record))
-                await step.RunAsync(
-                    new JobContext(context.Leadership, context.Ledger, progress =>
-                        context.ReportAsync((index + progress) / steps.Count)),
-                    stopping);
+            {
+                var stepContext = new JobContext(context.Leadership, context.Ledger, progress =>
+                    context.ReportAsync((index + progress) / steps.Count));
+                await ElectionTelemetry.TraceStepAsync(
+                    $"migrate {step.Name}", () => step.RunAsync(stepContext, stopping));
+            }
+
             if (step.VersionedName is null)
                 continue;
             // Each migration step's success is recorded immediately, so that it is not repeated if a later step fails.

@@ -8,6 +8,8 @@ internal sealed class ServiceMigrationStep<TService>(
     IServiceScopeFactory scopes, Func<TService, CancellationToken, Task> migrate, string? version) : IMigrationStep
     where TService : notnull
 {
+    public string Name => typeof(TService).Name;
+
     public string Version { get; } =
         version ?? $"{typeof(TService).Module.ModuleVersionId:n}{migrate.Method.Module.ModuleVersionId:n}";
 

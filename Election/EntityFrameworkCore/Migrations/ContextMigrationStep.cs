@@ -36,6 +36,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
         _logger = logger;
         using var scope = createContext();
         var context = scope.Context;
+        Name = context.GetType().Name;
         _hasSchema = !Providers.IsInMemory(context.Database);
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
@@ -54,6 +55,8 @@ internal sealed class ContextMigrationStep : IMigrationStep
         var identity = string.Join('\n', migrations.Prepend(context.GetType().ToString()));
         Version = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(identity)), 0, 16);
     }
+
+    public string Name { get; }
 
     public string Version { get; }
 

@@ -22,6 +22,8 @@ internal sealed class SqlMigrationStep(
 {
     private const string UnsafeNewEnumValue = "55P04";
 
+    public string Name => "SQL files";
+
     public string Version { get; } = SqlMigration.VersionOf(files);
 
     public string? VersionedName => null;
@@ -67,21 +69,8 @@ internal sealed class SqlMigrationStep(
         using var connections = new ScriptConnections(Database, leaseDuration);
         foreach (var (index, script) in scripts.Index())
         {
-            try
-            {
-                await (script.IsTransactional
-                    ? ApplyAsync(script, connections, context.Term, cancellationToken)
-                    : new NonTransactionalScript(script, Database, context.Term, leaseDuration)
-                        .ApplyAsync(connections, cancellationToken));
-            }
-            catch (PostgresException refused)
-            {
-                var advice = script.IsTransactional ? AdviceFor(refused) : null;
-                throw new InvalidOperationException(
-                    $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){advice}", refused);
-            }
-
-            JobLog.SqlFileApplied(logger, election, script.Migration.File);
+            await ElectionTelemetry.TraceStepAsync(
+                script.Migration.File, () => ApplyAsync(script, connections, context.Term, cancellationToken));
             await context.ReportAsync((index + 1.0) / scripts.Count);
         }
     }
@@ -152,6 +141,26 @@ internal sealed class SqlMigrationStep(
     }
 
     private async Task ApplyAsync(
+        SqlScript script, ScriptConnections connections, Term term, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await (script.IsTransactional
+                ? ApplyInTransactionAsync(script, connections, term, cancellationToken)
+                : new NonTransactionalScript(script, Database, term, leaseDuration)
+                    .ApplyAsync(connections, cancellationToken));
+        }
+        catch (PostgresException refused)
+        {
+            var advice = script.IsTransactional ? AdviceFor(refused) : null;
+            throw new InvalidOperationException(
+                $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){advice}", refused);
+        }
+
+        JobLog.SqlFileApplied(logger, election, script.Migration.File);
+    }
+
+    private async Task ApplyInTransactionAsync(
         SqlScript script, ScriptConnections connections, Term term, CancellationToken cancellationToken)
     {
         await using var session = await connections.OpenAsync(cancellationToken);

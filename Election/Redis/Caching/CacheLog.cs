@@ -39,4 +39,10 @@ internal static partial class CacheLog
         "{MaxAge}, so the value expires and reads wait for a load. Raise MaxAge, or change the schedule")]
     public static partial void ScheduleHasGap(
         ILogger logger, string election, string cache, string schedule, TimeSpan maxAge);
+
+    [LoggerMessage(128, LogLevel.Information,
+        "Election '{Election}': loaded the cache '{Cache}' for the first time in term {Term}: {Bytes} bytes in " +
+        "{Milliseconds:0} ms")]
+    public static partial void FirstLoad(
+        ILogger logger, string election, string cache, long term, int bytes, double milliseconds);
 }

@@ -38,6 +38,24 @@ public sealed class WarmCacheTests : SimulatedHostTests
     });
 
     [Fact]
+    public void Only_the_first_load_of_each_term_is_logged_with_its_size_and_duration() => Run(async () =>
+    {
+        await using var leader = await LeadAsync();
+        var firstTerm = leader.Node.Leadership!.Token;
+        await World.DelayAsync(Period * 2.5);
+        await leader.Node.ResignAsync();
+        await Test.LeadAsync(leader.Node);
+        await World.DelayAsync(Period * 2.5);
+
+        Assert.Equal(
+            [LineOf(firstTerm), LineOf(leader.Node.Leadership!.Token)],
+            leader.Log.Where(line => line.Contains("loaded the cache", StringComparison.Ordinal)));
+
+        static string LineOf(long term) =>
+            $"Election 'shop': loaded the cache 'catalog' for the first time in term {term}: 10 bytes in 3000 ms";
+    });
+
+    [Fact]
     public void Without_a_leader_a_replica_loads_once_per_period_until_there_is_a_shared_value() => Run(async () =>
     {
         await using var replica = await Create("alone").StartAsync();

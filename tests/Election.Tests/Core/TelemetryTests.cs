@@ -134,7 +134,7 @@ public sealed class TelemetryTests
     });
 
     [Fact]
-    public void A_handover_is_a_single_trace_from_the_resignation_to_the_first_job() =>
+    public void A_handover_is_a_single_trace_to_which_only_the_first_job_links() =>
         SimulatedWorld.Run(async world =>
         {
             var all = new ConcurrentBag<Activity>();
@@ -152,12 +152,31 @@ public sealed class TelemetryTests
             var spans = all.Where(s => s.GetTagItem("election.node.id") is "trace-1" or "trace-2").ToList();
             var trace = Assert.Single(spans, s => s.DisplayName == "hand-over").TraceId;
             Assert.Equal(
-                ["campaign of trace-2", "hand-over of trace-1", "job first of trace-2"],
+                ["campaign of trace-2", "hand-over of trace-1"],
                 spans.Where(s => s.TraceId == trace)
                     .Select(s => $"{s.DisplayName} of {s.GetTagItem("election.node.id")}")
                     .Order());
             Assert.All(spans.Where(s => s.TraceId == trace), s => Assert.Equal(default, s.ParentSpanId));
+            var linked = Assert.Single(spans, s => s.Links.Any());
+            Assert.Equal(("job first", trace), (linked.DisplayName, linked.Links.Single().Context.TraceId));
         });
+
+    [Theory]
+    [InlineData("election.is_leader")]
+    [InlineData("election.term")]
+    [InlineData("election.members")]
+    [InlineData("election.lease.remaining")]
+    public void A_gauge_whose_sum_misleads_says_so_in_its_description(string name)
+    {
+        var descriptions = new ConcurrentDictionary<string, string?>();
+        using var meters = new MeterListener();
+        meters.InstrumentPublished = (instrument, _) => descriptions[instrument.Name] = instrument.Description;
+        System.Runtime.CompilerServices.RuntimeHelpers.RunClassConstructor(typeof(ElectionTelemetry).TypeHandle);
+
+        meters.Start();
+
+        Assert.Contains("not as a sum", descriptions[name], StringComparison.Ordinal);
+    }
 
     /// <summary>Summing a metric over all nodes must yield the correct value for the election.</summary>
     [Fact]

@@ -92,7 +92,11 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
 
     public void RecordTermStart(Leadership leadership, Succession succession)
     {
-        context.Telemetry.BecameLeader(leadership, succession);
+        context.Telemetry.BecameLeader(succession);
+        using var span = context.Telemetry.StartTakeover(leadership, succession);
+        if (span is not null)
+            leadership.TakeoverContext = ExecutionContext.Capture();
+
         ElectionLog.BecameLeader(context.Logger, Labels.Own, context.Election, leadership.Token);
     }
 

@@ -84,12 +84,13 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         var seen = observer.GetSuccession(grant);
         var hasDied = seen.EndReason is null && HasExited(seen.Previous);
         var wasAbandoned = seen.Previous?.Term == Interlocked.Read(ref _abandonedTerm);
-        return seen with
+        var succession = seen with
         {
             EndReason = hasDied ? "died" : seen.EndReason,
             WasHandedOver = grant.PreviousTermReleased == true && !wasAbandoned,
             FollowsOutage = context.Health.MayHaveEndedTerm,
         };
+        return succession with { FailoverReason = GetFailoverReason(succession) };
     }
 
     public void Doubt() => context.Node.Doubt();
@@ -123,6 +124,20 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         var wasReported = Interlocked.Exchange(ref _hasReportedLimitation, true);
         if (!wasReported)
             ElectionLog.GuaranteeWeakened(context.Logger, context.Election, context.Store.Kind, limitation);
+    }
+
+    private string? GetFailoverReason(Succession succession)
+    {
+        if (succession.Previous is null)
+            return null;
+
+        // On a store that is polled, a leader that has handed over often exits before its successor notices.
+        var isPolled = StoreCapabilities.Of(context.Store).IsHeldAsync is not null;
+        if (isPolled && succession.WasHandedOver)
+            return null;
+
+        var wasReleased = succession.WasHandedOver || succession.Released;
+        return succession.EndReason ?? (wasReleased ? null : "expired");
     }
 
     /// <summary>Whether this node watches leaders' processes, and knows that this leader's has exited.</summary>

@@ -29,6 +29,12 @@ internal sealed record Succession
     public string? EndReason { get; init; }
 
     /// <summary>
+    /// Why the observed leader failed: <see cref="EndReason"/> or <c>expired</c>. Null if it handed over, or if this
+    /// node has not observed one.
+    /// </summary>
+    public string? FailoverReason { get; init; }
+
+    /// <summary>
     /// How much longer than <see cref="Leaderless"/> the time without a leader may have been: the time from the
     /// previous leader's last sign of life to the end of its trust window. Null if the end of its term was observed.
     /// </summary>

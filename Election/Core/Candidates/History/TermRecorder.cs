@@ -48,7 +48,7 @@ internal sealed class TermRecorder(
         {
             var facts = await ReadFactsAsync();
             if (facts.ToTransition() is { IsUnplanned: true } unplanned)
-                LogFailover(unplanned);
+                LogFailoverInItsTrace(unplanned);
             if (!awaitsJobs || !_firstJobStarted.Task.IsCompleted)
                 await AppendAsync(facts);
             if (!awaitsJobs)
@@ -72,6 +72,14 @@ internal sealed class TermRecorder(
         {
             ElectionLog.HistoryNotWritten(logger, leadership.Term.Election, leadership.Token, exception);
         }
+    }
+
+    private void LogFailoverInItsTrace(Transition transition)
+    {
+        if (leadership.TakeoverContext is { } traced)
+            ExecutionContext.Run(traced, _ => LogFailover(transition), null);
+        else
+            LogFailover(transition);
     }
 
     private void LogFailover(Transition transition)

@@ -6,6 +6,11 @@ namespace AspireElection.Telemetry;
 /// <summary>Defines the observable instruments, which report the state of all running candidates.</summary>
 internal static class ElectionGauges
 {
+    // The Aspire dashboard sums an instrument over all replicas, and shows its description above the chart.
+    private const string SameOnEveryReplica = "Read it per replica, not as a sum: every replica reports it";
+    private const string OutlivesLeader =
+        "Read it per running replica, not as a sum: a dashboard keeps the last value of a killed leader";
+
     private static readonly ConcurrentDictionary<ElectionTelemetry, bool> Instances = [];
 
     public static void Create(Meter meter)
@@ -14,13 +19,13 @@ internal static class ElectionGauges
             "election.is_leader",
             () => Observe(t => t.Candidate.Snapshot().IsLeader ? 1L : 0L, leads => leads.Sum()),
             null,
-            "1 if this node is the leader, otherwise 0");
+            "1 if this node is the leader, otherwise 0. " + OutlivesLeader);
         // Only leaders report the term, so that its sum over all nodes is still the current term.
         meter.CreateResettingGauge(
             "election.term",
             () => Observe(t => t.Candidate.Snapshot().Term, terms => terms.Max(), t => t.Candidate.IsLeader),
             null,
-            "Current term, reported only by the leader");
+            "Current term, reported only by the leader. " + OutlivesLeader);
         meter.CreateObservableCounter(
             "election.led",
             () => Observe(t => t.SecondsAsLeader, led => led.Sum()),
@@ -30,12 +35,12 @@ internal static class ElectionGauges
             "election.lease.remaining",
             () => Observe(t => t.Candidate.Snapshot().LeaseRemaining.TotalSeconds, left => left.Min()),
             "s",
-            "Time until the leader's lease expires");
+            "Time until the leader's lease expires. " + SameOnEveryReplica);
         meter.CreateResettingGauge(
             "election.members",
             () => Observe(t => (long)t.Candidate.Snapshot().Members.Count, members => members.Sum()),
             "{member}",
-            "Number of members in the election");
+            "Number of members in the election. " + SameOnEveryReplica);
         meter.CreateResettingGauge(
             "election.standby",
             () => Observe(t => t.Candidate.Standby ? 1L : 0L, standby => standby.Sum()),

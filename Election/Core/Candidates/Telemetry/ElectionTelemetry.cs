@@ -63,7 +63,7 @@ public sealed class ElectionTelemetry
         "Number of times a quorum lost or regained its majority, or its count of unreachable peers changed");
 
     private readonly bool _isMuted;
-    private long _previousTerm;
+    private ActivityLink[]? _nextJobLinks;
     private TimeSpan _timeAsLeader;
     private TimeSpan _reportedTimeAsLeader;
 
@@ -96,7 +96,7 @@ public sealed class ElectionTelemetry
 
     /// <summary>
     /// Keeps store calls out of any trace while the node waits in the queue, which can take days. The failover that a
-    /// campaign belongs to is only known when the campaign ends (see <see cref="BecameLeader"/>).
+    /// campaign belongs to is only known when the campaign ends (see <see cref="StartTakeover"/>).
     /// </summary>
     internal Activity? StartUntracedWait()
     {
@@ -122,13 +122,29 @@ public sealed class ElectionTelemetry
     /// <summary>Starts a child span of the current activity, or returns null if there is no current activity.</summary>
     internal static Activity? StartStep(string name) => Activity.Current is null ? null : Source.StartActivity(name);
 
+    /// <summary>Runs a step in a child span of the current activity, and records its failure there.</summary>
+    internal static async Task TraceStepAsync(string name, Func<Task> step)
+    {
+        using var span = StartStep(name);
+        try
+        {
+            await step();
+        }
+        catch (Exception error) when (error is not OperationCanceledException)
+        {
+            Fail(span, error);
+            throw;
+        }
+    }
+
     /// <summary>
-    /// Starts the span of a job run. The first job of a term is the last span in the trace of the preceding failover.
+    /// Starts the trace of a job run. The first job of a term only links to the change of leader, because it may be due
+    /// much later and would stretch that trace.
     /// </summary>
     internal Activity? StartJob(string job, long term, string? partition = null)
     {
-        var previousTerm = partition is null ? Interlocked.Exchange(ref _previousTerm, 0) : 0;
-        return Start($"job {job}", term, previousTerm > 0 ? GetFailoverContext(previousTerm) : default)
+        var links = partition is null ? Interlocked.Exchange(ref _nextJobLinks, null) : null;
+        return Start($"job {job}", term, links: links)
             ?.SetTag("election.job", job).SetTag("election.partition", partition);
     }
 
@@ -144,28 +160,34 @@ public sealed class ElectionTelemetry
     internal void RenewalEnded(TimeSpan duration, Exception? error) =>
         Record(RenewalDuration, duration, CreateTags(error));
 
-    internal void BecameLeader(Leadership leadership, Succession succession)
+    internal void BecameLeader(Succession succession)
     {
         Count(Transitions, CreateTags("reason", "elected"));
         if (succession is { Previous: not null, WasHandedOver: false, FollowsOutage: false })
             Failovers++;
         if (succession.Leaderless is { } gap)
             Record(LeaderlessDuration, gap, Tags(TagsElectionName));
-        var previousTerm = succession.Previous?.Term ?? 0;
-        Volatile.Write(ref _previousTerm, previousTerm);
-        // The span starts when the lease became free, because the campaign itself may have waited for days.
-        var duration = succession.Leaderless > succession.GrantDuration
-            ? succession.Leaderless.Value
-            : succession.GrantDuration;
-        using var span = Start(
-            "campaign",
-            leadership.Token,
-            previousTerm > 0 ? GetFailoverContext(previousTerm) : default,
-            leadership.Since - duration);
+    }
+
+    /// <summary>
+    /// Starts the span that leads up to a term: <c>failover</c>, or otherwise <c>campaign</c>. Its end time is already
+    /// set, so the caller can log in it without extending it.
+    /// </summary>
+    internal Activity? StartTakeover(Leadership leadership, Succession succession)
+    {
+        var trace = succession.Previous is { } previous ? GetFailoverContext(previous.Term) : default;
+        var span = succession.FailoverReason is null
+            ? StartCampaign(leadership, succession, trace)
+            : StartFailover(leadership, succession, trace);
+        if (span is not null && succession.Previous is not null)
+            Volatile.Write(ref _nextJobLinks, [new(span.Context)]);
+
+        return span?.SetEndTime(leadership.Since.UtcDateTime);
     }
 
     internal void LostLeadership(TimeSpan duration, LossReason reason)
     {
+        Volatile.Write(ref _nextJobLinks, null);
         lock (this)
             _timeAsLeader += duration;
         Count(Transitions, CreateTags("reason", Text(reason)));
@@ -277,12 +299,38 @@ public sealed class ElectionTelemetry
                 [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 3600, 86400],
         });
 
+    private static TimeSpan Longer(TimeSpan? first, TimeSpan second) => first > second ? first.Value : second;
+
+    private Activity? StartCampaign(Leadership leadership, Succession succession, ActivityContext trace)
+    {
+        // The span starts when the lease became free, because the campaign itself may have waited for days.
+        var since = leadership.Since - Longer(succession.Leaderless, succession.GrantDuration);
+        return Start("campaign", leadership.Token, trace, since);
+    }
+
+    private Activity? StartFailover(Leadership leadership, Succession succession, ActivityContext trace)
+    {
+        var since = leadership.Since - Longer(succession.Leaderless, succession.SinceSessionEnded);
+        var failover = Start("failover", leadership.Token, trace, since);
+        if (failover is null)
+            return null;
+
+        failover.SetTag("election.previous_leader", succession.Previous?.NodeId);
+        failover.SetTag("reason", succession.FailoverReason);
+        using (var campaign = Start("campaign", leadership.Token, failover.Context, since))
+            campaign?.SetEndTime(leadership.Since.UtcDateTime);
+
+        Activity.Current = failover;
+        return failover;
+    }
+
     private Activity? Start(
         string name,
         long? term = null,
         ActivityContext trace = default,
         DateTimeOffset since = default,
-        ActivitySource? source = null)
+        ActivitySource? source = null,
+        ActivityLink[]? links = null)
     {
         source ??= Source;
         // Detach from the ambient activity. Otherwise whichever activity started the loop would be the parent of all
@@ -291,7 +339,7 @@ public sealed class ElectionTelemetry
             Activity.Current = null;
         if (_isMuted || !source.HasListeners())
             return null;
-        var activity = source.StartActivity(name, ActivityKind.Internal, trace, Tags(true), null, since);
+        var activity = source.StartActivity(name, ActivityKind.Internal, trace, Tags(true), links, since);
         return term is null ? activity : activity?.SetTag("election.term", term);
     }
 

@@ -32,7 +32,7 @@ internal static class JobGauges
             "election.job.last_success",
             () => Observe(job => job.LastSuccess?.ToUnixTimeMilliseconds() / 1000.0, times => times.Min()),
             "s",
-            "Unix time at which the job last succeeded");
+            "Unix time at which the job last succeeded. Read it per replica, not as a sum");
         meter.CreateResettingGauge(
             "election.job.overdue",
             () => Observe<double>(job => job.Overdue?.TotalSeconds, times => times.Max()),

@@ -7,6 +7,7 @@ namespace AspireElection.Caching;
 internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics)
 {
     private long _writes;
+    private long _loggedTerm;
     private string? _loggedDifference;
 
     public async Task RunAsync(JobContext run, CancellationToken cancellationToken)
@@ -15,6 +16,7 @@ internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics
         await cache.Shared.ReadAsync(withJson: false, cancellationToken);
         cache.Copy.LearnRequest(cache.Job.KnownRequest);
         var request = cache.Copy.Known.Request;
+        var startedAt = cache.Clock.GetTimestamp();
         var value = await metrics.CountAsync("leader", cache.Definition.LoadAsync(run.Services, cancellationToken));
         var loadedAt = cache.Clock.GetTimestamp();
         var encoded = Encode(value);
@@ -37,6 +39,13 @@ internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics
             ExpiresAt = loadedAt + cache.Definition.MaxAge.ToTicksOf(cache.Clock),
         });
         cache.Shared.Publish(version.ToString());
+        LogFirstLoad(run.Term.Token, encoded.Json.Length, cache.Clock.GetElapsedTime(startedAt, loadedAt));
+    }
+
+    private void LogFirstLoad(long term, int bytes, TimeSpan duration)
+    {
+        if (Interlocked.Exchange(ref _loggedTerm, term) != term)
+            CacheLog.FirstLoad(cache.Logger, cache.Election, cache.Name, term, bytes, duration.TotalMilliseconds);
     }
 
     private EncodedValue<T> Encode(T value)

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
@@ -37,6 +39,29 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await MigrateAsync(Prices, $"{Raise} DEFAULT 'EUR'; COMMIT;");
         await MigrateAsync(Prices, $"{Raise} DEFAULT 'EUR'; COMMIT;");
         Assert.Equal(110, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Fact]
+    public async Task Each_file_has_a_span_that_shows_whether_it_failed()
+    {
+        ConcurrentQueue<Activity> spans = [];
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "AspireElection",
+            Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        // The name of the missing table distinguishes this trace from those of concurrent tests.
+        await FailAsync(Prices, $"DROP TABLE {_database}");
+
+        var step = spans.First(span => span.StatusDescription?.Contains(_database, StringComparison.Ordinal) == true)
+            .Parent!;
+        Assert.Equal("migrate SQL files", step.DisplayName);
+        Assert.Equal(
+            ["1.sql: Unset", "2.sql: Error"],
+            spans.Where(span => span.Parent == step).Select(span => $"{span.DisplayName}: {span.Status}"));
     }
 
     [Fact]
