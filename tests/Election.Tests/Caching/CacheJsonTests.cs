@@ -58,6 +58,8 @@ public sealed partial class CacheJsonTests
         Lossy("JsonElement", new Settings { Extra = { ["secret"] = 1 } });
         Lossy("Settings.Enabled", new Settings { Enabled = false });
         Lossy("Settings.Hidden", new Settings { Hidden = "secret" });
+        Lossy("comparer", new SortedDictionary<string, int>(StringComparer.Ordinal) { ["B"] = 1, ["a"] = 2 });
+        Lossy("Policy._role", new Policy().Require("secret"));
         Lossy("Stack", new Stack<int>([1, 2]));
         Lossy("FrozenDictionary", new Box<FrozenDictionary<string, int>>(IgnoringCase.ToFrozenDictionary()));
     }
@@ -142,6 +144,19 @@ public sealed partial class CacheJsonTests
         var error = Assert.Throws<JsonException>(() => Json(contract).Parse(Encoding.UTF8.GetBytes(json)));
         Assert.Contains(name, error.Message);
         Assert.DoesNotContain("secret", error.ToString());
+    }
+
+    public sealed class Policy
+    {
+        private string? _role;
+
+        public Policy Require(string role)
+        {
+            _role = role;
+            return this;
+        }
+
+        public bool Allows(string role) => _role is null || _role == role;
     }
 
     public class Entity

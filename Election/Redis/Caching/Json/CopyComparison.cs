@@ -20,7 +20,7 @@ internal sealed class CopyComparison(JsonSerializerOptions options)
 
     private static string Changed(string place) =>
         $"{place} is not restored as it was loaded. Make it a public property that is always written and has a " +
-        "public setter or a constructor parameter, or mark it with [JsonIgnore].";
+        "public setter or a constructor parameter, or mark it with [JsonIgnore] if no reader needs it.";
 
     /// <summary>Chooses between differences, so that the result does not depend on the order of the rows.</summary>
     private static string? Least(string? left, string? right) =>

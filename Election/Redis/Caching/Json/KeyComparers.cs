@@ -17,9 +17,13 @@ internal static class KeyComparers
     {
         var comparer = Properties.GetOrAdd(collection.GetType(), FindProperty)?.GetValue(collection);
 
+        // A sorted collection compares strings by culture by default.
+        var isSorted = collection.GetType().Name.Contains("Sorted", StringComparison.Ordinal);
+        if (StringComparer.Ordinal.Equals(comparer))
+            return isSorted ? comparer : null;
+
         // The namespace has the default comparers, and the reference comparer of EF Core's navigations.
-        var isDefault = StringComparer.Ordinal.Equals(comparer) ||
-            comparer?.GetType().Namespace == "System.Collections.Generic";
+        var isDefault = comparer?.GetType().Namespace == "System.Collections.Generic";
         return isDefault ? null : comparer;
     }
 

@@ -30,7 +30,7 @@ internal sealed class UnwrittenFields
         var property = field.DeclaringType!.GetProperties(Members.Declared)
             .FirstOrDefault(property => Members.Backs(field, property.Name));
         var condition = Members.IgnoreCondition(field) ?? Members.IgnoreCondition(property);
-        if (condition is not (null or JsonIgnoreCondition.Never) || Members.IsLazy(field))
+        if (condition is not (null or JsonIgnoreCondition.Never))
             return false;
 
         // The other fields of a collection or a converted value may describe its layout, such as a capacity.
