@@ -1,4 +1,3 @@
-using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.EntityFrameworkCore;
