@@ -41,6 +41,8 @@ internal sealed class MigrationJob(
     /// </summary>
     public async Task<bool?> IsUpToDateAsync(MigrationRecord record, CancellationToken cancellationToken)
     {
+        // The check is not part of a run, so each of its queries would be listed as a separate trace.
+        using var untraced = Untraced.StartRequest();
         bool? all = true;
         foreach (var step in steps)
             all &= step.VersionedName is null

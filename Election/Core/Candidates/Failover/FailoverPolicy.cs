@@ -136,8 +136,13 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         if (isPolled && succession.WasHandedOver)
             return null;
 
-        var wasReleased = succession.WasHandedOver || succession.Released;
-        return succession.EndReason ?? (wasReleased ? null : "expired");
+        if (succession.EndReason is { } observed)
+            return observed;
+
+        if (succession.WasHandedOver || succession.Released)
+            return null;
+
+        return succession.SinceSessionEnded > TimeSpan.Zero ? "disconnected" : "expired";
     }
 
     /// <summary>Whether this node watches leaders' processes, and knows that this leader's has exited.</summary>

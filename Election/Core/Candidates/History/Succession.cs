@@ -29,8 +29,8 @@ internal sealed record Succession
     public string? EndReason { get; init; }
 
     /// <summary>
-    /// Why the observed leader failed: <see cref="EndReason"/> or <c>expired</c>. Null if it handed over, or if this
-    /// node has not observed one.
+    /// Why the observed leader failed: <c>died</c>, <c>disconnected</c> or <c>expired</c>. Null if it handed over, or
+    /// if this node has not observed one.
     /// </summary>
     public string? FailoverReason { get; init; }
 

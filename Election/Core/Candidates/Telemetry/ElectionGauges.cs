@@ -8,8 +8,8 @@ internal static class ElectionGauges
 {
     // The Aspire dashboard sums an instrument over all replicas, and shows its description above the chart.
     private const string SameOnEveryReplica = "Read it per replica, not as a sum: every replica reports it";
-    private const string OutlivesLeader =
-        "Read it per running replica, not as a sum: a dashboard keeps the last value of a killed leader";
+    private const string OverlapsBetweenTerms =
+        "Read it per replica, not as a sum, which briefly counts both the old and the new leader";
 
     private static readonly ConcurrentDictionary<ElectionTelemetry, bool> Instances = [];
 
@@ -19,13 +19,13 @@ internal static class ElectionGauges
             "election.is_leader",
             () => Observe(t => t.Candidate.Snapshot().IsLeader ? 1L : 0L, leads => leads.Sum()),
             null,
-            "1 if this node is the leader, otherwise 0. " + OutlivesLeader);
+            "1 if this node is the leader, otherwise 0. " + OverlapsBetweenTerms);
         // Only leaders report the term, so that its sum over all nodes is still the current term.
         meter.CreateResettingGauge(
             "election.term",
             () => Observe(t => t.Candidate.Snapshot().Term, terms => terms.Max(), t => t.Candidate.IsLeader),
             null,
-            "Current term, reported only by the leader. " + OutlivesLeader);
+            "Current term, reported only by the leader. " + OverlapsBetweenTerms);
         meter.CreateObservableCounter(
             "election.led",
             () => Observe(t => t.SecondsAsLeader, led => led.Sum()),
