@@ -23,8 +23,18 @@ internal sealed class MigrationWatch(Candidate node, Migrator migrator, TypeRelo
 
     private bool IsPending => migrator.State == MigrationState.Pending;
 
-    /// <summary>A test may never choose a leader.</summary>
-    private TimeSpan LeadersTurn => TimeSpan.FromSeconds(StoreCapabilities.Of(node.Store).IsLedByTest ? 0 : 4);
+    private TimeSpan LeadersTurn
+    {
+        get
+        {
+            // A test may never choose a leader.
+            if (StoreCapabilities.Of(node.Store).IsLedByTest)
+                return TimeSpan.Zero;
+
+            // The first election of a cold start can be slow, and its winner will migrate.
+            return TimeSpan.FromSeconds(_hasSeenLeader ? 4 : 20);
+        }
+    }
 
     public void OnNeeded() => _isNeeded = true;
 

@@ -52,6 +52,20 @@ public sealed class FollowerMigrationTests : SimulatedHostTests
         });
 
     [Fact]
+    public void A_follower_does_not_migrate_during_a_slow_first_election() => Run(async () =>
+    {
+        await using var follower = CreateWithPartitions("follower");
+        using var slowCampaign = follower.Node.Loop.SuspendCampaign();
+        await follower.StartAsync();
+        await World.DelayAsync(TimeSpan.FromSeconds(10));
+
+        await using var leader = await CreateWithPartitions("leader").LeadAsync();
+        await World.DelayAsync(MigrationTime * 3);
+
+        Assert.Equal(["leader"], _migrators);
+    });
+
+    [Fact]
     public void Under_a_leader_of_another_build_a_follower_finishes_the_run_of_one_that_has_stopped() => Run(async () =>
     {
         await using var old = await new Replica("old", Store, _ => { }).LeadAsync();
