@@ -13,6 +13,9 @@ internal static class Demo
 {
     private const int InvalidSettingsExitCode = 2;
     private const string ElectionVariable = "LOCK_NAME";
+    private const string EnvironmentVariable = "DOTNET_ENVIRONMENT";
+
+    private static string EnvironmentName => Environment.GetEnvironmentVariable(EnvironmentVariable) ?? "Development";
 
     /// <summary>Reads the flags, and leaves the arguments for Aspire. Returns false after the help or errors.</summary>
     public static bool TryReadFlags(ref string[] args, [NotNullWhen(true)] out TopologyOptions? flags)
@@ -33,7 +36,7 @@ internal static class Demo
         ProxyBypass.Apply();
         StartupErrors.ExitOn(exception =>
             exception is DistributedApplicationException ? new(InvalidSettingsExitCode, exception.Message) : null);
-        args = [$"--{ElectionVariable}={ReadElectionName()}", .. flags.AspireArguments];
+        args = [.. StartArguments.ForElection(ReadElectionName()), .. flags.AspireArguments];
         return true;
     }
 
@@ -47,9 +50,12 @@ internal static class Demo
         var declared = new DeclaredTopology(builder);
         var options = flags with
         {
-            Store = flags.HasStore ? flags.Store : store.Resource.Name,
+            Store = flags.HasStore ? flags.Store : GetStoreKind(store.Resource),
             Replicas = flags.HasReplicas ? flags.Replicas : declared.Worker.Resource.GetReplicaCount(),
         };
+        if (options.Store is "redis" or "postgres" && !declared.FindConnections().ContainsKey(options.Store))
+            throw new DistributedApplicationException($"--store {options.Store}: AppHost.cs declares no such server");
+
         declared.Worker.WithAnnotation(
             new ReplicaAnnotation(options.Replicas), ResourceAnnotationMutationBehavior.Replace);
         if (builder.ExecutionContext.IsPublishMode)
@@ -67,33 +73,47 @@ internal static class Demo
         builder.UseFreeDashboardPorts();
         builder.WaitForProcessesOnShutdown();
 
-        var store = await builder.ChooseStoreAsync(options, [declared.Redis, declared.Postgres]);
+        var store = await builder.ChooseStoreAsync(options, declared);
         foreach (var (project, port) in new[] { (worker, 5081), (page, 5080) })
         {
-            project.WithEndpoint("http", http => http.Port = builder.FixedOrFreePort(project.Resource.Name, port))
+            project.WithEndpoint("http", http => http.Port ??= builder.FixedOrFreePort(project.Resource.Name, port))
                 .WithPrebuiltAssembly()
-                .WithStore(store)
+                .WithStore(store, declared)
+                .WithEnvironment(SetDefaultEnvironment)
                 .WithoutTelemetryRetries();
         }
 
         if (store.Sqlite is not null) worker.WithEnvironment("ConnectionStrings__sqlite", store.Sqlite);
-        var admin = await AdminAccess.GrantAsync(page.WithAspireLinks(), worker);
-        builder.PrintAddresses(admin, options.Open);
-        builder.ReportUnhealthyServers(store);
+        var admin = await AdminAccess.GrantAsync(page.WithAspireLinks(worker.Resource), worker);
+        builder.PrintAddresses(page.Resource, admin, options.Open);
+        builder.ReportUnhealthyServers();
         builder.RestartOnExit(worker);
         builder.DisableHttpsCertificates();
     }
 
-    /// <summary>Uses the same sources and the same default as the worker.</summary>
-    private static string ReadElectionName() =>
+    private static string GetStoreKind(IResource store) =>
+        DeclaredTopology.KindOf(store) ?? throw new DistributedApplicationException(
+            $"{store.Name}: the demo's store must come from AddRedis or AddPostgres; use one, or specify --store");
+
+    /// <summary>A project without a launch profile would run in the Production environment.</summary>
+    private static void SetDefaultEnvironment(EnvironmentCallbackContext context)
+    {
+        if (!context.EnvironmentVariables.ContainsKey("ASPNETCORE_ENVIRONMENT"))
+            context.EnvironmentVariables.TryAdd(EnvironmentVariable, EnvironmentName);
+    }
+
+    /// <summary>Uses the same sources as the worker.</summary>
+    private static string? ReadElectionName() =>
         new[] { Environment.GetEnvironmentVariable(ElectionVariable), ReadWorkerSetting(ElectionVariable) }
-            .FirstOrDefault(name => !string.IsNullOrWhiteSpace(name))?.Trim() ?? "leader-election-demo";
+            .FirstOrDefault(name => !string.IsNullOrWhiteSpace(name))?.Trim();
 
     private static string? ReadWorkerSetting(string key)
     {
         var file = Path.Combine(Path.GetDirectoryName(new Projects.Workers().ProjectPath)!, "appsettings.json");
         // The worker reports an invalid file.
         return new ConfigurationBuilder().SetFileLoadExceptionHandler(failure => failure.Ignore = true)
-            .AddJsonFile(file, optional: true).Build()[key];
+            .AddJsonFile(file, optional: true)
+            .AddJsonFile(Path.ChangeExtension(file, $"{EnvironmentName}.json"), optional: true)
+            .Build()[key];
     }
 }

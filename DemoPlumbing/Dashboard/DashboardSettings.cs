@@ -42,6 +42,9 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     private static readonly Setting s_aspire = new(null, "ASPIRE_DASHBOARD_LINK", "",
         "URL of the Aspire dashboard, without a token; used to link each node to its traces and logs");
 
+    private static readonly Setting s_workerResource = new(null, "ASPIRE_WORKER_RESOURCE", "worker",
+        "name of the workers' resource in the Aspire dashboard");
+
     /// <summary>The remote hosts on which the election page may query workers.</summary>
     public static readonly Setting WorkerHosts = new("--worker-hosts", PageSettings.WorkerHosts, "none",
         "hosts on which the page may query workers for their version and store latency: comma-separated names, " +
@@ -60,8 +63,11 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         SharedSettings.Peers, SharedSettings.InitialLeader, SharedSettings.ClusterKey, SharedSettings.Database,
         SharedSettings.Redis, SharedSettings.Postgres, SharedSettings.Etcd,
         SharedSettings.Kubeconfig, SharedSettings.Namespace,
-        PageToken, WorkersToken, s_aspire,
+        PageToken, WorkersToken, s_aspire, s_workerResource,
     ];
+
+    /// <summary>The first election that a flag or variable names, or null.</summary>
+    public string? GivenElection { get; private init; }
 
     /// <summary>
     /// Whether other machines can reach the election page. If so, failover tests are disabled and the admin tokens are
@@ -155,7 +161,8 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
                 Hosts = hosts,
                 AllowedWorkerHosts = workerHosts,
                 Admin = isPublic ? new AdminTokens(null, null) : admin,
-                Aspire = new AspireLink(aspire, workers: "worker"),
+                Aspire = new AspireLink(aspire, given[s_workerResource]?.Text ?? s_workerResource.Default),
+                GivenElection = source is null ? null : elections[0],
             }
             : null;
 

@@ -34,7 +34,7 @@ internal static class Demo
             ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line
                 ? new(BindFailedExitCode, line)
                 : null);
-        arguments = [.. StartArguments.DisableConfigReload, $"--LOCK_NAME={settings.Elections[0]}"];
+        arguments = [.. StartArguments.DisableConfigReload, .. StartArguments.ForElection(settings.GivenElection)];
         return settings;
     }
 
@@ -44,6 +44,11 @@ internal static class Demo
     /// </summary>
     public static void Apply(DashboardSettings settings, WebApplicationBuilder builder)
     {
+        var declared = builder.Services.Where(service => service.ServiceType == typeof(Candidate))
+            .Select(service => service.ServiceKey).OfType<string>().ToList();
+        if (declared.Count > 0)
+            settings = settings with { Elections = [.. declared.Union(settings.Elections.Skip(1))] };
+
         builder.Services.RemoveWhere(IsPartOfObserver);
         builder.WebHost.Listen(settings.Urls);
         builder.Services.Configure<SocketTransportOptions>(LiveUpdates.LimitSendBuffer);

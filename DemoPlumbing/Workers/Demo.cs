@@ -9,6 +9,7 @@ using AspireElection.Workers.Output;
 using AspireElection.Workers.Settings;
 using AspireElection.Workers.Stores;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 
 namespace AspireElection.DemoPlumbing.Worker;
 
@@ -34,6 +35,9 @@ internal static class Demo
         if (settings is null)
             Environment.Exit(exitCode);
 
+        StartupErrors.ExitOn(exception => exception is OptionsValidationException invalid
+            ? new(WorkerExit.InvalidSettingsExitCode, string.Join(Environment.NewLine, invalid.Failures))
+            : null);
         arguments = ToHostArguments(settings);
         return new(settings, earlyStop);
     }
@@ -59,7 +63,7 @@ internal static class Demo
     [
         .. StartArguments.DisableConfigReload,
         $"--contentRoot={AppContext.BaseDirectory}",
-        $"--LOCK_NAME={settings.LockName}",
+        .. StartArguments.ForElection(settings.GivenLockName),
         $"--ELECTION_STORE={settings.Store.Kind}",
         $"--ConnectionStrings:redis={settings.Store.Addresses.Redis}",
         $"--ConnectionStrings:postgres={settings.Store.Addresses.Postgres}",
@@ -69,6 +73,11 @@ internal static class Demo
     public static void ApplySettings(
         WorkerSettings settings, WebApplicationBuilder builder, ElectionBuilder election, LineWriter lines)
     {
+        if (settings.GivenLockName is { } given && given != election.Election)
+            Console.Error.WriteLine(
+                $"LOCK_NAME '{given}' has no effect, because Program.cs names the election '{election.Election}'");
+
+        settings.LockName = election.Election;
         builder.AddOutput(settings, lines);
         builder.Configuration[AppHostEndpoints.TokenVariable] = settings.AdminToken;
         builder.Services.AddSingleton<ServerSettingsCheck>();

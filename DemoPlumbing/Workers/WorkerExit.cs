@@ -3,7 +3,6 @@ using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Workers.Output;
 using AspireElection.Workers.Settings;
 using AspireElection.Workers.Stores;
-using Microsoft.Extensions.Options;
 
 namespace AspireElection.Workers;
 
@@ -38,8 +37,6 @@ internal static class WorkerExit
             OperationCanceledException when isStopping => new(Environment.ExitCode, null),
             // The node's local storage is unusable. Unlike a server outage, this does not resolve by waiting.
             StoreUnavailableException => new(StartupFailedExitCode, exception.Message),
-            OptionsValidationException invalid =>
-                new(InvalidSettingsExitCode, string.Join(Environment.NewLine, invalid.Failures)),
             _ when ListenUrls.DescribeBindFailure(settings.UrlsSource, settings.Urls, exception) is { } line =>
                 new(StartupFailedExitCode, line),
             _ => null,

@@ -19,8 +19,13 @@ internal sealed class AppHostProcess : IDisposable
     }
 
     public AppHostProcess(Type appHost, IReadOnlyDictionary<string, string> environment, params string[] args)
+        : this(appHost.Assembly.Location, environment, args)
     {
-        var start = new ProcessStartInfo("dotnet", [appHost.Assembly.Location, .. MachineServers.Prefer(args)])
+    }
+
+    public AppHostProcess(string assembly, IReadOnlyDictionary<string, string> environment, params string[] args)
+    {
+        var start = new ProcessStartInfo("dotnet", [assembly, .. MachineServers.Prefer(args)])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -10,11 +10,13 @@ namespace AspireElection.AppHost;
 /// opens the Aspire dashboard and the election page in a browser.
 /// </summary>
 internal sealed class AddressLines(
-    ResourceNotificationService notifications, IConfiguration configuration, AdminAccess admin, bool openBrowser)
-    : EarlyService
+    ResourceNotificationService notifications,
+    IConfiguration configuration,
+    IResource page,
+    AdminAccess admin,
+    bool openBrowser) : EarlyService
 {
     private const string AspireDashboardResource = "aspire-dashboard";
-    private const string ElectionPageResource = "dashboard";
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -29,14 +31,14 @@ internal sealed class AddressLines(
             if (printed.Add(name))
             {
                 Console.WriteLine($"{(name == AspireDashboardResource ? "aspire" : name)}: {address}");
-                if (name == ElectionPageResource)
+                if (name == page.Name)
                     Console.WriteLine(
-                        $"dashboard-admin: {address}/admin?token={Uri.EscapeDataString(admin.PageToken)}");
+                        $"{name}-admin: {address}/admin?token={Uri.EscapeDataString(admin.PageToken)}");
             }
 
             // Open the read-only election page, not the admin link: anyone who can list this machine's processes could
             // read the token from the browser's command line.
-            if (openBrowser && name is AspireDashboardResource or ElectionPageResource &&
+            if (openBrowser && (name == AspireDashboardResource || name == page.Name) &&
                 change.Snapshot.HealthStatus == HealthStatus.Healthy && !opened.ContainsKey(name))
                 opened[name] = Browser.OpenAsync(new Uri(address), stoppingToken);
         }
@@ -45,7 +47,8 @@ internal sealed class AddressLines(
     private string? AddressOf(IResource resource) => resource switch
     {
         { Name: AspireDashboardResource } => LoginLink(),
-        ProjectResource project => $"http://127.0.0.1:{project.GetEndpoint("http").Port}",
+        ProjectResource project when project.GetEndpoint("http") is { Exists: true } http =>
+            $"http://127.0.0.1:{http.Port}",
         _ => null,
     };
 
@@ -61,7 +64,7 @@ internal sealed class AddressLines(
 internal static class AddressLinesExtensions
 {
     public static void PrintAddresses(
-        this IDistributedApplicationBuilder builder, AdminAccess admin, bool openBrowser) =>
+        this IDistributedApplicationBuilder builder, IResource page, AdminAccess admin, bool openBrowser) =>
         builder.Services.AddHostedService(services =>
-            ActivatorUtilities.CreateInstance<AddressLines>(services, admin, openBrowser));
+            ActivatorUtilities.CreateInstance<AddressLines>(services, page, admin, openBrowser));
 }

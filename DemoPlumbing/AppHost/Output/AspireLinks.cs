@@ -10,13 +10,14 @@ internal static class AspireLinks
     /// Passes the Aspire dashboard's address to the project without the login token, so a visitor who is not logged in
     /// to the Aspire dashboard must log in.
     /// </summary>
-    public static IResourceBuilder<ProjectResource> WithAspireLinks(this IResourceBuilder<ProjectResource> project)
+    public static IResourceBuilder<ProjectResource> WithAspireLinks(
+        this IResourceBuilder<ProjectResource> project, IResource worker)
     {
         var builder = project.ApplicationBuilder;
         project.WithEndpoint("http", http => builder.Configuration[PageSetting] = $"http://localhost:{http.Port}/");
         return builder.HasAspireDashboard() &&
             builder.Configuration["ASPNETCORE_URLS"]?.Split(';')[0] is { Length: > 0 } address
-            ? project.WithEnvironment(Variable, address)
+            ? project.WithEnvironment(Variable, address).WithEnvironment("ASPIRE_WORKER_RESOURCE", worker.Name)
             : project;
     }
 }

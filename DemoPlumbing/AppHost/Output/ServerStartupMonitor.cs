@@ -41,13 +41,13 @@ internal sealed class ServerStartupMonitor(IResource server, ResourceNotificatio
 
 internal static class ServerStartupMonitorExtensions
 {
-    public static void ReportUnhealthyServers(this IDistributedApplicationBuilder builder, ElectionStore store)
+    public static void ReportUnhealthyServers(this IDistributedApplicationBuilder builder)
     {
-        foreach (var server in store.Servers)
+        foreach (var server in builder.Resources.Where(resource => DeclaredTopology.KindOf(resource) is not null))
         {
             // AddHostedService would ignore a second service of the same type.
             builder.Services.AddSingleton<Microsoft.Extensions.Hosting.IHostedService>(services =>
-                ActivatorUtilities.CreateInstance<ServerStartupMonitor>(services, server.Resource));
+                ActivatorUtilities.CreateInstance<ServerStartupMonitor>(services, server));
         }
     }
 }

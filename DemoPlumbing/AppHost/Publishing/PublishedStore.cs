@@ -20,22 +20,13 @@ internal static class PublishedStore
         string store,
         IReadOnlyList<IResourceBuilder<ContainerResource>> workers) => store switch
         {
-            "redis" => container => container.WithServer(declared.Redis),
-            "postgres" => container => container.WithServer(declared.Postgres).WithoutKerberos(),
+            "redis" => container => container.WithServer(declared.FindConnections()[store]),
+            "postgres" => container => container.WithServer(declared.FindConnections()[store]).WithoutKerberos(),
             "etcd" => UseEtcd(builder),
             "file" => container => container.WithVolume("election", Home).WithEnvironment("LOCK_DIR", Home),
             "quorum" => UseQuorum(builder, workers),
             _ => throw new InvalidOperationException($"Unknown store '{store}'."),
         };
-
-    /// <summary>
-    /// Passes only the server's connection string to a container. An Aspire reference would also pass the host, port
-    /// and password separately.
-    /// </summary>
-    public static IResourceBuilder<ContainerResource> WithServer(
-        this IResourceBuilder<ContainerResource> container, IResourceBuilder<IResourceWithConnectionString> server) =>
-        container.WithEnvironment(
-            $"ConnectionStrings__{server.Resource.Name}", server.Resource.ConnectionStringExpression);
 
     /// <summary>The .NET images have no Kerberos library, and Npgsql's attempt to load it prints an error.</summary>
     public static IResourceBuilder<T> WithoutKerberos<T>(this IResourceBuilder<T> resource)
@@ -53,7 +44,7 @@ internal static class PublishedStore
     private static Action<IResourceBuilder<ContainerResource>> UseEtcd(IDistributedApplicationBuilder builder)
     {
         var etcd = builder.AddEtcdContainer().WithDataVolume();
-        return container => container.WithServer(etcd);
+        return container => container.WithServer(etcd.Resource);
     }
 
     /// <summary>

@@ -23,17 +23,38 @@ internal static class PublishedTopology
                 "--output-path is required; specify the file to write, such as manifest.json");
 
         builder.Services.AddHostedService<PublishingExitCode>();
-        declared.Redis.WithDataVolume("redis-data").WithDurableWrites();
-        declared.Postgres.WithDataVolume("postgres-data");
+        foreach (var server in declared.Containers)
+            builder.PersistData(server);
+
         if (options.HasStore)
         {
             builder.ReplaceProjects(declared, options);
             return;
         }
 
-        declared.Worker.WithoutKerberos();
-        declared.Page.WithoutKerberos()
+        var connections = declared.FindConnections();
+        foreach (var server in connections.Values)
+            declared.Worker.WithServer(server);
+
+        declared.Worker.WithoutKerberos().WithEnvironment("ELECTION_STORE", options.Store);
+        declared.Page.WithoutKerberos().WithEnvironment("ELECTION_STORE", options.Store)
+            .WithServer(connections[options.Store])
             .WithEnvironment("DASHBOARD_HOSTS", declared.Page.GetEndpoint(Http).Property(EndpointProperty.Host));
+    }
+
+    /// <summary>Adds a data volume, unless <c>AppHost.cs</c> already mounts something at its path.</summary>
+    private static void PersistData(this IDistributedApplicationBuilder builder, IResource server)
+    {
+        var declaredMounts = server.Annotations.OfType<ContainerMountAnnotation>().ToList();
+        if (server is RedisResource redis)
+            builder.CreateResourceBuilder(redis).WithDataVolume($"{server.Name}-data").WithDurableWrites();
+        else if (server is PostgresServerResource postgres)
+            builder.CreateResourceBuilder(postgres).WithDataVolume($"{server.Name}-data");
+
+        // Only Aspire knows the path, which depends on the version of the image.
+        var added = server.Annotations.OfType<ContainerMountAnnotation>().Except(declaredMounts).ToList();
+        foreach (var duplicate in added.IntersectBy(declaredMounts.Select(m => m.Target), m => m.Target))
+            server.Annotations.Remove(duplicate);
     }
 
     private static void ReplaceProjects(
@@ -42,20 +63,23 @@ internal static class PublishedTopology
         builder.Resources.Remove(declared.Worker.Resource);
         builder.Resources.Remove(declared.Page.Resource);
         var workers = Enumerable.Range(1, options.Replicas)
-            .Select(number => builder.AddImage($"worker-{number}", "aspire-election-worker"))
+            .Select(number => builder.AddImage($"{declared.Worker.Resource.Name}-{number}", "aspire-election-worker"))
             .ToList();
         var hosts = new ReferenceExpressionBuilder();
         foreach (var worker in workers)
         {
             var host = worker.GetEndpoint(Http).Property(EndpointProperty.Host);
             worker.WithEnvironment("NODE_ID", worker.Resource.Name).WithEnvironment("NODE_ADDRESS", host);
-            worker.WithServer(declared.Redis).WithServer(declared.Postgres).WithoutKerberos();
+            foreach (var server in declared.FindConnections().Values)
+                worker.WithServer(server);
+
+            worker.WithoutKerberos();
             if (worker != workers[0]) hosts.AppendLiteral(",");
             hosts.Append($"{host}");
         }
 
-        var dashboard = builder.AddImage("dashboard", "aspire-election-dashboard").WithExternalHttpEndpoints();
-        dashboard
+        var dashboard = builder.AddImage(declared.Page.Resource.Name, "aspire-election-dashboard");
+        dashboard.WithExternalHttpEndpoints()
             .WithEnvironment("DASHBOARD_HOSTS", dashboard.GetEndpoint(Http).Property(EndpointProperty.Host))
             .WithEnvironment("DASHBOARD_WORKER_HOSTS", hosts.Build());
 

@@ -23,9 +23,11 @@ internal sealed class AdminAccess
         IResourceBuilder<ProjectResource> page, IResourceBuilder<ProjectResource> worker)
     {
         var builder = page.ApplicationBuilder;
-        var workersToken = await builder
-            .CreateResourceBuilder<ParameterResource>($"{worker.Resource.Name}-election-token")
-            .Resource.GetValueAsync(CancellationToken.None);
+        var name = worker.Resource.Name;
+        if (!builder.TryCreateResourceBuilder<ParameterResource>($"{name}-election-token", out var parameter))
+            throw new DistributedApplicationException($"{name}: the failover tests need WithElection on this project");
+
+        var workersToken = await parameter.Resource.GetValueAsync(CancellationToken.None);
         var pageToken = builder.Configuration[PageVariable] is { Length: > 0 } configured
             ? configured
             : RandomNumberGenerator.GetHexString(32, lowercase: true);

@@ -11,6 +11,8 @@ internal static class Certificates
             builder.CreateResourceBuilder(project).WithoutHttpsCertificate();
         foreach (var container in builder.Resources.OfType<ContainerResource>())
             builder.CreateResourceBuilder(container).WithoutHttpsCertificate();
+        foreach (var server in builder.Resources.OfType<LocalServerResource>())
+            builder.CreateResourceBuilder(server).WithoutHttpsCertificate();
 #pragma warning restore ASPIRECERTIFICATES001
     }
 }

@@ -12,19 +12,13 @@ internal static class ContainerServers
         [EngineSetting, "ASPIRE_CONTAINER_RUNTIME", "DOTNET_ASPIRE_CONTAINER_RUNTIME"];
 
     /// <summary>
-    /// Configures Aspire to use the first container engine that can run the containers, and adds etcd if it is the
-    /// store. If no engine can, adds nothing and returns the reason.
+    /// Configures Aspire to use the first container engine that can run the servers. Returns whether one can, and
+    /// the reason.
     /// </summary>
-    public static async Task<(IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>>? Servers, string Reason)>
-        TryUseContainersAsync(
-            this IDistributedApplicationBuilder builder,
-            string store,
-            IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>> containers)
+    public static async Task<(bool CanRun, string Reason)> TryUseContainersAsync(
+        this IDistributedApplicationBuilder builder, IEnumerable<IResource> servers)
     {
-        var servers = containers.ToList();
-        if (store == "etcd") servers.Add(builder.AddEtcdContainer());
-        var probes = servers.ConvertAll(GetProbeArguments);
-
+        var probes = servers.Select(GetProbeArguments).ToList();
         var configuredEngine = s_engineSettings.Select(name => builder.Configuration[name])
             .FirstOrDefault(engine => !string.IsNullOrEmpty(engine));
         string[] names = configuredEngine is null ? ["docker", "podman"] : [configuredEngine];
@@ -34,23 +28,22 @@ internal static class ContainerServers
             if (await engine.ProbeAsync(probes, Console.Out) is not { } problem)
             {
                 builder.Configuration[EngineSetting] = engine.Name;
-                return (servers, $"{engine.Name} is available");
+                return (true, $"{engine.Name} is available");
             }
 
             if (engine.IsInstalled || configuredEngine is not null) problems.Add(problem);
         }
 
-        builder.RemoveServers(servers.Except(containers));
-        return (null, problems.Count == 0 ? "no container engine is installed" : string.Join("; ", problems));
+        return (false, problems.Count == 0 ? "no container engine is installed" : string.Join("; ", problems));
     }
 
     /// <summary>
     /// Returns the server's container image and the arguments that print its version. The etcd image has no entry
     /// point, so its arguments include the executable.
     /// </summary>
-    private static string[] GetProbeArguments(IResourceBuilder<IResourceWithConnectionString> server)
+    private static string[] GetProbeArguments(IResource server)
     {
-        var image = server.Resource.TryGetContainerImageName(out var name) ? name : "";
-        return server.Resource is EtcdContainer ? [image, EtcdContainer.Program, "--version"] : [image, "--version"];
+        var image = server.TryGetContainerImageName(out var name) ? name : "";
+        return server is EtcdContainer ? [image, EtcdContainer.Program, "--version"] : [image, "--version"];
     }
 }

@@ -1,13 +1,9 @@
 namespace AspireElection.AppHost;
 
-/// <summary>The lease store that the AppHost selected, and the servers that are passed to the workers.</summary>
+/// <summary>The lease store that the AppHost selected.</summary>
 /// <param name="Name">The store's name, as in the workers' <c>--store</c>.</param>
-/// <param name="Servers">
-/// The servers that run, in containers or as processes. Empty for the file store and the quorum store.
-/// </param>
 /// <param name="Folder">The folder of the file store, or null for any other store.</param>
-internal sealed record ElectionStore(
-    string Name, IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>> Servers, string? Folder)
+internal sealed record ElectionStore(string Name, string? Folder = null)
 {
     /// <summary>The replicas that form the quorum store, or null for any other store.</summary>
     public QuorumPeers? Quorum { get; init; }
@@ -22,19 +18,18 @@ internal sealed record ElectionStore(
 internal static class ElectionStoreExtensions
 {
     public static async Task<ElectionStore> ChooseStoreAsync(
-        this IDistributedApplicationBuilder builder,
-        TopologyOptions options,
-        IReadOnlyList<IResourceBuilder<IResourceWithConnectionString>> containers)
+        this IDistributedApplicationBuilder builder, TopologyOptions options, DeclaredTopology declared)
     {
+        if (options.Store == "etcd") builder.AddEtcdContainer();
         var reason = $"--servers {options.Servers} was specified";
         if (options is { Store: not ("file" or "quorum"), Servers: "auto" or "containers" })
         {
-            (var running, reason) = await builder.TryUseContainersAsync(options.Store, containers);
-            if (running is not null)
+            (var canRun, reason) = await builder.TryUseContainersAsync(declared.Containers);
+            if (canRun)
             {
-                foreach (var server in running) Console.WriteLine(
-                    $"{server.Resource.Name}: runs in a container, because {reason}");
-                return new ElectionStore(options.Store, running, Folder: null);
+                foreach (var server in declared.Containers)
+                    Console.WriteLine($"{server.Name}: runs in a container, because {reason}");
+                return new ElectionStore(options.Store);
             }
 
             if (options.Servers == "containers")
@@ -42,70 +37,84 @@ internal static class ElectionStoreExtensions
                     $"--servers containers: {reason}. Start or fix the container engine, or omit --servers");
         }
 
-        builder.RemoveServers(containers);
-        return options switch
+        var store = options switch
         {
             { Store: "file" } => AddFileStore(builder),
-            { Store: "quorum" } => new("quorum", [], Folder: null)
+            { Store: "quorum" } => new("quorum")
             {
-                Quorum = QuorumPeers.Add(builder, options.Replicas),
+                Quorum = QuorumPeers.Add(builder, declared.Worker.Resource.Name, options.Replicas),
             },
-            { Servers: "embedded" } => await AddEmbeddedStoreAsync(builder, options.Store, reason),
-            _ => await AddLocalStoreAsync(builder, options, reason),
+            { Servers: "embedded" } => await AddEmbeddedStoreAsync(builder, declared, options.Store, reason),
+            _ => await AddLocalStoreAsync(builder, declared, options, reason),
         };
+        builder.RemoveUnreplacedServers(declared);
+        foreach (var container in builder.Resources.Where(resource => resource.IsContainer()))
+            Console.WriteLine($"{container.Name}: has no substitute, so it starts only if a container engine works");
+        return store;
     }
 
     public static IResourceBuilder<ProjectResource> WithStore(
-        this IResourceBuilder<ProjectResource> project, ElectionStore store)
+        this IResourceBuilder<ProjectResource> project, ElectionStore store, DeclaredTopology declared)
     {
         project.WithEnvironment("ELECTION_STORE", store.Name);
         if (store.Folder is not null) project.WithEnvironment("LOCK_DIR", store.Folder);
         store.Quorum?.ApplyTo(project);
-        var awaited = project.Resource.Annotations.OfType<WaitAnnotation>().Select(wait => wait.Resource).ToList();
-        foreach (var server in store.Servers.ExceptBy(awaited, s => s.Resource))
-            project.WithReference(server).WaitFor(server);
+        foreach (var (kind, server) in declared.FindConnections())
+        {
+            project.WithServer(server);
+            var isAwaited = project.Resource.Annotations.OfType<WaitAnnotation>().Any(wait => wait.Resource == server);
+            if (kind == store.Name && !isAwaited)
+                project.WaitFor(project.ApplicationBuilder.CreateResourceBuilder(server));
+        }
+
         return project;
     }
 
+    /// <summary>Passes a connection string under the name that the demo's settings read, unless that is set.</summary>
+    public static IResourceBuilder<T> WithServer<T>(
+        this IResourceBuilder<T> resource, IResourceWithConnectionString server)
+        where T : IResourceWithEnvironment => resource.WithEnvironment(context => context.EnvironmentVariables.TryAdd(
+            $"ConnectionStrings__{DeclaredTopology.KindOf(server)}", server.ConnectionStringExpression));
+
     private static async Task<ElectionStore> AddLocalStoreAsync(
-        IDistributedApplicationBuilder builder, TopologyOptions options, string reason)
+        IDistributedApplicationBuilder builder, DeclaredTopology declared, TopologyOptions options, string reason)
     {
         var mayEmbed = options.Servers == "auto";
-        var (servers, missing) = builder.TryAddLocalServers(options.Store, reason);
-        if (servers is null)
+        if (LocalServers.FindProblem(options.Store) is { } problem)
         {
             return mayEmbed
-                ? await AddEmbeddedStoreAsync(builder, options.Store, $"{reason}, and {missing}")
-                : throw new DistributedApplicationException($"--servers local: {missing}");
+                ? await AddEmbeddedStoreAsync(builder, declared, options.Store, $"{reason}, and {problem}")
+                : throw new DistributedApplicationException($"--servers local: {problem}");
         }
 
-        // The jobs need a cache and a database, whichever server holds the election.
-        var store = new ElectionStore(options.Store, servers, Folder: null);
-        if (servers.All(server => server.Resource.Name != "redis"))
+        var store = new ElectionStore(options.Store);
+        foreach (var server in declared.Containers)
         {
-            var garnet = mayEmbed ? (await builder.TryAddGarnetAsync()).Server : null;
-            if (garnet is not null) store = store with { Servers = [.. servers, garnet] };
-            ReportMissing("redis", "redis-server", garnet is null ? null : "Garnet");
-        }
+            if (await builder.TryUseLocalServerAsync(server, reason) is not { } missing)
+                continue;
 
-        if (servers.All(server => server.Resource.Name != "postgres"))
-        {
-            if (mayEmbed) store = store with { Sqlite = builder.AddSqlite() };
-            ReportMissing("postgres", "postgres", mayEmbed ? "SQLite" : null);
+            // The jobs need a cache and a database, whichever server holds the election.
+            var outcome = "jobs that need it are skipped";
+            if (mayEmbed && server is PostgresServerResource)
+            {
+                store = store with { Sqlite = store.Sqlite ?? builder.AddSqlite() };
+                outcome = "using the embedded SQLite instead";
+            }
+            else if (mayEmbed && await builder.TryUseGarnetAsync([server]) is null)
+            {
+                outcome = "using the embedded Garnet instead";
+            }
+
+            Console.WriteLine($"{server.Name}: not started, because {missing}; {outcome}");
         }
 
         return store;
-
-        static void ReportMissing(string name, string program, string? replacement) => Console.WriteLine(
-            $"{name}: not started, because {LocalServers.DescribeMissing(program)}; " +
-            (replacement is null ? "jobs that need it are skipped" : $"using the embedded {replacement} instead"));
     }
 
     private static async Task<ElectionStore> AddEmbeddedStoreAsync(
-        IDistributedApplicationBuilder builder, string requested, string reason)
+        IDistributedApplicationBuilder builder, DeclaredTopology declared, string requested, string reason)
     {
-        var (garnet, problem) = await builder.TryAddGarnetAsync();
-        if (garnet is null)
+        if (await builder.TryUseGarnetAsync([.. declared.Containers.OfType<RedisResource>()]) is { } problem)
         {
             Console.WriteLine(
                 $"{requested}: not started, because {reason}, and {problem}; using the file store instead");
@@ -115,13 +124,13 @@ internal static class ElectionStoreExtensions
         Console.WriteLine(
             $"{requested}: the workers use the embedded Garnet as their Redis store and SQLite as their database, " +
             $"because {reason}");
-        return new ElectionStore("redis", [garnet], Folder: null) { Sqlite = builder.AddSqlite() };
+        return new ElectionStore("redis") { Sqlite = builder.AddSqlite() };
     }
 
     private static ElectionStore AddFileStore(IDistributedApplicationBuilder builder)
     {
         var folder = TemporaryFolder.Add(builder, "locks");
         Console.WriteLine($"The file store keeps its leases in {folder}");
-        return new ElectionStore("file", [], folder);
+        return new ElectionStore("file", folder);
     }
 }

@@ -14,10 +14,13 @@ internal static class EmbeddedServers
     /// <summary>The trial takes about a second, but a virus scanner can delay the first start of a program.</summary>
     private static readonly TimeSpan s_trialTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Adds Garnet as the resource <c>redis</c>, or returns why it cannot run on this machine.</summary>
-    public static async Task<(IResourceBuilder<LocalServerResource>? Server, string? Problem)> TryAddGarnetAsync(
-        this IDistributedApplicationBuilder builder)
+    /// <summary>Replaces each Redis container with Garnet, or returns why it cannot.</summary>
+    public static async Task<string?> TryUseGarnetAsync(
+        this IDistributedApplicationBuilder builder, IReadOnlyList<IResourceWithConnectionString> containers)
     {
+        if (containers.Count == 0)
+            return "AppHost.cs declares no Redis server";
+
         var assembly = builder.Configuration[AssemblyKey] ?? typeof(EmbeddedServers).Assembly
             .GetCustomAttributes<AssemblyMetadataAttribute>().Single(a => a.Key == AssemblyKey).Value!;
         var server = new LocalServer
@@ -25,17 +28,22 @@ internal static class EmbeddedServers
             Kind = "redis",
             Executable = new ServerExecutable(assembly),
             Folder = AppContext.BaseDirectory,
-            Port = builder.FixedOrFreePort("redis", 6379),
+            Port = LoopbackPort.Free(),
         };
 
         // The store cannot be changed once Aspire has started, so a trial must show beforehand that Garnet works.
-        var trial = new ProcessStartInfo("dotnet", [assembly, $"{LoopbackPort.Free()}", "--check"]);
+        var trial = new ProcessStartInfo("dotnet", [assembly, $"{server.Port}", "--check"]);
         trial.Environment[LocalServer.PasswordVariable] = server.Password;
         if ((await CommandResult.RunAsync("Garnet", trial, s_trialTimeout)).Problem is { } problem)
-            return (null, problem);
+            return problem;
 
-        var garnet = builder.AddServerProcess(server, "dotnet", server.Folder);
-        return (garnet.WithArgs(assembly, $"{server.Port}"), null);
+        foreach (var container in containers)
+        {
+            var garnet = await builder.AdoptSettingsAsync(container, server);
+            builder.Substitute(container, garnet, "dotnet", garnet.Folder).WithArgs(assembly, $"{garnet.Port}");
+        }
+
+        return null;
     }
 
     /// <summary>Returns the connection string of a SQLite database that is deleted when the AppHost exits.</summary>

@@ -16,13 +16,13 @@ namespace AspireElection.AppHost;
 /// <param name="Key">The shared cluster key.</param>
 internal sealed record QuorumPeers(string List, string Folder, IResourceBuilder<ParameterResource> Key)
 {
-    public static QuorumPeers Add(IDistributedApplicationBuilder builder, int replicas)
+    public static QuorumPeers Add(IDistributedApplicationBuilder builder, string worker, int replicas)
     {
         var folder = TemporaryFolder.Add(builder, "quorum");
         var ports = new HashSet<int>();
         while (ports.Count < replicas) ports.Add(LoopbackPort.Free());
         var list = string.Join(',', ports.Select((port, i) => string.Create(
-            CultureInfo.InvariantCulture, $"worker-{i + 1}=http://127.0.0.1:{port}")));
+            CultureInfo.InvariantCulture, $"{worker}-{i + 1}=http://127.0.0.1:{port}")));
         Console.WriteLine($"The workers form the quorum store and keep their logs in {folder}");
         var key = builder.AddParameter("cluster-key", RandomNumberGenerator.GetHexString(32), secret: true);
         return new QuorumPeers(list, folder, key);

@@ -10,10 +10,10 @@ internal sealed class EventLines(
     {
         // Use the time of the event, not the time of printing. A busy thread pool delays callbacks, and the merged
         // output of all nodes would then appear to show two leaders.
-        callbacks.BecameLeader = leadership => lines.Write(text.BecameLeader(leadership.Since, leadership.Token));
-        callbacks.LostLeadership = (leadership, reason) =>
+        callbacks.BecameLeader += leadership => lines.Write(text.BecameLeader(leadership.Since, leadership.Token));
+        callbacks.LostLeadership += (leadership, reason) =>
             lines.Write(text.LostLeadership(leadership.EndedAt ?? clock.GetUtcNow(), leadership.Token, reason));
-        callbacks.NewLeader = leader =>
+        callbacks.NewLeader += leader =>
         {
             // If this node is the new leader, it has already printed BECAME LEADER. Another process with the same node
             // ID is a different node.

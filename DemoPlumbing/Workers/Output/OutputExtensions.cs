@@ -1,8 +1,11 @@
+using AspireElection.AspNetCore;
 using AspireElection.DemoPlumbing.Settings;
+using AspireElection.Hosting;
 using AspireElection.Timing;
 using AspireElection.Workers.Http;
 using AspireElection.Workers.Settings;
 using Microsoft.Extensions.Logging.Console;
+using Microsoft.Extensions.Options;
 
 namespace AspireElection.Workers.Output;
 
@@ -33,23 +36,32 @@ internal static class OutputExtensions
             console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite);
         // The drain limit bounds how long leader jobs take to stop. Other services get little extra time, so that the
         // process exits before it is killed.
-        builder.Services.Configure<HostOptions>(host =>
-            host.ShutdownTimeout = settings.Election.DrainLimit + TimeSpan.FromSeconds(0.5));
+        builder.Services.AddOptions<HostOptions>().Configure<IOptionsMonitor<ElectionOptions>>((host, elections) =>
+        {
+            if (host.ShutdownTimeout == new HostOptions().ShutdownTimeout)
+                host.ShutdownTimeout = elections.Get(settings.LockName).DrainLimit + TimeSpan.FromSeconds(0.5);
+        });
 
         builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton<TimeProvider>(BootClock.Instance);
         builder.Services.AddSingleton(lines);
-        builder.Services.AddSingleton(new EventText(settings.Election.NodeId, settings.UseColors));
+        builder.Services.AddSingleton(services =>
+            new EventText(CandidateFactory.GetOptions(services, settings.LockName).NodeId, settings.UseColors));
         builder.Services.AddSingleton<OwnAddress>();
         builder.Services.AddSingleton<HttpWarmUp>();
         builder.Services.ConfigureHttpJsonOptions(json =>
             json.SerializerOptions.TypeInfoResolverChain.Insert(0, AnswersJson.Default));
-        builder.Services.AddSingleton<EventLines>();
         builder.Services.AddOptions<ElectionOptions>(settings.LockName)
-            .Configure<EventLines, OwnAddress>((options, events, address) =>
+            .Configure<OwnAddress>((options, address) =>
             {
-                events.Attach(options.Callbacks);
-                options.Address = () => address.Url;
+                if (settings.Address is not null || options.Address.Target is DefaultAddress)
+                    options.Address = () => address.Url;
+            })
+            .PostConfigure<TimeProvider, IServiceProvider>((options, clock, services) =>
+            {
+                // The registered EventText depends on these options, so it cannot be resolved here.
+                var text = new EventText(options.NodeId, settings.UseColors);
+                new EventLines(settings, text, lines, clock, services).Attach(options.Callbacks);
             });
         builder.Services.AddHostedService<StartupBanner>();
         builder.Services.AddHostedService<StatusLine>();

@@ -6,29 +6,19 @@ namespace AspireElection.Workers.Settings;
 /// <summary>Loads the settings of this process and writes any errors to standard error.</summary>
 internal static class SettingsLoader
 {
-    private const string File = "appsettings.json";
-
     /// <summary>Returns the settings, or null if the process must exit with <paramref name="exitCode"/>.</summary>
     public static WorkerSettings? Read(string[] arguments, out int exitCode)
     {
         exitCode = WorkerExit.InvalidSettingsExitCode;
-        IConfiguration appSettings;
-        try
-        {
-            appSettings = new ConfigurationBuilder()
-                .SetBasePath(AppContext.BaseDirectory)
-                .AddJsonFile(File, optional: true)
-                .Build();
-        }
-        catch (InvalidDataException exception)
-        {
-            Console.Error.WriteLine(
-                $"{File}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; the file must be valid JSON");
+        var environment = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT")
+            ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? Environments.Production;
+        using var files = new ConfigurationManager();
+        if (!TryAddFile(files, "appsettings.json") || !TryAddFile(files, $"appsettings.{environment}.json"))
             return null;
-        }
 
+        var configuration = new ConfigurationBuilder().AddConfiguration(files).AddEnvironmentVariables().Build();
         var (settings, readProblems, help) =
-            SettingsReader.Read(arguments, Environment.GetEnvironmentVariable, key => appSettings[key]);
+            SettingsReader.Read(arguments, Environment.GetEnvironmentVariable, key => files[key], configuration);
         var problems = readProblems.ToList();
         if (settings is { ClaimsPeer: true })
             PeerSlot.Claim(settings, problems);
@@ -46,5 +36,20 @@ internal static class SettingsLoader
         }
 
         return problems.Count == 0 ? settings : null;
+    }
+
+    private static bool TryAddFile(ConfigurationManager files, string file)
+    {
+        try
+        {
+            files.AddJsonFile(Path.Combine(AppContext.BaseDirectory, file), optional: true);
+            return true;
+        }
+        catch (InvalidDataException exception)
+        {
+            Console.Error.WriteLine(
+                $"{file}: {exception.GetBaseException().Message.ReplaceLineEndings(" ")}; the file must be valid JSON");
+            return false;
+        }
     }
 }

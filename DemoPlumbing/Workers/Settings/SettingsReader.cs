@@ -2,6 +2,7 @@ using System.Globalization;
 using AspireElection.AspNetCore;
 using AspireElection.DemoPlumbing.Settings;
 using AspireElection.DemoPlumbing.Stores;
+using AspireElection.Hosting;
 using AspireElection.Timing;
 using AspireElection.Workers.Output;
 using Microsoft.Data.Sqlite;
@@ -30,19 +31,24 @@ internal sealed class SettingsReader
 
     /// <summary>Returns the settings, or one error line for each invalid setting.</summary>
     public static (WorkerSettings? Settings, IReadOnlyList<string> Problems, bool Help) Read(
-        IReadOnlyList<string> arguments, Func<string, string?> environment, Func<string, string?> appSettings)
+        IReadOnlyList<string> arguments,
+        Func<string, string?> environment,
+        Func<string, string?> appSettings,
+        IConfiguration? configuration = null)
     {
         var problems = new List<string>();
         var given = SettingValues.Read(SettingsTable.All, arguments, environment, appSettings, problems);
         if (given.Help)
             return (null, [], true);
-        var settings = new SettingsReader(given, problems).Read(environment);
+        var settings = new SettingsReader(given, problems).Read(environment, configuration);
         return problems.Count > 0 ? (null, problems, false) : (settings, [], false);
     }
 
-    private WorkerSettings Read(Func<string, string?> environment)
+    private WorkerSettings Read(Func<string, string?> environment, IConfiguration? configuration)
     {
-        var election = ReadElection(DefaultNodeId.FromEnvironment(environment));
+        var election = new ElectionOptions { NodeId = DefaultNodeId.FromEnvironment(environment) };
+        new OptionsConfiguration(configuration, [LockName]).Configure(LockName, election);
+        var applyFlags = ReadElection(election);
         var (urls, urlsSource) = ListenUrls.Read(_values, _problems);
         var store = StoreChoice.Read(_values, SupportedStores, _problems);
         var quorum = QuorumSettings.Read(_values, store, _problems);
@@ -54,11 +60,13 @@ internal sealed class SettingsReader
         var settings = new WorkerSettings
         {
             Store = store,
+            GivenLockName = _values[SharedSettings.LockName]?.Text,
             LockName = LockName,
+            ApplyTo = applyFlags,
             Election = election,
             LeaseDurationDescription = _values[SettingsTable.LeaseDuration] is { } lease
                 ? $"{lease.Source} is '{lease.Text}'"
-                : $"{SettingsTable.LeaseDuration.Flag} (by default) is {SettingsTable.LeaseDuration.Default}",
+                : nameof(ElectionOptions.LeaseDuration),
             StatusLine = ReadBool(SettingsTable.StatusLine) ?? !Console.IsOutputRedirected,
             UseColors = Terminal.SupportsColor && string.IsNullOrEmpty(environment("NO_COLOR")),
             Urls = urls,
@@ -94,22 +102,40 @@ internal sealed class SettingsReader
         }
     }
 
-    private ElectionOptions ReadElection(string defaultNodeId)
+    /// <summary>Returns an action that sets the options that were given, and leaves the others unchanged.</summary>
+    private Action<ElectionOptions> ReadElectionFlags()
+    {
+        Action<ElectionOptions> apply = o => o.NodeId = _values[SettingsTable.NodeId]?.Text ?? o.NodeId;
+        Add(ReadInt(SettingsTable.Priority, int.MinValue, int.MaxValue), (o, value) => o.Priority = value);
+        Add(ReadDuration(SettingsTable.LeaseDuration), (o, value) => o.LeaseDuration = value);
+        Add(ReadDuration(SettingsTable.RenewPeriod), (o, value) => o.RenewPeriod = value);
+        Add(ReadDuration(SettingsTable.Margin), (o, value) => o.Margin = value);
+        Add(ReadDuration(SettingsTable.DrainLimit), (o, value) => o.DrainLimit = value);
+        Add(ReadDuration(SettingsTable.RetryPeriod), (o, value) => o.RetryPeriod = value);
+        Add(ReadDuration(SettingsTable.NodeTimeout), (o, value) => o.NodeTimeout = value);
+        Add(ReadBool(SettingsTable.Observer), (o, value) => o.Observer = value);
+        Add(ReadBool(SettingsTable.ReplaceDead), (o, value) => o.FailoverOnProcessExit = value);
+        Add(ReadBool(SettingsTable.ReplaceDisconnected), (o, value) => o.FailoverOnDisconnect = value);
+        return apply;
+
+        void Add<T>(T? given, Action<ElectionOptions, T> set)
+            where T : struct
+        {
+            if (given is { } value)
+                apply += options => set(options, value);
+        }
+    }
+
+    /// <summary>Applies the flags to the configured options, validates the result, and returns the flags.</summary>
+    private Action<ElectionOptions> ReadElection(ElectionOptions options)
     {
         var problemCount = _problems.Count;
-        var options = new ElectionOptions { NodeId = _values[SettingsTable.NodeId]?.Text ?? defaultNodeId };
-        options.Priority = ReadInt(SettingsTable.Priority, int.MinValue, int.MaxValue) ?? 0;
-        options.LeaseDuration = ReadDuration(SettingsTable.LeaseDuration) ?? options.LeaseDuration;
-        options.RenewPeriod = ReadDuration(SettingsTable.RenewPeriod);
-        options.Margin = ReadDuration(SettingsTable.Margin);
-        options.DrainLimit = ReadDuration(SettingsTable.DrainLimit) ?? options.DrainLimit;
-        options.RetryPeriod = ReadDuration(SettingsTable.RetryPeriod);
-        options.NodeTimeout = ReadDuration(SettingsTable.NodeTimeout);
-        options.Observer = ReadBool(SettingsTable.Observer) ?? false;
-        options.FailoverOnProcessExit = ReadBool(SettingsTable.ReplaceDead) ?? true;
-        options.FailoverOnDisconnect = ReadBool(SettingsTable.ReplaceDisconnected);
-        var problemsByIsExplicit =
-            ElectionOptionsValidator.Problems(LockName, options).ToLookup(p => _values[SettingOf(p)] is not null);
+        // The host reports the errors that no flag causes, under the names of the options.
+        var configured = ElectionOptionsValidator.Problems(SharedSettings.LockName.Default, options).ToList();
+        var applyFlags = ReadElectionFlags();
+        applyFlags(options);
+        var problemsByIsExplicit = ElectionOptionsValidator.Problems(LockName, options).Except(configured)
+            .ToLookup(p => _values[SettingOf(p)] is not null);
         foreach (var problem in problemsByIsExplicit[true])
             AddProblem(problem);
         // Report invalid defaults only if there is no other error, because defaults may be derived from an invalid
@@ -120,7 +146,7 @@ internal sealed class SettingsReader
                 AddProblem(problem);
         }
 
-        return options;
+        return applyFlags;
     }
 
     /// <summary>

@@ -10,9 +10,16 @@ internal sealed class WorkerSettings
 {
     public required StoreChoice Store { get; init; }
 
-    public required string LockName { get; init; }
+    /// <summary>The election name from a flag, a variable or a settings file, or null.</summary>
+    public string? GivenLockName { get; init; }
 
-    /// <summary>The validated election options.</summary>
+    /// <summary>The name of the election. The entry file has the last word.</summary>
+    public required string LockName { get; set; }
+
+    /// <summary>Sets the election options for which a flag or its variable was given.</summary>
+    public required Action<ElectionOptions> ApplyTo { get; init; }
+
+    /// <summary>The election options that are known before the host is built, without those from code.</summary>
     public required ElectionOptions Election { get; init; }
 
     /// <summary>
@@ -54,20 +61,4 @@ internal sealed class WorkerSettings
 
     /// <summary>The token that authorizes failover tests, or null if they are disabled.</summary>
     public string? AdminToken { get; init; }
-
-    /// <summary>Copies the election settings to the library's options.</summary>
-    public void ApplyTo(ElectionOptions options)
-    {
-        options.NodeId = Election.NodeId;
-        options.Priority = Election.Priority;
-        options.LeaseDuration = Election.LeaseDuration;
-        options.RenewPeriod = Election.RenewPeriod;
-        options.Margin = Election.Margin;
-        options.DrainLimit = Election.DrainLimit;
-        options.RetryPeriod = Election.RetryPeriod;
-        options.NodeTimeout = Election.NodeTimeout;
-        options.Observer = Election.Observer;
-        options.FailoverOnProcessExit = Election.FailoverOnProcessExit;
-        options.FailoverOnDisconnect = Election.FailoverOnDisconnect;
-    }
 }

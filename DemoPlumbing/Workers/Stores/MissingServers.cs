@@ -1,4 +1,3 @@
-using System.Data.Common;
 using AspireElection.Caching;
 using AspireElection.DemoPlumbing;
 using AspireElection.Hosting;
@@ -15,8 +14,6 @@ namespace AspireElection.Workers.Stores;
 /// <summary>Lets the worker, which is written for Redis and PostgreSQL, run on SQLite or without them.</summary>
 internal static class MissingServers
 {
-    private const string CacheJob = "cache-warming";
-
     public static void AdaptToServers(this ElectionBuilder election, WorkerSettings settings)
     {
         // Without a data source, the SQL migrations report that they are skipped.
@@ -50,24 +47,44 @@ internal static class MissingServers
     private static void UseSqlite(ElectionBuilder election, string connectionString)
     {
         var services = election.Services;
-        var sqlFiles = services.First(service => service.ServiceType == typeof(IMigrationStep));
         services.AddSingleton(_ => SqliteFactory.Instance.CreateDataSource(connectionString));
-        election.AddMigrations<DbDataSource>(SqliteSchema.MigrateAsync);
-        services.Remove(sqlFiles);
+        services.AddSingleton<SqliteSchema>();
+        foreach (var step in services.Where(service => service.ServiceType == typeof(IMigrationStep)).ToList())
+        {
+            services[services.IndexOf(step)] = ServiceDescriptor.KeyedSingleton(step.ServiceKey, (provider, key) =>
+                AdaptToSqlite((IMigrationStep)step.KeyedImplementationFactory!(provider, key), provider));
+        }
+    }
+
+    private static IMigrationStep AdaptToSqlite(IMigrationStep step, IServiceProvider services)
+    {
+        if (step.GetType().Assembly != typeof(SqlMigration).Assembly)
+            return step;
+
+        var files = SqlMigration.InAssembly(typeof(SqliteSchema).Assembly, "Migrations/");
+        return new ServiceMigrationStep<SqliteSchema>(
+            services.GetRequiredService<IServiceScopeFactory>(),
+            (schema, token) => schema.MigrateAsync(files, token),
+            version: null);
     }
 
     private static void SkipCacheWarming(ElectionBuilder election)
     {
         var services = election.Services;
-        services.RemoveWhere(type => type.Namespace == typeof(WarmCache<>).Namespace);
+        // A cache is registered under the name of its job.
+        var names = services.RemoveWhere(type => type.Namespace == typeof(WarmCache<>).Namespace)
+            .Select(service => service.ServiceKey).ToHashSet();
         services.RemoveAllKeyed<IReplicaCache>(election.Election);
-        var registration = services.Single(service =>
-            service.IsKeyedService && service.KeyedImplementationInstance is ILeaderJob { Name: CacheJob });
-        var schedule = ((ILeaderJob)registration.KeyedImplementationInstance!).Schedule;
         // The reason is the same whether the database or Redis is missing, because clients parse job states.
         var outcome = Task.FromResult(JobOutcome.Skipped("no database"));
-        var skipped = new DelegateJob(CacheJob, schedule, JobRetry.Default, (_, _) => outcome);
-        services[services.IndexOf(registration)] =
-            ServiceDescriptor.KeyedSingleton<ILeaderJob>(election.Election, skipped);
+        foreach (var service in services.Where(service => service.IsKeyedService).ToList())
+        {
+            if (service.KeyedImplementationInstance is not ILeaderJob job || !names.Contains(job.Name))
+                continue;
+
+            var skipped = new DelegateJob(job.Name, job.Schedule, JobRetry.Default, (_, _) => outcome);
+            services[services.IndexOf(service)] =
+                ServiceDescriptor.KeyedSingleton<ILeaderJob>(service.ServiceKey, skipped);
+        }
     }
 }
