@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.Jobs;
+using AspireElection.Telemetry;
 using Microsoft.Data.Sqlite;
 
 namespace AspireElection.Workers.Jobs;
@@ -47,7 +48,7 @@ internal sealed partial class SqliteSchema(DbDataSource database, ILogger<Sqlite
         foreach (var file in files)
         {
             if (await TryRecordAsync(connection, file, cancellationToken))
-                await ApplyAsync(connection, file, cancellationToken);
+                await ElectionTelemetry.TraceStepAsync(file.File, () => ApplyAsync(connection, file, cancellationToken));
         }
 
         await transaction.CommitAsync(cancellationToken);
