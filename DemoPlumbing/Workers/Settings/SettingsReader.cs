@@ -53,6 +53,10 @@ internal sealed class SettingsReader
         var store = StoreChoice.Read(_values, SupportedStores, _problems);
         var quorum = QuorumSettings.Read(_values, store, _problems);
         var peer = quorum is null ? null : PeerSlot.ResolveId(quorum, _values[SettingsTable.NodeId], _problems);
+        // A quorum node is named after its peer, which it may claim only after the settings have been read.
+        if (quorum is not null)
+            applyFlags += options => options.NodeId = election.NodeId;
+
         // Find which of --urls and --port determined the listen URLs; the other may be set but overridden.
         // ASPNETCORE_HTTP_PORTS is excluded, because a container image's default port must not override the peer list.
         var given = new[] { _values[SharedSettings.Urls], _values[SharedSettings.Port] }

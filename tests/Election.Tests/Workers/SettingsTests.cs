@@ -278,6 +278,20 @@ public sealed class SettingsTests
         Read("", ("ASPNETCORE_HTTP_PORTS", ports)).Problems);
 
     [Fact]
+    public void A_quorum_node_campaigns_under_the_ID_of_the_peer_that_it_claimed()
+    {
+        var settings = Read(
+            "--store quorum --peers a=http://127.0.0.1:7101,b=http://127.0.0.1:7102",
+            ("ELECTION_CLUSTER_KEY", "0123456789abcdef")).Settings!;
+        PeerSlot.ListenAs(settings, "b", null, []);
+        var options = new ElectionOptions();
+
+        settings.ApplyTo(options);
+
+        Assert.Equal("b", options.NodeId);
+    }
+
+    [Fact]
     public void The_port_in_the_quorum_peer_list_overrides_ASPNETCORE_HTTP_PORTS()
     {
         var settings = Read(
