@@ -23,10 +23,13 @@ public sealed class NewestDependencyTests(PackageFeed feed)
     public Task The_types_and_members_that_the_packages_were_compiled_against_exist() =>
         InspectAsync(["references", .. Assemblies]);
 
-    /// <summary>The count proves that the members were discovered: 13 of Npgsql and 9 of the Redis client.</summary>
+    /// <summary>
+    /// The count proves that the members were discovered: 13 of Npgsql, 9 of the Redis client, and the 6 public members
+    /// through which types are reloaded.
+    /// </summary>
     [Fact]
     public async Task All_non_public_members_that_the_packages_use_exist() =>
-        Assert.Equal("22", await InspectAsync(["non-public", .. Assemblies]));
+        Assert.Equal("28", await InspectAsync(["non-public", .. Assemblies]));
 
     [Fact]
     public Task The_members_that_the_packages_find_by_reflection_exist() => InspectAsync("reflection");
