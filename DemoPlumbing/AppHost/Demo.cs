@@ -15,7 +15,9 @@ internal static class Demo
     private const string ElectionVariable = "LOCK_NAME";
     private const string EnvironmentVariable = "DOTNET_ENVIRONMENT";
 
-    private static string EnvironmentName => Environment.GetEnvironmentVariable(EnvironmentVariable) ?? "Development";
+    private static string EnvironmentName =>
+        Environment.GetEnvironmentVariable(EnvironmentVariable) ??
+        Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Development";
 
     /// <summary>Reads the flags, and leaves the arguments for Aspire. Returns false after the help or errors.</summary>
     public static bool TryReadFlags(ref string[] args, [NotNullWhen(true)] out TopologyOptions? flags)
@@ -50,7 +52,7 @@ internal static class Demo
         var declared = new DeclaredTopology(builder);
         var options = flags with
         {
-            Store = flags.HasStore ? flags.Store : GetStoreKind(store.Resource),
+            Store = flags.HasStore ? flags.Store : GetStoreKind(store.Resource, declared),
             Replicas = flags.HasReplicas ? flags.Replicas : declared.Worker.Resource.GetReplicaCount(),
         };
         if (options.Store is "redis" or "postgres" && !declared.FindConnections().ContainsKey(options.Store))
@@ -91,9 +93,20 @@ internal static class Demo
         builder.DisableHttpsCertificates();
     }
 
-    private static string GetStoreKind(IResource store) =>
-        DeclaredTopology.KindOf(store) ?? throw new DistributedApplicationException(
+    private static string GetStoreKind(IResource store, DeclaredTopology declared)
+    {
+        var kind = DeclaredTopology.KindOf(store) ?? throw new DistributedApplicationException(
             $"{store.Name}: the demo's store must come from AddRedis or AddPostgres; use one, or specify --store");
+        var used = declared.FindConnections()[kind];
+        if (used != store && (used as IResourceWithParent)?.Parent != store)
+        {
+            throw new DistributedApplicationException(
+                $"{store.Name}: the workers elect through {used.Name}, their first {kind} reference; " +
+                $"make that the store, or reference {store.Name} first");
+        }
+
+        return kind;
+    }
 
     /// <summary>A project without a launch profile would run in the Production environment.</summary>
     private static void SetDefaultEnvironment(EnvironmentCallbackContext context)

@@ -24,6 +24,9 @@ internal sealed partial class DemoCopy : IDisposable
             var text = LibraryPath().Replace(File.ReadAllText(file), _ => $"{source}/Election/");
             Write(Path.GetRelativePath(source, file), text);
         }
+
+        // Aspire saves generated passwords, which must not replace those of the developer's own demo.
+        Replace("AppHost/AppHost.csproj", "</UserSecretsId>", "-copy</UserSecretsId>");
     }
 
     public string PathOf(string file) => Path.Combine(root, file);

@@ -60,6 +60,8 @@ internal static class PublishedTopology
     private static void ReplaceProjects(
         this IDistributedApplicationBuilder builder, DeclaredTopology declared, TopologyOptions options)
     {
+        Console.WriteLine(
+            "--store publishes containers in place of the projects, without the variables that AppHost.cs sets");
         builder.Resources.Remove(declared.Worker.Resource);
         builder.Resources.Remove(declared.Page.Resource);
         var workers = Enumerable.Range(1, options.Replicas)

@@ -58,10 +58,9 @@ internal static class MissingServers
 
     private static IMigrationStep AdaptToSqlite(IMigrationStep step, IServiceProvider services)
     {
-        if (step.GetType().Assembly != typeof(SqlMigration).Assembly)
+        if (step is not SqlMigrationStep { Files: var files })
             return step;
 
-        var files = SqlMigration.InAssembly(typeof(SqliteSchema).Assembly, "Migrations/");
         return new ServiceMigrationStep<SqliteSchema>(
             services.GetRequiredService<IServiceScopeFactory>(),
             (schema, token) => schema.MigrateAsync(files, token),

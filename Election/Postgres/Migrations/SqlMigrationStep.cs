@@ -30,7 +30,7 @@ internal sealed class SqlMigrationStep(
 
     public string? SkipReason => findDatabase is null ? "no database" : null;
 
-    private IReadOnlyList<SqlMigration> Files => files;
+    public IReadOnlyList<SqlMigration> Files => files;
 
     private NpgsqlDataSource Database =>
         findDatabase?.Invoke()
