@@ -47,8 +47,10 @@ internal sealed partial class SqliteSchema(DbDataSource database, ILogger<Sqlite
 
         foreach (var file in files)
         {
-            if (await TryRecordAsync(connection, file, cancellationToken))
-                await ElectionTelemetry.TraceStepAsync(file.File, () => ApplyAsync(connection, file, cancellationToken));
+            if (!await TryRecordAsync(connection, file, cancellationToken))
+                continue;
+
+            await ElectionTelemetry.TraceStepAsync(file.File, () => ApplyAsync(connection, file, cancellationToken));
         }
 
         await transaction.CommitAsync(cancellationToken);

@@ -61,7 +61,7 @@ public sealed class NodesTests : PageTestBase
     [Fact]
     public async Task Page_links_to_traces_and_logs_only_if_the_Aspire_dashboard_is_configured()
     {
-        await LeaderAsync("", "OTEL_SERVICE_NAME=worker", "OTEL_RESOURCE_ATTRIBUTES=service.instance.id=2");
+        await LeaderAsync("--node-id worker-2");
         var dashboard = await DashboardAsync(null, "ASPIRE_DASHBOARD_LINK=http://localhost:15080");
         await dashboard.PageAsync(
             "href=\"http://localhost:15080/traces/resource/worker-2\"",
