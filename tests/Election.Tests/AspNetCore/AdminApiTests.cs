@@ -3,9 +3,9 @@ using System.Net;
 using System.Text.Json;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Stores.Files;
+using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
-using AspireElection.Workers;
 using Microsoft.AspNetCore.Builder;
 
 namespace AspireElection.AspNetCore;
@@ -62,8 +62,8 @@ public sealed class AdminApiTests : IAsyncDisposable
     [Fact]
     public async Task An_unavailable_store_is_reported_in_one_line_with_503()
     {
-        using var folder = new LockFolder();
-        await using var store = new FileStore(Path.Combine(folder.Path, new string('x', 300)), BootClock.Instance);
+        await using var memory = new InProcessStore(BootClock.Instance);
+        var store = new InterceptedStore(memory) { Failure = new StoreUnavailableException("connection refused") };
         var replica = await _replicas.StartAsync("one", store: store);
         await _replicas.SignInAsync(replica);
 

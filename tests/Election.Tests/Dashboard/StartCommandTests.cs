@@ -39,12 +39,22 @@ public sealed class StartCommandTests
             problems);
         Assert.Empty(problems);
         var actual = StartCommand.For(settings!, settings!.Elections[0]);
-        Assert.Equal(Prefix + command, actual);
+        Assert.Equal(Prefix + WithFullPath(command), actual);
 
         var words = actual[Prefix.Length..].Split('#')[0].Replace("'\\''", "\u0001", StringComparison.Ordinal)
             .Replace("'", "", StringComparison.Ordinal)
             .Replace('\u0001', '\'').Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Empty(
             SettingsReader.Read(words, name => name == environment[0] ? environment[1] : null, _ => null).Problems);
+    }
+
+    /// <summary>On Windows, a full path has a drive, and its backslashes need quotes.</summary>
+    private static string WithFullPath(string command)
+    {
+        if (!OperatingSystem.IsWindows())
+            return command;
+
+        return command.Replace(" /tmp/a", " '/tmp/a'", StringComparison.Ordinal)
+            .Replace("/tmp/a", Path.GetFullPath("/tmp/a"), StringComparison.Ordinal);
     }
 }

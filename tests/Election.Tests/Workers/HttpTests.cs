@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AspireElection.Stores.Files;
 
 namespace AspireElection.Workers;
 
@@ -90,8 +91,9 @@ public sealed class HttpTests
     public async Task A_worker_with_an_unavailable_store_reports_the_outage_and_keeps_responding()
     {
         using var folder = new LockFolder();
+        DamageStore(folder.Path, "shop");
         await using var worker = await WorkerInProcess.StartAsync(
-            $"--lock-dir \"{Path.Combine(folder.Path, new string('x', 300))}\" --lease-duration 100ms");
+            $"--lock-dir \"{folder.Path}\" --lock-name shop --lease-duration 100ms");
         await Wait.UntilAsync(
             async () => (await worker.GetAsync("/health")).Status == 503, "the outage has lasted one lease duration");
 
@@ -103,6 +105,16 @@ public sealed class HttpTests
         Assert.StartsWith("The file store cannot be read: ", jobs, StringComparison.Ordinal);
         Assert.Equal("I am a follower and there is no leader", (await worker.GetAsync("/")).Text);
         Assert.Equal(200, (await worker.GetAsync("/alive")).Status);
+    }
+
+    /// <summary>Makes campaigns, heartbeats and ledger reads fail on every system, also for root.</summary>
+    private static void DamageStore(string folder, string election)
+    {
+        var layout = new StoreFolder(folder, TimeProvider.System);
+        var ledger = Directory.CreateDirectory(layout.LedgerOf(election));
+        File.WriteAllText(Path.Combine(ledger.FullName, "1~holder.ledger"), "not JSON");
+        File.WriteAllText(layout.Leases, "not a folder");
+        File.WriteAllText(Path.GetDirectoryName(layout.MembersOf(election))!, "not a folder");
     }
 
     private static IEnumerable<string> PropertyNames(JsonElement element) =>
