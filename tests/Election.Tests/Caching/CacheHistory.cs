@@ -43,6 +43,12 @@ internal sealed class CacheHistory
 
     private DateTimeOffset Now => _world.Clock.GetUtcNow();
 
+    public static void Run(int seed)
+    {
+        var world = new SimulatedWorld();
+        world.RunHosts(() => new CacheHistory(world, seed).RunAsync(), limit: TimeSpan.FromHours(8));
+    }
+
     public async Task RunAsync()
     {
         var startedAt = Now;

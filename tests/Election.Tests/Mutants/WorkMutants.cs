@@ -102,8 +102,8 @@ internal static class WorkMutants
         new(
             new("partitions do not count crashes", "one partition kills every node in turn",
                 new Edit(Runner, "term.Leadership.Succession.WasHandedOver ?", "term.Leadership.Token > 0 ?")),
-            typeof(WorkHistoriesTests),
-            nameof(WorkHistoriesTests.A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run)),
+            typeof(LongWorkHistoriesTests),
+            nameof(LongWorkHistoriesTests.A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run)),
         new(
             new("a leader's request covers partitions", "a job that becomes partitioned runs at the deployment",
                 new Edit(Commands, "null => key is null,", "null => true,")),

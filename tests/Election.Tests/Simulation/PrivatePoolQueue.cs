@@ -11,7 +11,7 @@ namespace AspireElection.Tests.Simulation;
 /// <remarks>
 /// .NET has no public hook for this. The thread gets a local queue, as every pool thread has, but one from which the
 /// pool cannot steal. Work for the global queue, such as <c>ThreadPool.QueueUserWorkItem</c>, is not captured.
-/// <see cref="SimulatedWorldTests"/> fails if a new runtime changes these internals.
+/// <c>SimulatedWorldTests</c> fails if a new runtime changes these internals.
 /// </remarks>
 internal sealed class PrivatePoolQueue : IDisposable
 {

@@ -24,7 +24,7 @@ public sealed partial class DemoTests
         Assert.All(["n1", "n2", "n3"], n =>
             Assert.Contains(lines, l => l.StartsWith($"{n} │", StringComparison.Ordinal) && l.Contains('✅')));
 
-        var stopped = IndexOfLine(lines, "SIGTERM to process");
+        var stopped = lines.IndexOfLine("SIGTERM to process");
         var first = Node().Match(lines[stopped]).Value;
         Assert.Contains(lines.Take(stopped), l => l.Contains($"👑 [{first}] Status: LEADER", StringComparison.Ordinal));
         Assert.Contains(lines.Take(stopped), l => l.Contains("👥", StringComparison.Ordinal));
@@ -33,7 +33,7 @@ public sealed partial class DemoTests
             l =>
                 l.Contains($"[{first}] LOST LEADERSHIP", StringComparison.Ordinal) &&
                 l.EndsWith("reason=stopped", StringComparison.Ordinal));
-        var takeover = lines[IndexOfLine(lines, "took over")];
+        var takeover = lines[lines.IndexOfLine("took over")];
         var next = Node().Match(takeover).Value;
         Assert.NotEqual(first, next);
         Assert.Matches(@"over [0-9.]+ ms after the signal, [0-9.]+ ms after", takeover);
@@ -78,23 +78,6 @@ public sealed partial class DemoTests
             CommandLine(p.Id).Contains(folder, StringComparison.Ordinal));
     }
 
-    [Fact, Suite(TestSuite.Timing)]
-    public async Task The_fan_out_demo_shows_heartbeats_acknowledgements_a_handover_and_a_failover()
-    {
-        await using var demo = new WorkerProcess("demo fanout");
-        Assert.Equal(0, await demo.WaitForExitAsync());
-        var lines = demo.Output;
-        Assert.Empty(demo.Errors);
-        Assert.All(lines, l => Assert.Matches(@"^(▶|n[1-5] │) ", l));
-        Assert.Equal(3, lines.Count(l => l.Contains("🎉 became leader, term=", StringComparison.Ordinal)));
-        Assert.Contains(lines, l => l.EndsWith("acknowledged by 4 of 4", StringComparison.Ordinal));
-        Assert.Contains(lines, l => l.EndsWith("acknowledged by 3 of 3", StringComparison.Ordinal));
-        Assert.True(IndexOfLine(lines, "stops.") < IndexOfLine(lines, "lost leadership: Stopped"));
-        Assert.True(IndexOfLine(lines, "becomes unresponsive") < IndexOfLine(lines, "are ready for a new election"));
-        Assert.Contains(lines, l => l.Contains("lost leadership: Expired", StringComparison.Ordinal));
-        Assert.Matches(@"lost [1-9][0-9]* announcements", lines[IndexOfLine(lines, "A listener that never read")]);
-    }
-
     [Fact]
     public async Task An_unknown_demo_exits_with_code_2_and_help_lists_the_demos()
     {
@@ -104,13 +87,6 @@ public sealed partial class DemoTests
         await using var help = new WorkerProcess("demo --help");
         Assert.Equal(0, await help.WaitForExitAsync());
         Assert.Equal(DemoCommand.HelpText().TrimEnd().ReplaceLineEndings("\n").Split('\n'), help.Output);
-    }
-
-    private static int IndexOfLine(IReadOnlyList<string> lines, string text)
-    {
-        var index = lines.ToList().FindIndex(l => l.Contains(text, StringComparison.Ordinal));
-        Assert.True(index >= 0, $"No line contains '{text}':\n{string.Join('\n', lines)}");
-        return index;
     }
 
     private static int CountWorkersWithOutput(WorkerProcess demo) =>

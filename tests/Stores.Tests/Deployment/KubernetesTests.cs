@@ -8,8 +8,8 @@ using k8s.Models;
 namespace AspireElection.Stores.Tests.Deployment;
 
 /// <summary>Tests <c>deploy/kubernetes/</c> with a real API server and a worker, but without a cluster.</summary>
-[Collection(SharedKubernetes.Name), Suite(TestSuite.Packaging)]
-public sealed class KubernetesTests(KubernetesServer server)
+[Suite(TestSuite.Packaging)]
+public sealed class KubernetesTests(KubernetesServer server) : IClassFixture<KubernetesServer>
 {
     [Fact]
     public async Task The_Kubernetes_API_server_accepts_every_deployment_resource()

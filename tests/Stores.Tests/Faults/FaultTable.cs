@@ -1,6 +1,6 @@
 namespace AspireElection.Faults;
 
-/// <summary>All faults that <see cref="FaultTests"/>, <see cref="TimedFaultTests"/> and the soak test inject.</summary>
+/// <summary>All faults that <c>FaultTests</c>, <c>TimedFaultTests</c> and the soak test inject.</summary>
 internal static class FaultTable
 {
     /// <summary>

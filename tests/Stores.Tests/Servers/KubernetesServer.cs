@@ -197,10 +197,3 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
         }
     }
 }
-
-/// <summary>The tests of this collection share one API server, and each uses a separate namespace.</summary>
-[CollectionDefinition(Name)]
-public sealed class SharedKubernetes : ICollectionFixture<KubernetesServer>
-{
-    public const string Name = "kubernetes";
-}

@@ -16,3 +16,10 @@ public sealed class SharedSessionsPostgres : ICollectionFixture<PostgresServer>
 {
     public const string Name = "postgres, shared sessions";
 }
+
+/// <summary>The tests of this collection share one API server, and each uses a separate namespace.</summary>
+[CollectionDefinition(Name)]
+public sealed class SharedKubernetes : ICollectionFixture<KubernetesServer>
+{
+    public const string Name = "kubernetes";
+}

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Tests.Simulation;
 using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Jobs.Rules;
@@ -9,8 +10,8 @@ public sealed class JobRulesTests
     [Fact]
     public void Every_run_is_due_and_every_due_run_starts_on_time()
     {
-        var first = HistoriesTests.FromEnvironment("FIRST_SEED", 0);
-        var count = HistoriesTests.FromEnvironment("RULE_HISTORIES", 1000);
+        var first = SeedVariables.Read("FIRST_SEED", 0);
+        var count = SeedVariables.Read("RULE_HISTORIES", 1000);
         var reasons = new HashSet<RunReason>();
 
         for (var seed = first; seed < first + count; seed++)

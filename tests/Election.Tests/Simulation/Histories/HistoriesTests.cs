@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace AspireElection.Tests.Simulation.Histories;
 
 /// <summary>Runs randomized fault histories in the deterministic simulation and checks every invariant.</summary>
@@ -10,16 +8,15 @@ namespace AspireElection.Tests.Simulation.Histories;
 /// </remarks>
 public sealed class HistoriesTests(ITestOutputHelper output)
 {
-    private const int DefaultCount = 36;
     private const int RecordStoreCount = 12;
 
     [Fact]
     public void Random_histories_satisfy_every_invariant() =>
-        Explore(output, FromEnvironment("HISTORIES", DefaultCount));
+        HistoryRuns.Explore(output, SeedVariables.Read("HISTORIES", HistoryRuns.DefaultCount));
 
     [Fact]
     public void Simulated_faults_of_a_record_store_violate_no_invariant() =>
-        Explore(output, RecordStoreCount, StoreKind.Records);
+        HistoryRuns.Explore(output, RecordStoreCount, StoreKind.Records);
 
     [Theory]
     [InlineData(39090, StoreKind.Lease)]
@@ -80,73 +77,9 @@ public sealed class HistoriesTests(ITestOutputHelper output)
 
     [Fact]
     public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_on_PostgreSQL() =>
-        ExploreWithoutFailoverOnDisconnect(10);
+        HistoryRuns.ExploreWithoutFailoverOnDisconnect(10);
 
     [Fact]
-    public void A_seed_replays_the_same_simulated_history_on_any_thread() => AssertReplays(mixed: 6, records: 2);
-
-    /// <summary>Replays a number of seeds on the default mix of stores, and further ones on a record store.</summary>
-    internal static void AssertReplays(int mixed, int records)
-    {
-        var onThisThread = Hashes();
-        ulong[]? onOtherThread = null;
-        var thread = new Thread(() => onOtherThread = Hashes());
-        thread.Start();
-        thread.Join();
-        Assert.Equal(onThisThread, onOtherThread);
-
-        ulong[] Hashes() => [.. Enumerable.Range(1, mixed + records).Select(i =>
-        {
-            var seed = (ulong)i;
-            var kind = i <= mixed ? Exploration.KindOf(seed) : StoreKind.Records;
-            var history = new History(PlanGenerator.Generate(seed, kind, WorldMutant.None));
-            Assert.Null(history.Run());
-            return history.Log.Hash;
-        })];
-    }
-
-    internal static void ExploreWithoutFailoverOnDisconnect(ulong count)
-    {
-        for (ulong seed = 1; seed <= count; seed++)
-        {
-            var plan = PlanGenerator.Generate(seed, StoreKind.Session, WorldMutant.None) with { WaitsForExpiry = true };
-            if (new History(plan).Run() is { } failure)
-                Assert.Fail(failure.Text());
-        }
-    }
-
-    internal static void Explore(ITestOutputHelper output, ulong count, StoreKind? onlyStore = null, ulong skip = 0)
-    {
-        // With the default number of histories, leave one CPU core to the tests that run concurrently and hold real
-        // leases.
-        var threads = count > DefaultCount ? 2 : 1;
-        var storeKind = onlyStore ?? (Environment.GetEnvironmentVariable("ONLY_STORE") is { Length: > 0 } store
-            ? Enum.Parse<StoreKind>(store)
-            : null);
-        var result = Exploration.Explore(
-            FromEnvironment("FIRST_SEED", 1) + skip, (int)count, TimeSpan.FromMinutes(60), threads, storeKind);
-        output.WriteLine(result.ToString());
-        if (result.Failures is not [var failure, ..])
-        {
-            Assert.Equal((int)count, result.Histories);
-            return;
-        }
-
-        var seed = failure.Plan.Seed;
-        var variables = $"HISTORIES=1 FIRST_SEED={seed} ONLY_STORE={failure.Plan.Kind}";
-        var others = result.Failures.Skip(1)
-            .Select(f => $"also seed {f.Plan.Seed} ({f.Plan.Kind}): {f.Checker}: {f.Message}");
-        Assert.Fail(
-            $"""
-            seed {seed} violates {failure.Checker}; to replay it:
-            {variables} dotnet test tests/Election.Tests --filter Random_histories
-            {string.Join(Environment.NewLine, others)}
-            {Shrinker.Shrink(failure).Text()}
-            """);
-    }
-
-    internal static ulong FromEnvironment(string name, ulong defaultValue) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } text
-            ? ulong.Parse(text, CultureInfo.InvariantCulture)
-            : defaultValue;
+    public void A_seed_replays_the_same_simulated_history_on_any_thread() =>
+        HistoryRuns.AssertReplays(mixed: 6, records: 2);
 }

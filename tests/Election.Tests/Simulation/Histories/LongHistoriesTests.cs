@@ -1,12 +1,12 @@
 namespace AspireElection.Tests.Simulation.Histories;
 
-/// <summary>Runs <see cref="HistoriesTests"/> with many more seeds.</summary>
+/// <summary>Runs <c>HistoriesTests</c> with many more seeds.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
     private const int Parts = 8;
 
-    private static ulong Count => HistoriesTests.FromEnvironment("HISTORIES", 100_000);
+    private static ulong Count => SeedVariables.Read("HISTORIES", 100_000);
 
     /// <remarks>The seeds are split into parts, so that each part fits into a shard.</remarks>
     [Theory]
@@ -21,7 +21,7 @@ public sealed class LongHistoriesTests(ITestOutputHelper output)
     public void Many_simulated_fault_histories_satisfy_every_invariant(int part)
     {
         var perPart = (Count + Parts - 1) / Parts;
-        HistoriesTests.Explore(output, perPart, skip: perPart * (ulong)(part - 1));
+        HistoryRuns.Explore(output, perPart, skip: perPart * (ulong)(part - 1));
     }
 
     /// <summary>Record stores get the same share of seeds as the file store and etcd.</summary>
@@ -31,14 +31,14 @@ public sealed class LongHistoriesTests(ITestOutputHelper output)
     public void Many_simulated_faults_of_a_record_store_violate_no_invariant(int half)
     {
         var perHalf = (Count + 11) / 12;
-        HistoriesTests.Explore(output, perHalf, StoreKind.Records, skip: perHalf * (ulong)(half - 1));
+        HistoryRuns.Explore(output, perHalf, StoreKind.Records, skip: perHalf * (ulong)(half - 1));
     }
 
     [Fact]
     public void Without_failover_on_disconnect_only_data_loss_can_cause_two_leaders_in_many_histories() =>
-        HistoriesTests.ExploreWithoutFailoverOnDisconnect(3000);
+        HistoryRuns.ExploreWithoutFailoverOnDisconnect(3000);
 
     [Fact]
     public void Many_seeds_replay_the_same_simulated_histories_on_any_thread() =>
-        HistoriesTests.AssertReplays(mixed: 60, records: 8);
+        HistoryRuns.AssertReplays(mixed: 60, records: 8);
 }

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Simulation.Partitions;
 
-/// <summary>Runs <see cref="PartitionHistoriesTests"/> with many more seeds.</summary>
+/// <summary>Runs <c>PartitionHistoriesTests</c> with many more seeds.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongPartitionHistoriesTests
 {

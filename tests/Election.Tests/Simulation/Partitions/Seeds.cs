@@ -30,8 +30,8 @@ internal static class Seeds
     /// <summary>Fails with the first line of each failure, followed by the events of the first.</summary>
     public static void Run(ulong count, Action<ulong> simulate)
     {
-        var first = HistoriesTests.FromEnvironment("FIRST_SEED", 0);
-        var end = first + HistoriesTests.FromEnvironment("PARTITION_SEEDS", count);
+        var first = SeedVariables.Read("FIRST_SEED", 0);
+        var end = first + SeedVariables.Read("PARTITION_SEEDS", count);
         List<(ulong Seed, string Text)> failures = [];
         for (var seed = first; seed < end && failures.Count < MaxFailures; seed++)
         {

@@ -74,7 +74,7 @@ public sealed class OrdinaryWorkTests
     /// <summary>Returns the logs of the replaced replicas.</summary>
     private async Task<List<string>> DeployTwiceAsync(Deployment cluster, string kind, string manner)
     {
-        var seed = HistoriesTests.FromEnvironment("FIRST_SEED", 0) + (ulong)(kind + manner).Sum(letter => letter);
+        var seed = SeedVariables.Read("FIRST_SEED", 0) + (ulong)(kind + manner).Sum(letter => letter);
         var add = Define(cluster, kind, manner);
         var (first, second) = (await cluster.StartAsync(add), await cluster.StartAsync(add));
         if (kind == "manual")

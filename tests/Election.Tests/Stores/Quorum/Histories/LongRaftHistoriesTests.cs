@@ -2,11 +2,11 @@ using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Stores.Quorum.Histories;
 
-/// <summary>Runs <see cref="RaftHistoriesTests"/> with many more seeds.</summary>
+/// <summary>Runs <c>RaftHistoriesTests</c> with many more seeds.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
 public sealed class LongRaftHistoriesTests(ITestOutputHelper output)
 {
     [Fact]
     public void Many_simulated_Raft_histories_keep_every_safety_and_liveness_property() =>
-        RaftHistoriesTests.Explore(output, RaftHistoriesTests.FromEnvironment("RAFT_HISTORIES", 20_000));
+        RaftRuns.Explore(output, SeedVariables.Read("RAFT_HISTORIES", 20_000));
 }

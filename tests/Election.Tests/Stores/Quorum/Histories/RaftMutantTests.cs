@@ -30,7 +30,7 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
         var watch = Stopwatch.StartNew();
         for (var seed = 1ul; seed <= (ulong)count && watch.Elapsed.TotalSeconds < seconds; seed++)
         {
-            var failure = RaftHistoriesTests.RunAndCatch(new RaftHistory(new RaftPlan(seed)));
+            var failure = RaftRuns.RunAndCatch(new RaftHistory(new RaftPlan(seed)));
             if (failure is not null)
                 return $"{(failure as RaftFailure)?.Checker ?? failure.GetType().Name}|{seed}|" +
                     $"{failure.Message.ReplaceLineEndings(" ")}";

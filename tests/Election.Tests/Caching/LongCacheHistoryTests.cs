@@ -1,0 +1,10 @@
+namespace AspireElection.Tests.Caching;
+
+/// <summary>Runs <c>CacheHistoryTests</c> with many more seeds.</summary>
+[Suite(TestSuite.Histories)]
+public sealed class LongCacheHistoryTests
+{
+    [Fact]
+    public void No_replica_serves_an_incomplete_or_outdated_value_in_many_histories() =>
+        Assert.All(Enumerable.Range(5, 500), CacheHistory.Run);
+}

@@ -1,0 +1,22 @@
+using AspireElection.Tests.Simulation.Partitions;
+
+namespace AspireElection.Tests.Simulation.Work;
+
+/// <summary>Runs <c>WorkHistoriesTests</c> with many more seeds.</summary>
+[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
+public sealed class LongWorkHistoriesTests
+{
+    /// <summary>The mutants of jobs and services must fail this test.</summary>
+    [Fact]
+    public void The_first_histories_of_work_satisfy_every_invariant() => Seeds.Run(150, seed => WorkHistory.Run(seed));
+
+    /// <summary>Runs the next 900 seeds, half of them on each core.</summary>
+    [Fact]
+    public void Many_random_histories_of_work_satisfy_every_invariant() => Parallel.Invoke(
+        () => Seeds.Run(450, seed => WorkHistory.Run(seed + 150)),
+        () => Seeds.Run(450, seed => WorkHistory.Run(seed + 600)));
+
+    [Fact]
+    public void A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run() =>
+        CrashLoop.Run(seeds: 2);
+}

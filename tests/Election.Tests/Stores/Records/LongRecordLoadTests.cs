@@ -1,0 +1,10 @@
+namespace AspireElection.Tests.Stores.Records;
+
+/// <summary>Counts the requests that a large election sends to a record store.</summary>
+[Suite(TestSuite.Histories)]
+public sealed class LongRecordLoadTests
+{
+    [Fact]
+    public void Requests_per_node_at_most_double_from_10_to_100_candidates() =>
+        Assert.InRange(RecordLoad.MeasureRate(100, 1) / 100, 0, 2 * RecordLoad.MeasureRate(10, 1) / 10);
+}
