@@ -82,11 +82,14 @@ explain_skips() {
     done
 }
 
-# run_shards NAME SHARD...: runs built shards of one suite and project in one process.
+# run_shards NAME SHARD...: runs built shards of the same suite and projects, in one process per project.
 run_shards() {
-    local name=$1 project setting shard filter='' threads=''
+    local name=$1 project setting shard filter='' threads='' assemblies=()
     shift
-    project=$(shard_field "$1" 3).Tests setting=$(shard_field "$1" 5)
+    for project in $(shard_field "$1" 3 | tr , ' '); do
+        assemblies+=("$root/artifacts/bin/$project.Tests/debug/$project.Tests.dll")
+    done
+    setting=$(shard_field "$1" 5)
     for shard in "$@"; do filter+="|($(shard_filter "$shard"))"; done
     filter=${filter#|}
     if [ -n "${only_filter-}" ]; then filter="($filter)&($only_filter)"; fi
@@ -105,8 +108,7 @@ run_shards() {
             ;;
     esac
     if [ -n "$setting" ]; then local -x "${setting?}"; fi
-    run_tests "$name" "$root/artifacts/bin/$project/debug/$project.dll" --filter "$filter" \
-        ${threads:+-- "xUnit.MaxParallelThreads=$threads"}
+    run_tests "$name" "${assemblies[@]}" --filter "$filter" ${threads:+-- "xUnit.MaxParallelThreads=$threads"}
 }
 
 # fetch_tools SHARD...: tests fetch a missing tool themselves, but the download would then run beside their leases.

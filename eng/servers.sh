@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Finds the named tools (Redis and PostgreSQL by default), or unpacks their packages into the per-user cache. It starts
 # nothing, and except for Wine it installs nothing and needs no root. ./run, ./test and tests that miss a tool call it.
-# DemoPlumbing/AppHost/Servers/ServerExecutable.cs and tests/Dashboard.Tests/Browsing/Chromium.cs search
+# DemoPlumbing/AppHost/Servers/ServerExecutable.cs and tests/Browser.Tests/Browsing/Chromium.cs search
 # the same locations.
 #   eng/servers.sh [redis] [postgres] [etcd] [pgbouncer] [chromium] [kube-apiserver] [kubectl] [docker-compose] [wine]
 #                  [valkey-server] [garnet-server] [mariadbd] [mysqld] [azurite-blob] [prometheus] [ip] [nft]

@@ -1,7 +1,7 @@
 # Selects the tests of the shards in eng/shards.txt. ./test and .ci/run source this file after common.sh.
 # shellcheck shell=bash
 
-# The values of the trait Suite, in the order of tests/Shared/TestSuite.cs: a later one overrides an earlier one.
+# The values of the trait Suite, in the order of tests/Support/Common/TestSuite.cs: a later one overrides an earlier one.
 suite_traits='smoke stores topology conformance faults packaging timing histories mutants sqlserver'
 
 shard_table() { awk 'NF && !/^#/' "$root/eng/shards.txt"; }
@@ -48,7 +48,8 @@ tools_of() {
     local shard servers='redis postgres etcd pgbouncer kube-apiserver valkey-server garnet-server mariadbd mysqld'
     for shard in "$@"; do
         case $shard:$(shard_field "$shard" 3) in
-            *:Election | smoke-* | topology-containers:* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
+            *:Election* | *:LongRunning | smoke-*) ;;
+            topology-containers:* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
             faults-redis:* | faults-postgres:*) echo redis postgres ;;
             faults-network:*) echo postgres ip nft ;;
             packaging-update:*) echo redis ;;
@@ -59,7 +60,7 @@ tools_of() {
             packaging-wine:*) echo wine ;;
             packaging-*) echo redis postgres etcd kube-apiserver kubectl docker-compose ;;
             *:Topology | mutants-*) echo redis postgres etcd ;;
-            *:Dashboard) echo redis postgres chromium ;;
+            *:Browser) echo redis postgres chromium ;;
             conformance-variants-*) echo redis valkey-server garnet-server mysqld postgres pgbouncer ;;
             conformance-*) echo redis postgres etcd kube-apiserver mariadbd azurite-blob ;;
             *) echo "$servers" azurite-blob kubectl ;;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Azure.Storage.Blobs;
 using Npgsql;
 using StackExchange.Redis;

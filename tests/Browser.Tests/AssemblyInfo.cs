@@ -1,1 +1,3 @@
-[assembly: AspireElection.Suite(AspireElection.TestSuite.Topology)]
+using AspireElection.Tests;
+
+[assembly: Suite(TestSuite.Topology)]

@@ -1,4 +1,6 @@
-namespace AspireElection.Stores.Tests.Deployment;
+using AspireElection.Tests.Packages;
+
+namespace AspireElection.Tests;
 
 /// <summary>
 /// Tests that build, publish or pack. They run one at a time, because they write to the same folders in

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// The collection of tests that compile, saturate the cores or measure time, and therefore must not run beside other

@@ -1,4 +1,4 @@
-namespace AspireElection.Faults;
+namespace AspireElection.Tests;
 
 /// <summary>Tests that measure or saturate the machine, and therefore run with no other tests.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]

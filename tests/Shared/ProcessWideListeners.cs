@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// Tests that cannot share the process with other tests: their listeners collect the gauges of every candidate,

@@ -1,2 +1,4 @@
-[assembly: AspireElection.Suite(AspireElection.TestSuite.Stores)]
-[assembly: AspireElection.Stores.Tests.LinuxOnly]
+using AspireElection.Tests;
+
+[assembly: Suite(TestSuite.Stores)]
+[assembly: LinuxOnly]

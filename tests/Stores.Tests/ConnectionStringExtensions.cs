@@ -2,7 +2,7 @@ using AspireElection.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Stores.Tests;
+namespace AspireElection.Tests;
 
 internal static class ConnectionStringExtensions
 {

@@ -1,1 +1,3 @@
-[assembly: AspireElection.Suite(AspireElection.TestSuite.Smoke)]
+using AspireElection.Tests;
+
+[assembly: Suite(TestSuite.Smoke)]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests;
+using AspireElection.Tests.Servers;
 
 namespace AspireElection.Benchmarks.FirstStart;
 

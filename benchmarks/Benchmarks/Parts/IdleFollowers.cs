@@ -1,7 +1,7 @@
 using AspireElection.Benchmarks.Contenders;
 using AspireElection.Benchmarks.Processes;
 using AspireElection.Benchmarks.Report;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
 namespace AspireElection.Benchmarks.Parts;
 

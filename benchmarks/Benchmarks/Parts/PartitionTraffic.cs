@@ -3,9 +3,9 @@ using System.Text;
 using System.Text.RegularExpressions;
 using AspireElection.Benchmarks.Partitions;
 using AspireElection.Benchmarks.Report;
-using AspireElection.Faults.Harness;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.Faults.Harness;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 

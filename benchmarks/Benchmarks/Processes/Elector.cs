@@ -1,6 +1,6 @@
 using AspireElection.AppHost.Servers;
 using AspireElection.Benchmarks.Report;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
 namespace AspireElection.Benchmarks.Processes;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
 namespace AspireElection.Benchmarks.Processes;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>
 /// Verifies that the real Aspire dashboard shows the roles, console output, traces and metrics of the workers.

@@ -1,6 +1,6 @@
-using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Tests.Browsing;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>Opens the real Aspire dashboard of an application's own AppHost, whose project has no endpoint.</summary>
 public sealed class AspirePlainWorkerTests

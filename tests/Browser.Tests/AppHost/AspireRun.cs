@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
-using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Tests.Browsing;
 using Xunit.Sdk;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>
 /// Runs the AppHost as <c>dotnet run</c> does, with the real Aspire dashboard and a browser that is logged in to it.

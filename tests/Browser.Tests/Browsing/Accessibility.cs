@@ -1,4 +1,4 @@
-namespace AspireElection.Dashboard.Tests.Browsing;
+namespace AspireElection.Tests.Browsing;
 
 /// <summary>
 /// Runs axe-core, which checks control names, labels, tables, landmarks, heading order, language and contrast.

@@ -1,7 +1,6 @@
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 
-namespace AspireElection.Dashboard.Tests.Browsing;
+namespace AspireElection.Tests.Browsing;
 
 /// <summary>Launches Chromium from <c>PATH</c> or from the user's cache.</summary>
 internal sealed class Chromium : IAsyncDisposable

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 
-namespace AspireElection.Dashboard.Tests.Browsing;
+namespace AspireElection.Tests.Browsing;
 
 /// <summary>
 /// The election page, open in a separate browser profile. It records every browser error while it is open.

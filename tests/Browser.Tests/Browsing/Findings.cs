@@ -1,4 +1,4 @@
-namespace AspireElection.Dashboard.Tests.Browsing;
+namespace AspireElection.Tests.Browsing;
 
 internal static class Findings
 {

@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
 
-namespace AspireElection.Dashboard.Tests.Browsing;
+namespace AspireElection.Tests.Browsing;
 
 /// <summary>
 /// Takes the screenshots for the docs, only on request: <c>WRITE_SCREENSHOTS=docs/images ./test all --only
-/// Dashboard.Tests</c>. A 64-color palette is enough for each image. For a timeline without the faults of other tests,
+/// Browser.Tests</c>. A 64-color palette is enough for each image. For a timeline without the faults of other tests,
 /// run only the test that kills the leader.
 /// </summary>
 internal static class Screenshot

@@ -1,4 +1,4 @@
-namespace AspireElection.Dashboard.Tests.Browsing;
+namespace AspireElection.Tests.Browsing;
 
 /// <summary>Scripts that run in the page under test.</summary>
 internal static class Script

@@ -1,6 +1,7 @@
-using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Tests.AppHost;
+using AspireElection.Tests.Browsing;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Tests the page on small and large screens, in both color schemes, by keyboard, with axe-core and without JavaScript.

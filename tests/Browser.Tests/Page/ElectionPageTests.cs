@@ -1,7 +1,8 @@
 using System.Text.RegularExpressions;
-using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Dashboard;
+using AspireElection.Tests.Browsing;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the page against a real election, on each store for which the topology starts a server.</summary>
 public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelper output)

@@ -1,9 +1,10 @@
 using System.Text.RegularExpressions;
-using AspireElection.Dashboard.Tests.Browsing;
-using AspireElection.Tests.Machine;
+using AspireElection.Dashboard;
+using AspireElection.Tests.AppHost;
+using AspireElection.Tests.Browsing;
 using Xunit.Sdk;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>One topology of three workers and one browser, shared by the tests of a collection.</summary>
 public abstract partial class ElectionRun(string store, string leaseDuration) : IAsyncLifetime

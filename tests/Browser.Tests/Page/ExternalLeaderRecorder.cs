@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
+using AspireElection.Tests.AppHost;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Measures leaderless time independently of the page, the store and the history, by polling each worker directly.

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using AspireElection.Dashboard.Tests.Browsing;
-using AspireElection.Tests.Machine;
+using AspireElection.Dashboard;
+using AspireElection.Tests.AppHost;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Injects faults and compares the leaderless time that the election page reports with an independent measurement.

@@ -1,4 +1,6 @@
-namespace AspireElection.Dashboard.Tests;
+using AspireElection.Tests.AppHost;
+
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests user interactions, and that live updates do not disturb them.</summary>
 [Collection("redis")]

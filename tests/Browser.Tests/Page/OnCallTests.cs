@@ -1,16 +1,18 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Dashboard;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Testing;
+using AspireElection.Tests.AppHost;
+using AspireElection.Tests.Browsing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Follows an admin from the banner to a failed night, in an application with 40 nightly jobs.</summary>
 [Collection("redis")]

@@ -1,6 +1,7 @@
-using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Tests.AppHost;
+using AspireElection.Tests.Browsing;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests pages that stay open: many pages, hidden pages, and user state during live updates.</summary>
 [Collection("redis")]

@@ -1,13 +1,15 @@
-using AspireElection.Dashboard.Tests.Browsing;
+using AspireElection.Dashboard;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.AppHost;
+using AspireElection.Tests.Browsing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Dashboard.Tests;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Tests the map of many partitions in an embedded page. The other browser tests see the tiles of the demo's service.

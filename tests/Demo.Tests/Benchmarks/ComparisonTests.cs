@@ -1,4 +1,6 @@
-namespace AspireElection.Benchmarks.Report;
+using AspireElection.Benchmarks.Report;
+
+namespace AspireElection.Tests.Benchmarks;
 
 /// <summary>Tests the rule by which <c>./run bench --quick</c> detects a performance regression.</summary>
 public sealed class ComparisonTests

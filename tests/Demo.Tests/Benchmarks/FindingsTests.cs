@@ -1,4 +1,6 @@
-namespace AspireElection.Benchmarks.Report;
+using AspireElection.Benchmarks.Report;
+
+namespace AspireElection.Tests.Benchmarks;
 
 /// <summary>Tests how <c>./run bench --commit-table --only PART</c> merges a repeated part into a full run.</summary>
 public sealed class FindingsTests

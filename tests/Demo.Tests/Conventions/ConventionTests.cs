@@ -1,8 +1,7 @@
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>Enforces the conventions of the source tree, such as the separation of the stores from the core.</summary>
 public sealed partial class ConventionTests

@@ -3,11 +3,9 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
-using AspireElection.Tests.Mutants;
 using AspireElection.Workers.Settings;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>
 /// Checks that the Markdown pages have valid tables and links, and document every setting and option.

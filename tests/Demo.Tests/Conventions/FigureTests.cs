@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>Checks that the README repeats only figures that the benchmark page currently has.</summary>
 public sealed partial class FigureTests

@@ -1,9 +1,8 @@
 using AspireElection.Tests.Mutants;
-using AspireElection.Tests.Simulation;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>Resolves each name in Core with the compiler, because its namespaces do not follow its folders.</summary>
 [Collection(ExclusiveCpu.Name)]

@@ -1,6 +1,4 @@
-using AspireElection.Tests.Mutants;
-
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>Reads the README and the pages in <c>docs/</c>, by their paths from the repository's root.</summary>
 internal static class Manual

@@ -1,6 +1,6 @@
 using AspireElection.Jobs;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>Verifies that applications written against a released version still compile.</summary>
 public sealed class PublicApiTests

@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>
 /// Verifies that our type names are unambiguous in a file that also imports the namespaces of a store's client.

@@ -1,13 +1,11 @@
 using System.Diagnostics;
 using System.Reflection;
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Mutants;
-using AspireElection.Tests.Simulation;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs several.</summary>
 [Suite(TestSuite.Smoke), Collection(ExclusiveCpu.Name)]

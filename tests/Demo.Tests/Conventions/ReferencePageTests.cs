@@ -7,13 +7,12 @@ using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using AspireElection.Partitions;
 using AspireElection.Telemetry;
-using AspireElection.Tests.Core;
 using AspireElection.Workers.Http;
 using AspireElection.Workers.Jobs;
 using AspireElection.Workers.Output;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>
 /// Checks that the reference matches the telemetry and responses that the code produces. An unnoticed rename

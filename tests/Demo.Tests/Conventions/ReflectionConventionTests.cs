@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>
 /// The tests with the newest dependencies discover the non-public members that the library uses, from its unsafe

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>
 /// Tests which arguments <c>./run</c> and <c>./test</c> reject, and which they pass to <c>dotnet</c>.
@@ -49,11 +49,10 @@ public sealed class RunScriptTests : IDisposable
     [InlineData(
         "test integration --filter Name=A",
         "dotnet test AspireElection.sln -maxCpuCount:1 --blame-hang-timeout 9m --blame-hang-dump-type none " +
-        "--filter (Name=A)&Run=integration&Run!=all")]
+        "--filter (Name=A)&(Suite=stores|Suite=topology|Suite=packaging)&Suite!=timing&Suite!=mutants")]
     [InlineData(
         "test all --filter Name=A",
-        "dotnet test AspireElection.sln -maxCpuCount:1 --filter (Name=A)&(Run=all|Run!=all) -- " +
-        "xUnit.MaxParallelThreads=2")]
+        "dotnet test AspireElection.sln -maxCpuCount:1 --filter Name=A -- xUnit.MaxParallelThreads=2")]
     public async Task The_run_and_test_scripts_pass_valid_arguments_to_dotnet(string command, string expectedCommand)
     {
         var (code, output, errors) = await RunAsync(command);

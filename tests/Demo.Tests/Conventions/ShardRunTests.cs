@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using AspireElection.Tests.Mutants;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Tests.Shards;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>
 /// Runs <c>./test all</c> in a repository with two shards. A stub <c>dotnet</c> prints the file that is named after the

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Tests.Shards;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>Checks that <c>eng/shards.txt</c> leaves no test out of <c>./test all</c>.</summary>
 public sealed partial class ShardTableTests
@@ -22,10 +21,13 @@ public sealed partial class ShardTableTests
             from match in Marker().Matches(File.ReadAllText(file))
             let trait = match.Groups[1].Success ? match.Groups[1].Value.ToLowerInvariant() : "also-timed"
             select $"{Path.GetFileNameWithoutExtension(folder)} {trait}";
+        var covered =
+            from row in s_rows
+            where !row[3].Contains(':')
+            from project in row[2].Split(',')
+            select $"{project} {row[3]}";
 
-        Assert.Equal(
-            used.Append("Election logic").Distinct().Order(),
-            s_rows.Where(row => !row[3].Contains(':')).Select(row => $"{row[2]} {row[3]}").Order());
+        Assert.Equal(used.Concat(["Election logic", "Demo logic"]).Distinct().Order(), covered.Order());
     }
 
     [Fact]

@@ -1,7 +1,6 @@
 using System.Xml.Linq;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Tests.Shards;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>The commands list the test projects by hand, so a new one would otherwise never run.</summary>
 public sealed class TestProjectTests
@@ -16,8 +15,8 @@ public sealed class TestProjectTests
 
         Assert.True(
             neverRun.Count == 0,
-            $"No command runs {string.Join(", ", neverRun)}. Add it to AspireElection.sln, " +
-            "Directory.Solution.targets and eng/shards.txt, or run it from a test in tests/Stores.Tests/Deployment.");
+            $"No command runs {string.Join(", ", neverRun)}. Add it to AspireElection.sln and eng/shards.txt, " +
+            "or run it from a test in tests/Packaging.Tests.");
     }
 
     /// <summary>Returns the folders of the test projects, relative to the root of the repository.</summary>
@@ -44,10 +43,10 @@ public sealed class TestProjectTests
         var isInSolution = Read("AspireElection.sln").Replace('\\', '/')
             .Contains($"\"{folder}/", StringComparison.Ordinal);
         var isInDotnetTest = Read("Directory.Solution.targets")
-            .Contains($"{folder}/*.csproj", StringComparison.Ordinal);
+            .Contains("tests/*.Tests/*.csproj", StringComparison.Ordinal);
         var hasShard = Read("eng/shards.txt").Split('\n')
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .Any(row => row.Length > 3 && folder == $"tests/{row[2]}.Tests");
+            .Any(row => row.Length > 3 && row[2].Split(',').Any(name => folder == $"tests/{name}.Tests"));
         return isInSolution && isInDotnetTest && hasShard;
     }
 
@@ -55,7 +54,8 @@ public sealed class TestProjectTests
     private static bool IsRunByPackagingTest(string folder)
     {
         string[] literals = [$"\"{folder}\"", $"Sample = \"{Path.GetFileName(folder)}\""];
-        var tests = Directory.GetFiles(Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Deployment"), "*.cs");
+        var tests = Directory.GetFiles(
+            Path.Combine(SourceFolder.Root, "tests", "Packaging.Tests"), "*.cs", SearchOption.AllDirectories);
         return tests.Select(File.ReadAllText).Any(source => literals.Any(source.Contains));
     }
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>Tests which requests to a worker are traced.</summary>
 [Collection(ProcessWideListeners.Name), Suite(TestSuite.Smoke)]

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using AspireElection.Workers;
+using AspireElection.Failover;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Failover;
+namespace AspireElection.Tests.Failover;
 
 /// <summary>Runs the exit detection of Windows and macOS. On Linux, .NET implements pipes as on macOS.</summary>
 [Suite(TestSuite.Smoke)]

@@ -4,7 +4,7 @@ using AspireElection.Workers.Jobs;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Migrations;
 
 public sealed class SqliteSchemaTests : IDisposable
 {

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using AspireElection.DemoPlumbing.Settings;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests how the process of the standalone page reports that it cannot bind its port.</summary>
 [Suite(TestSuite.Smoke)]

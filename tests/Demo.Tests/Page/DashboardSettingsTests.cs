@@ -1,6 +1,7 @@
+using AspireElection.Dashboard;
 using AspireElection.Stores.Files;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the settings of the standalone page and their error messages.</summary>
 public sealed class DashboardSettingsTests

@@ -4,9 +4,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Nodes;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the authorization, targets and results of failover tests that are started from the page.</summary>
 [Suite(TestSuite.Smoke)]

@@ -1,12 +1,12 @@
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Tests how often the page's election monitor reads the store, and which changes trigger an immediate rendering.

@@ -1,7 +1,7 @@
 using System.Net;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the job commands of the standalone election page.</summary>
 [Suite(TestSuite.Smoke)]

@@ -7,7 +7,7 @@ using AspireElection.Timing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the jobs table of the page.</summary>
 [Suite(TestSuite.Smoke)]

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Timeline;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests elections with more members than the page lists or queries.</summary>
 [Suite(TestSuite.Smoke)]

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Nodes;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the details that the page queries from the nodes, and its links to the Aspire dashboard.</summary>
 [Suite(TestSuite.Smoke)]

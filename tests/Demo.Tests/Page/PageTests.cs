@@ -3,9 +3,9 @@ using System.Net;
 using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
 using AspireElection.Tests.Simulation;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the HTML of the election page without a browser.</summary>
 [Suite(TestSuite.Smoke)]

@@ -7,7 +7,7 @@ using AspireElection.Stores;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Time.Testing;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests how often the election page reads partitions.</summary>
 [Suite(TestSuite.Smoke)]

@@ -3,9 +3,9 @@ using System.Text.RegularExpressions;
 using AspireElection.Dashboard.Partitioning;
 using AspireElection.Partitions;
 using AspireElection.Tests.Simulation;
-using static AspireElection.Dashboard.StoredPartitions;
+using static AspireElection.Tests.Page.StoredPartitions;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests how the standalone election page shows partitioned services.</summary>
 [Suite(TestSuite.Smoke)]

@@ -1,7 +1,8 @@
 using System.Net;
+using AspireElection.Dashboard;
 using AspireElection.Dashboard.Nodes;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests a page that other machines can reach.</summary>
 [Suite(TestSuite.Smoke)]

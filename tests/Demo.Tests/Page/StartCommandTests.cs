@@ -1,6 +1,7 @@
+using AspireElection.Dashboard;
 using AspireElection.Workers.Settings;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Verifies that a worker accepts the start command that an empty election page suggests.</summary>
 public sealed class StartCommandTests

@@ -2,7 +2,7 @@ using System.Net;
 using AspireElection.History;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the timeline, the view of a past time and the incident export against a real store.</summary>
 [Suite(TestSuite.Smoke)]

@@ -2,9 +2,9 @@ using System.Net.Sockets;
 using System.Text;
 using AspireElection.History;
 using AspireElection.Jobs;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Verifies that neither malformed store records nor stalled clients break the page for other users.</summary>
 [Suite(TestSuite.Smoke)]

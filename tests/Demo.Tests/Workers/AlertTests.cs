@@ -1,8 +1,8 @@
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the alert for an election that had no leader.</summary>
 [Suite(TestSuite.Smoke)]

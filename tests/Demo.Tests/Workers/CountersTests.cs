@@ -2,7 +2,7 @@ using AspireElection.Testing;
 using AspireElection.Workers.Jobs;
 using Microsoft.Extensions.Time.Testing;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the demo worker's partitioned service.</summary>
 public sealed class CountersTests

@@ -1,6 +1,7 @@
+using AspireElection.DemoPlumbing.Stores;
 using Npgsql;
 
-namespace AspireElection.DemoPlumbing.Stores;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the parsing of PostgreSQL URIs, libpq keyword strings and Npgsql connection strings.</summary>
 public sealed class DatabaseUrlTests

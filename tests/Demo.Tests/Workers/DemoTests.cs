@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using AspireElection.Workers.Demos;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Runs the demos as a user would, and checks their output, exit code and cleanup.</summary>
 [Suite(TestSuite.Smoke)]

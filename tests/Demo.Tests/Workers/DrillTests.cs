@@ -1,7 +1,7 @@
 using System.Net;
 using AspireElection.AspNetCore.Admin;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the worker's admin endpoints for failover tests.</summary>
 [Suite(TestSuite.Smoke)]

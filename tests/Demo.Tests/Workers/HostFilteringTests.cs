@@ -1,4 +1,4 @@
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the worker's protection against DNS rebinding.</summary>
 [Suite(TestSuite.Smoke)]

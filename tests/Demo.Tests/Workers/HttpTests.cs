@@ -1,7 +1,7 @@
 using System.Text.Json;
 using AspireElection.Stores.Files;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the HTTP responses of a running worker.</summary>
 [Suite(TestSuite.Smoke)]

@@ -1,6 +1,6 @@
 using AspireElection.Workers.Http;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the sentence that a worker returns for <c>GET /</c>.</summary>
 public sealed class LeaderTextTests

@@ -1,7 +1,7 @@
 using System.Text;
 using AspireElection.Workers.Output;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the format and delivery of the event lines that a worker prints to standard output.</summary>
 public sealed class OutputTests

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using AspireElection.AspNetCore;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the address that a node advertises.</summary>
 [Suite(TestSuite.Smoke)]

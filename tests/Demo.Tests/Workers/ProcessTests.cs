@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the flags, exit codes and signal handling of worker processes.</summary>
 [Suite(TestSuite.Smoke)]

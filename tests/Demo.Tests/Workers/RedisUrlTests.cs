@@ -1,6 +1,7 @@
+using AspireElection.DemoPlumbing.Stores;
 using StackExchange.Redis;
 
-namespace AspireElection.DemoPlumbing.Stores;
+namespace AspireElection.Tests.Workers;
 
 public sealed class RedisUrlTests
 {

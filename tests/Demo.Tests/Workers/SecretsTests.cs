@@ -4,7 +4,7 @@ using AspireElection.Dashboard;
 using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Workers.Settings;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>
 /// Logs, exceptions and debuggers call <c>ToString</c> on settings objects, so the result must never contain a secret.

@@ -5,7 +5,7 @@ using AspireElection.Workers.Stores;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests how a worker handles a setting that only the store's server can reject.</summary>
 public sealed class ServerSettingsCheckTests : IAsyncDisposable

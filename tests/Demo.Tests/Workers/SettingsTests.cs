@@ -1,6 +1,6 @@
 using AspireElection.Workers.Settings;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests how the worker parses its settings, and the error messages for invalid ones.</summary>
 public sealed class SettingsTests

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>Tests a replica's side of the connection, with the test acting as the AppHost.</summary>
 public sealed class AppHostClientTests : IAsyncLifetime

@@ -8,7 +8,7 @@ using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 using Microsoft.AspNetCore.Builder;
 
-namespace AspireElection.AspNetCore;
+namespace AspireElection.Tests.AspNetCore;
 
 /// <summary>Tests the admin API that <c>MapElectionAdmin</c> adds.</summary>
 [Suite(TestSuite.Smoke)]

@@ -4,7 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
@@ -14,7 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace AspireElection.AspNetCore;
+namespace AspireElection.Tests.AspNetCore;
 
 /// <summary>Who may use the page and the admin API if customers and staff have separate schemes.</summary>
 [Suite(TestSuite.Smoke)]

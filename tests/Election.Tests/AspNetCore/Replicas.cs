@@ -14,7 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.AspNetCore;
+namespace AspireElection.Tests.AspNetCore;
 
 /// <summary>
 /// Replicas of a web application with the election page and the admin API. They share a store and accept each other's

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.AspNetCore;
+namespace AspireElection.Tests.AspNetCore;
 
 /// <summary>Tests the endpoints that the library adds to an ASP.NET Core application.</summary>
 public sealed class WebApplicationTests : IAsyncLifetime

@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.AspNetCore;
+namespace AspireElection.Tests.AspNetCore;
 
 /// <summary>Tests that every way of calling <c>AddElection</c> behaves alike in a web application.</summary>
 public sealed class WebRegistrationTests : IAsyncLifetime

@@ -1,3 +1,4 @@
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Core;

@@ -1,4 +1,5 @@
 using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 

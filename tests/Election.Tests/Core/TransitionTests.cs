@@ -1,6 +1,7 @@
 using System.Globalization;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.History;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Jobs;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;

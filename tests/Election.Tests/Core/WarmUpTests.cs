@@ -3,6 +3,7 @@ using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Telemetry;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -10,7 +10,7 @@ using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Diagnostics;
 
 [Collection(ProcessWideListeners.Name)]
 public sealed class DefaultDiagnosticsTests : SimulatedHostTests

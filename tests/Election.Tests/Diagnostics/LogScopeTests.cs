@@ -2,12 +2,13 @@ using System.Collections.Concurrent;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
-using AspireElection.Tests.Simulation.Work.Ordinary;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Jobs.Ordinary;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>Uses real threads, because a scope must follow the work onto its dedicated thread.</summary>
 [Suite(TestSuite.Smoke)]

@@ -2,7 +2,7 @@ using AspireElection.History;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>Tests how log messages name the nodes.</summary>
 public sealed class NodeLabelTests

@@ -1,9 +1,10 @@
 using AspireElection.Jobs;
+using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>What an operator finds in the log, and what is not there.</summary>
 public sealed class OperatorLogTests : SimulatedHostTests

@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 using AspireElection.Telemetry;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>Tests the spans and metrics of a leadership, from the campaign to the end of the term.</summary>
 [Collection(ProcessWideListeners.Name)]

@@ -2,12 +2,12 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Jobs;
 using AspireElection.Telemetry;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Diagnostics;
 
 [Collection(ProcessWideListeners.Name)]
 public sealed class TraceTests : SimulatedHostTests

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Diagnostics;
 
 public sealed class UntracedTests
 {

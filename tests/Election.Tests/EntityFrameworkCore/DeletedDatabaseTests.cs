@@ -1,6 +1,5 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Workers;
 using Microsoft.EntityFrameworkCore;
 
 namespace AspireElection.Tests.EntityFrameworkCore;

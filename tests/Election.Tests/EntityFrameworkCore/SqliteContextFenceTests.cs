@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Transactions;
 using AspireElection.Fencing;
-using AspireElection.Workers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 

@@ -2,7 +2,6 @@ using System.Data;
 using AspireElection.Fencing;
 using AspireElection.Hosting;
 using AspireElection.Stores.EntityFrameworkCore;
-using AspireElection.Workers;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;

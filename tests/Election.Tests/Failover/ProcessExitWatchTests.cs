@@ -2,14 +2,14 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using AspireElection.Failover;
 using AspireElection.Stores.Files;
 using AspireElection.Stores.Records;
-using AspireElection.Tests.Core;
-using AspireElection.Tests.Stores.Records;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Records;
 using AspireElection.Timing;
-using AspireElection.Workers;
 
-namespace AspireElection.Failover;
+namespace AspireElection.Tests.Failover;
 
 /// <summary>
 /// Verifies that a leader's process counts as exited only when that is certain: its liveness socket is closed and the

@@ -1,8 +1,9 @@
 using AspireElection.Conformance;
+using AspireElection.Stores;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>
 /// Runs the conformance suite on the file store. Several stores that share a folder behave like several processes.

@@ -1,9 +1,10 @@
 using System.Runtime.Versioning;
 using AspireElection.Stores.Files;
+using AspireElection.Tests.Stores;
 using AspireElection.Timing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>Tests behavior that is specific to the file store.</summary>
 public sealed class FileStoreTests : FolderFixture

@@ -2,7 +2,7 @@ using System.Globalization;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>
 /// Tests waiting in the file store: polling without a file watcher, queue order, and progress despite suspended

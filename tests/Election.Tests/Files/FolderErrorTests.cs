@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>
 /// Tests unusable folders and full disks: the store reports a single-line error and leaves no partial files behind.

@@ -1,8 +1,9 @@
 using AspireElection.Conformance;
+using AspireElection.Stores;
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>Base class that gives each test a separate temporary folder and exposes the store's paths in it.</summary>
 public abstract class FolderFixture() : StoreTestBase("jobs")

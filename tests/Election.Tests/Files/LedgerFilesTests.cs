@@ -1,4 +1,4 @@
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>Tests the file store's ledger after a writer crashed or stalled in the middle of a write.</summary>
 public sealed class LedgerFilesTests : FolderFixture

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Files;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>
 /// Tests how one process measures the time since the last heartbeat in another process's member file.

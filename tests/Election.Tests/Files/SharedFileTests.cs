@@ -3,7 +3,7 @@ using System.Runtime.Versioning;
 using AspireElection.Stores;
 using AspireElection.Stores.Files;
 
-namespace AspireElection.Platforms;
+namespace AspireElection.Tests.Files;
 
 /// <summary>File sharing as Windows enforces it. The packaging suite also runs this class under Wine.</summary>
 public sealed class SharedFileTests : FolderFixture

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Files;
 
 /// <summary>
 /// Tests that a renewal and a takeover of the same term never both succeed, no matter where either process is

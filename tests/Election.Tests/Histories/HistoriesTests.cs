@@ -1,4 +1,6 @@
-namespace AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Simulation;
+
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Runs randomized fault histories in the deterministic simulation and checks every invariant.</summary>
 /// <remarks>

@@ -1,6 +1,5 @@
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
-using AspireElection.Workers;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.FileProviders;

@@ -2,12 +2,11 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
 using AspireElection.Timing;
-using AspireElection.Workers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Hosting;
 
 /// <summary>Tests an election that is added to a generic host through the public API.</summary>
 public sealed class HostingTests

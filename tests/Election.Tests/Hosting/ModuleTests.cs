@@ -1,6 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Testing;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using AspireElection.Hosting;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

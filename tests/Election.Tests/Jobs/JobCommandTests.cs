@@ -1,5 +1,5 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Simulation;
 using static AspireElection.Tests.Jobs.JobNodes;
 

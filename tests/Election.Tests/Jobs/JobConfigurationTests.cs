@@ -1,8 +1,9 @@
 using AspireElection.Jobs;
+using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Options;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Jobs;
 
 public sealed class JobConfigurationTests : SimulatedHostTests
 {

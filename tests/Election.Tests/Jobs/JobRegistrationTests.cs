@@ -1,9 +1,10 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Testing;
+using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Jobs;
 
 /// <summary>Tests jobs that are added as functions and factories.</summary>
 public sealed class JobRegistrationTests

@@ -1,7 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Hosting;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,9 @@
 using AspireElection.Jobs;
 using AspireElection.Testing;
+using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Jobs;
 
 /// <summary>Tests which jobs are re-created for each run.</summary>
 public sealed class ScopedJobTests

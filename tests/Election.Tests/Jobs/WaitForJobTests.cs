@@ -3,7 +3,7 @@ using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Jobs;
 
 /// <summary>
 /// Tests <c>WaitForJobAsync</c>, with which a replica waits for a leader's job before it serves requests.

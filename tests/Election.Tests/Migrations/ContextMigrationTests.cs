@@ -1,12 +1,12 @@
 using AspireElection.Hosting;
-using AspireElection.Workers;
+using AspireElection.Tests.EntityFrameworkCore;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace AspireElection.Tests.EntityFrameworkCore;
+namespace AspireElection.Tests.Migrations;
 
 /// <summary><c>AddMigrations</c> without a function, on SQLite.</summary>
 public sealed class ContextMigrationTests : IDisposable

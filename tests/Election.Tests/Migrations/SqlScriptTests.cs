@@ -1,6 +1,5 @@
 using System.Text;
 using AspireElection.Jobs;
-using AspireElection.Workers;
 
 namespace AspireElection.Tests.Migrations;
 

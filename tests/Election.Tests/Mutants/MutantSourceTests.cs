@@ -1,5 +1,3 @@
-using AspireElection.Tests.Stores.Quorum.Histories;
-
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>Checks without compiling that the source text which each mutant replaces still exists.</summary>
@@ -15,4 +13,18 @@ public sealed class MutantSourceTests
                 .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
                 .. PartitionMutants.All.Select(m => m.Tested.Mutant), .. WorkMutants.All.Select(m => m.Mutant),
             ]));
+
+    [Fact]
+    public void Every_quick_test_that_a_mutant_names_exists()
+    {
+        var assembly = typeof(MutantSourceTests).Assembly;
+        var tests = RecordMutants.Tested.Concat(WorkMutants.All).Concat(PartitionMutants.All.Select(m => m.Tested))
+            .Select(mutant => (Tests: mutant.Class, Fact: mutant.Method))
+            .Concat(RaftMutants.Scenarios.Values)
+            .Where(test => test.Tests.Project == assembly.GetName().Name)
+            .ToList();
+
+        Assert.NotEmpty(tests);
+        Assert.All(tests, test => Assert.NotNull(assembly.GetType(test.Tests.FullName)?.GetMethod(test.Fact)));
+    }
 }

@@ -1,11 +1,12 @@
 using System.Net;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.AspNetCore;
 using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.AspNetCore;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests that the page of any replica shows what only another replica's health check can see.</summary>
 [Suite(TestSuite.Smoke)]

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using AspireElection.Dashboard;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Checks the contrast ratios of the style sheet's colors in the light and dark schemes.</summary>
 public sealed partial class ContrastTests

@@ -3,9 +3,9 @@ using AspireElection.Dashboard.Incidents;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
-using static AspireElection.Dashboard.Snapshots;
+using static AspireElection.Tests.Page.Snapshots;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the display text of transitions, health summaries, past times and incident reports.</summary>
 public sealed class DisplayTextTests

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
-using AspireElection.AspNetCore;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using static AspireElection.AspNetCore.Replicas;
+using AspireElection.Tests.AspNetCore;
+using static AspireElection.Tests.AspNetCore.Replicas;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the embedded page as a load balancer serves it: each request may reach another replica.</summary>
 [Suite(TestSuite.Smoke)]

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
-using AspireElection.AspNetCore;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.AspNetCore;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests a job's own page in an application with an authorization policy.</summary>
 [Suite(TestSuite.Smoke)]

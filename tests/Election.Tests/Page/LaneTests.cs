@@ -2,9 +2,9 @@ using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
 using AspireElection.Jobs;
-using static AspireElection.Dashboard.Snapshots;
+using static AspireElection.Tests.Page.Snapshots;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the layout of a timeline.</summary>
 public sealed class LaneTests

@@ -1,9 +1,9 @@
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
-using static AspireElection.Dashboard.Snapshots;
+using static AspireElection.Tests.Page.Snapshots;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Tests how the page reports a leader that appears to have failed, and history that the store has lost.

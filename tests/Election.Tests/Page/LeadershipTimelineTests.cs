@@ -3,9 +3,9 @@ using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
 using AspireElection.Stores.InProcess;
-using static AspireElection.Dashboard.Snapshots;
+using static AspireElection.Tests.Page.Snapshots;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests how the timeline is built from the recorded history and the page's own observations.</summary>
 public sealed class LeadershipTimelineTests

@@ -1,9 +1,10 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.AspNetCore;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.AspNetCore;
+namespace AspireElection.Tests.Page;
 
 /// <summary>What the page and the admin API report to an engineer who has been alerted.</summary>
 [Suite(TestSuite.Smoke)]

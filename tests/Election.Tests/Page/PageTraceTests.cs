@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Hosting;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Tests.AspNetCore;
+namespace AspireElection.Tests.Page;
 
 [Collection(ProcessWideListeners.Name), Suite(TestSuite.Smoke)]
 public sealed class PageTraceTests

@@ -1,7 +1,8 @@
+using AspireElection.Dashboard;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests the parsing of the page's query string.</summary>
 public sealed class PageViewTests

@@ -1,6 +1,6 @@
 using AspireElection.Dashboard.Live;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Verifies that a live update patch transforms one HTML rendering of the page into the next.</summary>
 public sealed class PatchTests

@@ -1,9 +1,10 @@
+using AspireElection.Dashboard;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
-using static AspireElection.Dashboard.Snapshots;
+using static AspireElection.Tests.Page.Snapshots;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Tests which interval a timeline shows. The current time is 14:10:00.</summary>
 public sealed class TimelineWindowTests

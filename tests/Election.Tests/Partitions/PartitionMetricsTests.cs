@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using AspireElection.Tests.Core;
 
 namespace AspireElection.Tests.Partitions;
 

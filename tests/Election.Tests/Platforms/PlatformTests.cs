@@ -1,7 +1,7 @@
 using AspireElection.Jobs;
 using AspireElection.Stores.Files;
 
-namespace AspireElection.Platforms;
+namespace AspireElection.Tests.Platforms;
 
 /// <summary>Decisions that depend on the operating system, tested with the inputs of each system.</summary>
 public sealed class PlatformTests

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Stores;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests the heartbeats that a waiting candidate sends with its PostgreSQL wait statement.</summary>
 public sealed class PiggybackedHeartbeatsTests

@@ -3,7 +3,7 @@ using AspireElection.Stores.Postgres;
 using AspireElection.Timing;
 using Microsoft.Extensions.Time.Testing;
 
-namespace AspireElection.Tests.Stores;
+namespace AspireElection.Tests.Postgres;
 
 public sealed class PostgresObservationTests
 {

@@ -1,7 +1,8 @@
+using AspireElection.Stores.Quorum;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>Tests which candidate a quorum peer campaigns for when several are waiting at that peer.</summary>
 public sealed class CandidaciesTests

@@ -1,6 +1,7 @@
+using AspireElection.Stores.Quorum;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>An error about a missing majority includes the reason why each peer is unreachable.</summary>
 public sealed class ConnectionErrorTests

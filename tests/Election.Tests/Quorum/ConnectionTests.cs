@@ -1,6 +1,7 @@
+using AspireElection.Stores.Quorum;
 using AspireElection.Stores.Quorum.Transport;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>A peer accepts a connection only with the correct cluster key, peer list and receiver id.</summary>
 public sealed class ConnectionTests

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.Storage;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>
 /// Tests that a Raft peer's persisted state survives a crash, and that corruption of its log file is detected.

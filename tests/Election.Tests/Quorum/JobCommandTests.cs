@@ -2,7 +2,7 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 public sealed class JobCommandTests
 {

@@ -1,6 +1,6 @@
 using AspireElection.Conformance;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>Tests the ledger when peers are slow or unresponsive, or when writes exceed its capacity.</summary>
 public sealed class LedgerTests : StoreTestBase

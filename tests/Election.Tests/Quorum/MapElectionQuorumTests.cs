@@ -1,7 +1,7 @@
 using System.Net;
 using AspireElection.Hosting;
-using AspireElection.Tests.Core;
-using AspireElection.Workers;
+using AspireElection.Stores.Quorum;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>Tests web applications that use the quorum store with nothing but its package.</summary>
 public sealed class MapElectionQuorumTests : IAsyncDisposable

@@ -1,6 +1,7 @@
+using AspireElection.Stores.Quorum;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>The tombstones of members that left eventually expire, however often peers exchange them.</summary>
 public sealed class MemberTableTests

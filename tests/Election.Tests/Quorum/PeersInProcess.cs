@@ -1,10 +1,12 @@
+using AspireElection.Stores;
+using AspireElection.Stores.Quorum;
 using AspireElection.Timing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>A cluster of in-process peers, each with a separate web server on the loopback interface.</summary>
 internal sealed class PeersInProcess : IAsyncDisposable

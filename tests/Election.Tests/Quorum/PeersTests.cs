@@ -1,6 +1,7 @@
+using AspireElection.Stores.Quorum;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>
 /// Tests restarts, voter promotion, loss of the majority and read-only clients with in-process peers.

@@ -1,6 +1,7 @@
 using AspireElection.Conformance;
+using AspireElection.Stores.Quorum;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>Runs the store conformance suite against three peers, which are handed to the tests in rotation.</summary>
 public sealed class QuorumConformance : StoreConformance<QuorumStore>

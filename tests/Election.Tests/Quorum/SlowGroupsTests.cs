@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
+using AspireElection.Stores;
+using AspireElection.Stores.Quorum;
 using AspireElection.Stores.Quorum.Protocol;
 using AspireElection.Stores.Quorum.StateMachine;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>Tests Raft groups whose message latency exceeds the retry interval for read confirmations.</summary>
 public sealed class SlowGroupsTests : IAsyncDisposable

@@ -1,11 +1,11 @@
 using AspireElection.Hosting;
-using AspireElection.Workers;
+using AspireElection.Stores.Quorum;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>Tests peers configured as in an application: one web host each, registered with <c>UseQuorum</c>.</summary>
 public sealed class UseQuorumTests

@@ -1,7 +1,8 @@
 using System.Reflection;
 using System.Runtime.Loader;
+using AspireElection.Stores.Quorum;
 
-namespace AspireElection.Stores.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>A worker that references the metapackage has the quorum assembly, but not ASP.NET Core.</summary>
 public sealed class WithoutAspNetCoreTests

@@ -1,10 +1,10 @@
 using AspireElection.Jobs;
 using AspireElection.Stores.Records;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>A lease or ledger that cannot be read is reported once and never overwritten.</summary>
 public sealed class DamagedRecordTests

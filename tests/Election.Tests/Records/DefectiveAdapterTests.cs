@@ -1,9 +1,9 @@
 using System.Reflection;
 using AspireElection.Conformance;
 using AspireElection.Stores.Records;
-using static AspireElection.Tests.Stores.Records.AdapterDefect;
+using static AspireElection.Tests.Records.AdapterDefect;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Verifies that the conformance suite detects typical mistakes in an adapter, and names the rule.</summary>
 public sealed class DefectiveAdapterTests

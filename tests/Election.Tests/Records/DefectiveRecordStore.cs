@@ -1,7 +1,7 @@
 using System.Globalization;
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>A typical mistake in an adapter.</summary>
 public enum AdapterDefect

@@ -1,7 +1,7 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 public sealed class MemoryRecordConformance : RecordStoreConformance
 {

@@ -1,6 +1,6 @@
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>
 /// Pins format version 1. Databases hold these texts, and older nodes read what newer ones write, so they must never be

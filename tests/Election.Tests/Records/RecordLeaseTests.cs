@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Terms, fencing tokens and data loss on a record store.</summary>
 public sealed class RecordLeaseTests

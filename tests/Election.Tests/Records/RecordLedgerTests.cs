@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>The fence and the size limit of the ledger on a record store.</summary>
 public sealed class RecordLedgerTests

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Counts the requests to a record store with the default settings and one job per election.</summary>
 public sealed class RecordLoadTests

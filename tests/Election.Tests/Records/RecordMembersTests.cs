@@ -1,6 +1,6 @@
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>The limit and the repair of the member list on a record store.</summary>
 public sealed class RecordMembersTests

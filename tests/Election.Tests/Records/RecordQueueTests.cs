@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>The queue, the reservation and the withdrawal of a campaign on a record store.</summary>
 public sealed class RecordQueueTests

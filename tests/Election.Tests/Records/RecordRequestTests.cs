@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>How the record store handles an adapter that fails, hangs or repeats a request.</summary>
 public sealed class RecordRequestTests

@@ -1,7 +1,7 @@
 using AspireElection.Stores;
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Ledger values in separate records: their cost, their fence, and what earlier releases read.</summary>
 public sealed class SeparateEntryTests

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Redis;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Stores;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// Tests when a queued candidate retries acquiring the lease on Redis, given that responses and Pub/Sub messages arrive

@@ -11,7 +11,7 @@ using MySqlConnector;
 using Npgsql;
 using NSubstitute;
 
-namespace AspireElection.Tests.Stores.Sql;
+namespace AspireElection.Tests.Sql;
 
 public sealed class UseSqlTests : IDisposable
 {

@@ -1,4 +1,6 @@
-namespace AspireElection.Stores;
+using AspireElection.Stores;
+
+namespace AspireElection.Tests.Stores;
 
 /// <summary>
 /// Tests that untrusted text is escaped, so that it cannot inject lines or terminal control sequences.

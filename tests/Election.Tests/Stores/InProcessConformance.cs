@@ -2,7 +2,7 @@ using AspireElection.Conformance;
 using AspireElection.Stores.InProcess;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Stores;
 
 public sealed class InProcessConformance : StoreConformance<InProcessStore>
 {

@@ -2,7 +2,7 @@ using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Stores;
 
 /// <summary>
 /// Tests the in-process store, which is the reference implementation, in simulated time on a single thread.

@@ -1,6 +1,7 @@
+using AspireElection.Stores;
 using Microsoft.Extensions.Time.Testing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Stores;
 
 public sealed class LoginThrottleTests
 {

@@ -1,8 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Etcd;
 using AspireElection.Stores.Quorum;
-using AspireElection.Tests.Core;
-using AspireElection.Workers;
+using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -11,7 +10,7 @@ using Npgsql;
 using NSubstitute;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Stores;
 
 /// <summary>Tests the <c>Use…(options => …)</c> methods of all stores, as far as they need no server.</summary>
 public sealed class StoreOptionsTests

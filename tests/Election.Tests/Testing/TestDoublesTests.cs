@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using NSubstitute;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Testing;
 
 /// <summary>Tests the recipes with which applications test their own code.</summary>
 public sealed class TestDoublesTests

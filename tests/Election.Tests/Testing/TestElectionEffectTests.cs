@@ -3,7 +3,7 @@ using AspireElection.Testing;
 using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Testing;
 
 /// <summary>Asserts directly after each call of <see cref="TestElection"/>, as a user's test does.</summary>
 public sealed class TestElectionEffectTests : SimulatedHostTests

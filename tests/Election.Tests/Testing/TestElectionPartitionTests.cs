@@ -1,10 +1,11 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Partitions;
 using Microsoft.Extensions.Time.Testing;
 using Relay = AspireElection.Tests.Partitions.Cluster.Relay;
 
-namespace AspireElection.Tests.Partitions;
+namespace AspireElection.Tests.Testing;
 
 public sealed class TestElectionPartitionTests
 {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests.Testing;
 
 /// <summary>Tests <see cref="TestElection"/>, with which applications test their leader-only work.</summary>
 public sealed class TestElectionTests

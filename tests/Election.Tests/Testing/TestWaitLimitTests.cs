@@ -1,8 +1,9 @@
 using AspireElection.Jobs;
+using AspireElection.Tests.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Tests.Hosting;
+namespace AspireElection.Tests.Testing;
 
 /// <summary>The waits of a <c>Program.cs</c> whose store a test has replaced.</summary>
 public sealed class TestWaitLimitTests : SimulatedHostTests

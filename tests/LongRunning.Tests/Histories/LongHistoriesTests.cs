@@ -1,4 +1,6 @@
-namespace AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Simulation;
+
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Runs <c>HistoriesTests</c> with many more seeds.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]

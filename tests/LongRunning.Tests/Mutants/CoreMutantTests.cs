@@ -1,7 +1,6 @@
 using System.Reflection;
+using AspireElection.Tests.Histories;
 using AspireElection.Tests.Jobs.Rules.Exhaustive;
-using AspireElection.Tests.Simulation;
-using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Mutants;
 
@@ -44,11 +43,11 @@ public sealed class CoreMutantTests(ITestOutputHelper output)
 
     [Fact]
     public void Every_mutant_of_jobs_and_services_fails_its_test() =>
-        AssertDetected([.. WorkMutants.All.Where(mutant => mutant.Class != typeof(LongExhaustiveRulesTests))]);
+        AssertDetected([.. WorkMutants.All.Where(mutant => mutant.Class != TestClass.LongExhaustiveRulesTests)]);
 
     [Fact]
     public void Every_other_mutant_of_jobs_and_services_is_found_by_the_search_of_event_sequences() =>
-        AssertDetected([.. WorkMutants.All.Where(mutant => mutant.Class == typeof(LongExhaustiveRulesTests))]);
+        AssertDetected([.. WorkMutants.All.Where(mutant => mutant.Class == TestClass.LongExhaustiveRulesTests)]);
 
     [Fact]
     public void Every_mutant_of_partitions_is_detected_by_its_checker() => MutantRunner.AssertAllDetected(

@@ -1,4 +1,6 @@
-namespace AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
+
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>
 /// The entry point for mutation tests, which load this assembly against a mutated build of the library. It uses only

@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Reflection;
-using AspireElection.Tests.Mutants;
-using AspireElection.Tests.Simulation;
+using AspireElection.Tests.Quorum.Histories;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>
 /// Validates the Raft simulation's checkers by mutation testing: each mutant of the protocol must be detected.
@@ -60,7 +59,7 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
         return (string?)firstFailure.Invoke(null, [histories, SecondsPerMutant]);
     }
 
-    private static string? TryScenario(MutantLoadContext context, (Type Tests, string Fact) scenario)
+    private static string? TryScenario(MutantLoadContext context, (TestClass Tests, string Fact) scenario)
     {
         var tests = context.Copy(scenario.Tests);
         try
@@ -70,7 +69,7 @@ public sealed class RaftMutantTests(ITestOutputHelper output)
         }
         catch (TargetInvocationException exception)
         {
-            return $"{scenario.Tests.Name}.{scenario.Fact}|-|" +
+            return $"{tests.Name}.{scenario.Fact}|-|" +
                 $"{exception.InnerException!.Message.ReplaceLineEndings(" ")}";
         }
     }

@@ -1,4 +1,6 @@
-namespace AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
+
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>Verifies that the checkers can fail: they must detect each mutant of the simulated environment.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Mutants)]

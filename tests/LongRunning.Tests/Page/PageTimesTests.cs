@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Measures how soon the election page shows a change.</summary>
 [Suite(TestSuite.Timing)]

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Runs all failover tests of the election page in sequence against real worker processes.</summary>
 [Suite(TestSuite.Timing)]

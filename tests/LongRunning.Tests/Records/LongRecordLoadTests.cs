@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Counts the requests that a large election sends to a record store.</summary>
 [Suite(TestSuite.Histories)]

@@ -1,7 +1,7 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Verifies that the suite passes on a distant server, with the longest poll period that it allows.</summary>
 [Suite(TestSuite.Timing)]

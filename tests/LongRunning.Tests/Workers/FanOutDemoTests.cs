@@ -1,4 +1,4 @@
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Runs the fan-out demo as a user would, on an otherwise idle machine.</summary>
 [Suite(TestSuite.Timing)]

@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>
 /// Measures the latency of a worker process. These tests run alone, because parallel tests would distort the timings.

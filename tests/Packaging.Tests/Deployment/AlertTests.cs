@@ -1,14 +1,12 @@
 using System.Diagnostics;
 using System.Text.Json;
 using AspireElection.AppHost.Servers;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Machine;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>Evaluates <c>deploy/prometheus/alerts.yml</c> with promtool, and with Prometheus on real workers.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class AlertTests : IDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using AspireElection.AppHost.Servers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>
 /// A local container registry with one empty image that has the settings of the official .NET images.

@@ -1,8 +1,7 @@
-using AspireElection.Tests.Mutants;
 using YamlDotNet.Core;
 using YamlDotNet.Serialization;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>The services of <c>deploy/compose.yaml</c>.</summary>
 internal sealed class ComposeFile

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>
 /// Runs a published application as its container would: with only the variables of the image and the service, and no

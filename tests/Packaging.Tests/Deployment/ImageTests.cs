@@ -1,11 +1,10 @@
 using System.Formats.Tar;
 using System.Text.Json;
-using AspireElection.Workers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>Tests the container images that the SDK builds for the worker and the election page.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class ImageTests
 {
     [Fact]

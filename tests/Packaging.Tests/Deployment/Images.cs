@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>
 /// The container image names, on which the projects, the Aspire manifest and <c>deploy/</c> must agree.

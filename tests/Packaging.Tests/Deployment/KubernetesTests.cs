@@ -1,14 +1,12 @@
 using System.Net;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mutants;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using k8s;
 using k8s.Models;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>Tests <c>deploy/kubernetes/</c> with a real API server and a worker, but without a cluster.</summary>
-[Suite(TestSuite.Packaging)]
 public sealed class KubernetesTests(KubernetesServer server) : IClassFixture<KubernetesServer>
 {
     [Fact]

@@ -1,16 +1,15 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mutants;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>
 /// Checks that the Aspire manifest that <c>--operation publish</c> writes for each store is complete, is not
 /// machine-specific, and lets workers elect a leader.
 /// </summary>
-[Suite(TestSuite.Packaging), Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name)]
 public sealed class ManifestTests : IDisposable
 {
     private const string Secret = "0123456789abcdef0123456789abcdef";

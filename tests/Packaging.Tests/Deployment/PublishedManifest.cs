@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Deployment;
 
 /// <summary>Reads the manifest that the AppHost publishes, as a deployment tool would.</summary>
 /// <param name="text">The JSON of the Aspire manifest.</param>

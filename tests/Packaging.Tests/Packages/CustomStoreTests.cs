@@ -1,13 +1,11 @@
 using System.Xml.Linq;
 using AspireElection.Conformance;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Library;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>Follows the page on custom stores outside the repository, as the author of an adapter would.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class CustomStoreTests(PackageFeed feed)
 {
     private const string Page = "docs/guides/custom-stores.md";

@@ -1,12 +1,11 @@
 using System.Diagnostics;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Library;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>Builds examples of the guides from the packages, and runs three replicas of each.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class GuideTests(PackageFeed feed) : IAsyncDisposable
 {
     private const string WebSdk = "Microsoft.NET.Sdk.Web";

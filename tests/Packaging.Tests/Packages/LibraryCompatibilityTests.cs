@@ -1,7 +1,7 @@
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>Builds and runs <c>tests/Libraries</c>, which is not in the solution.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class LibraryCompatibilityTests
 {
     [Fact]

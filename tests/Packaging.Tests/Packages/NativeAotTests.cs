@@ -1,12 +1,10 @@
-using AspireElection.Faults;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>Publishes a worker from the packages with Native AOT, and runs it on real servers.</summary>
 /// <remarks>The native compiler needs every core, so these tests run alone.</remarks>
-[Collection(ExclusiveMachine.Name), Suite(TestSuite.Packaging)]
+[Collection(ExclusiveMachine.Name)]
 public sealed class NativeAotTests(PackageFeed feed) : IClassFixture<PackageFeed>
 {
     // The rows share one executable, because compiling it takes most of their time.

@@ -1,8 +1,6 @@
 using System.Xml.Linq;
-using AspireElection.Tests.Mutants;
-using AspireElection.Workers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>A local feed with the packages of the checkout, which are packed once, on first use.</summary>
 public sealed class PackageFeed : IDisposable

@@ -1,11 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
-using AspireElection.Stores.Tests.Busy;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mutants;
-using AspireElection.Workers;
+using AspireElection.Tests.Busy;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>Creates and runs the worker in <c>PackagedWorker.cs.txt</c>, which uses only the packages.</summary>
 internal static class PackagedWorker
@@ -51,7 +50,8 @@ internal static class PackagedWorker
 
     /// <summary>Reads a <c>.cs.txt</c> file, whose path is relative to this folder and has no extension.</summary>
     public static Task<string> ReadSourceAsync(string path) =>
-        File.ReadAllTextAsync(Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Deployment", $"{path}.cs.txt"));
+        File.ReadAllTextAsync(
+            Path.Combine(SourceFolder.Root, "tests", "Packaging.Tests", "Packages", $"{path}.cs.txt"));
 
     /// <summary>
     /// Starts two workers, kills the leader, and waits until the other runs the jobs and the service in a later term.

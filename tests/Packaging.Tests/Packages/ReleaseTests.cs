@@ -1,10 +1,9 @@
-using AspireElection.Tests.Mutants;
 using YamlDotNet.RepresentationModel;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>Checks the safeguards of a release.</summary>
-[Suite(TestSuite.Packaging), Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name)]
 public sealed class ReleaseTests
 {
     private static readonly YamlNode s_release = Workflow("release.yml");

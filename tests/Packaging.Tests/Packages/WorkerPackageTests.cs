@@ -1,13 +1,11 @@
 using System.IO.Compression;
-using AspireElection.Tests.Mutants;
-using AspireElection.Workers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Packages;
 
 /// <summary>
 /// The quorum package is compiled against ASP.NET Core, which must not become a requirement of the metapackage.
 /// </summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class WorkerPackageTests
 {
     private const string Program = """

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Net;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Samples;
 
 /// <summary>Runs the applications in <c>samples/</c> as their header comments describe.</summary>
-[Suite(TestSuite.Packaging)]
 public sealed class SampleTests
 {
     [Fact]

@@ -1,9 +1,9 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests.Samples;
 
 /// <summary>Runs the topology test of the samples on a local Redis server.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class SampleTopologyTests
 {
     [Fact]

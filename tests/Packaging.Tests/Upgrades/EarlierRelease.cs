@@ -3,11 +3,9 @@ using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.AppHost.Servers;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Tests.Mutants;
 using Xunit.Sdk;
 
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>Builds an application against an earlier commit once, and stores it in the user's cache.</summary>
 internal static class EarlierRelease

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Text.Json;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.UpgradeNode;
 
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>Nodes of different builds on a dedicated server.</summary>
 /// <param name="store">redis, postgres or mariadb.</param>

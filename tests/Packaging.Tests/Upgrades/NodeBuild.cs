@@ -1,6 +1,4 @@
-using AspireElection.Stores.Tests.Deployment;
-
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>One build of the node application.</summary>
 /// <param name="Name">The prefix of its nodes' IDs.</param>

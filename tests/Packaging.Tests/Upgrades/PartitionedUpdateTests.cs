@@ -1,13 +1,12 @@
-using AspireElection.Stores.Tests.Deployment;
 using AspireElection.UpgradeNode;
 
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>
 /// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between an
 /// earlier release and the current build. If both have warm caches, the nodes on Redis also share one.
 /// </summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public abstract class PartitionedUpdateTests(string release, string store, bool hasCache = false)
 {
     /// <summary>A job that is wrongly due would start with the term, so it runs before this many ticks have.</summary>

@@ -1,11 +1,10 @@
 using System.Globalization;
-using AspireElection.Stores.Tests.Deployment;
 using AspireElection.UpgradeNode;
 
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>Kills a leader during the retry of an occurrence, so that a release without retries takes over.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class RetryTakeoverTests
 {
     private const int TicksToProveIdle = 5;

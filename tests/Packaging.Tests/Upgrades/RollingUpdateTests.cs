@@ -2,12 +2,11 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Serialization;
-using AspireElection.Faults;
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Workers;
+using AspireElection.Tests.Faults;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>
 /// Runs workers of an earlier release and of the current one side by side on one store, as in a rolling update or its
@@ -226,8 +225,8 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     private sealed record Job([property: JsonPropertyName("job")] string Name, long Runs, string State);
 }
 
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class ForwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: true);
 
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class BackwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: false);

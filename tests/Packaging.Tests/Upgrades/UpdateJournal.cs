@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using AspireElection.UpgradeNode;
 
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>What the nodes of a rolling update have done, and the invariants that must hold over all of it.</summary>
 /// <remarks>The output of different nodes arrives in any order, so assert an invariant only after all stop.</remarks>

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using AspireElection.UpgradeNode;
 
-namespace AspireElection.Stores.Tests.Upgrades;
+namespace AspireElection.Tests.Upgrades;
 
 /// <summary>A running node of either build. It executes one command at a time.</summary>
 internal sealed class UpgradeNodeProcess : IAsyncDisposable

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 
-namespace AspireElection.Stores.Tests.Windows;
+namespace AspireElection.Tests.Windows;
 
 /// <summary>A process under Wine and its output. Disposing it kills the process.</summary>
 internal sealed class WindowsProcess : IDisposable

@@ -2,49 +2,29 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Reflection;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
-using AspireElection.Platforms;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Tests.Library;
+using AspireElection.Tests.Packages;
 
-namespace AspireElection.Stores.Tests.Windows;
+namespace AspireElection.Tests.Windows;
 
 /// <summary>
 /// Runs the library on the Windows runtime. Wine enforces the file sharing rules of Windows, but it is not Windows.
 /// </summary>
-[Suite(TestSuite.Packaging), Collection(SdkCommands.Name)]
+[Collection(SdkCommands.Name)]
 public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 {
     [Fact]
     public async Task The_file_store_passes_its_conformance_and_file_sharing_tests()
     {
         await wine.RequireAsync();
-        Type[] classes = [typeof(FileConformance), typeof(SharedFileTests)];
-        var report = Path.Combine(wine.Scratch, "results.xml");
 
-        using var runner = wine.Start(
-            Command.AssemblyPath("Election.Tests"),
-            [
-                .. classes.SelectMany(type => new[] { "-class", type.FullName! }),
-                "-result-xml",
-                Wine.WindowsPath(report),
-            ],
-            ("TIMING_BOUNDS", "0"));
+        var results = await RunQuickTestsAsync("Election.Tests", "Files.FileConformance", "Files.SharedFileTests");
 
-        Assert.True(await runner.WaitForExitAsync() == 0, runner.Output);
-        var results = XDocument.Load(report).Descendants("test")
-            .ToLookup(test => (string?)test.Attribute("result"), test => (string?)test.Attribute("method"));
-        var expected = classes.SelectMany(type => type.GetMethods())
-            .Where(method => method.IsDefined(typeof(FactAttribute)))
-            .Select(method => method.Name);
-        Assert.Empty(expected.Except(results["Pass"]).Except(results["Skip"]));
         // A few conformance tests are skipped because they do not apply to the file store or to Wine.
-        Assert.True(results["Skip"].Count() * 10 < results["Pass"].Count(), runner.Output);
+        Assert.True(results["Skip"].Count() * 10 < results["Pass"].Count(), string.Join('\n', results["Skip"]));
         // The rename request test runs only on the Windows runtime, so it must pass here.
-        Assert.Contains(
-            nameof(SharedFileTests.Windows_accepts_the_memory_layout_of_the_file_rename_structure), results["Pass"]);
+        Assert.Contains("Windows_accepts_the_memory_layout_of_the_file_rename_structure", results["Pass"]);
     }
 
     [Theory]
@@ -149,6 +129,26 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 
     [GeneratedRegex(@"Partition (?<index>\d) of 8 continues at (?<position>\d+)")]
     private static partial Regex PartitionStart();
+
+    /// <summary>Asserts that each test of the classes passes or skips itself. Returns the methods by result.</summary>
+    private async Task<ILookup<string?, string?>> RunQuickTestsAsync(string project, params string[] classes)
+    {
+        var assembly = Command.AssemblyPath(project);
+        var filter = classes.SelectMany(name => new[] { "-class", $"AspireElection.Tests.{name}" }).ToList();
+        var report = Path.Combine(wine.Scratch, $"{Guid.NewGuid():N}.xml");
+
+        using var runner = wine.Start(
+            assembly, [.. filter, "-result-xml", Wine.WindowsPath(report)], ("TIMING_BOUNDS", "0"), Wine.WithIcu);
+        var onLinux = await Command.SucceedAsync("dotnet", [assembly, "-noLogo", "-list", "methods", .. filter]);
+
+        Assert.True(await runner.WaitForExitAsync() == 0, runner.Output);
+        var results = XDocument.Load(report).Descendants("test")
+            .ToLookup(test => (string?)test.Attribute("result"), test => (string?)test.Attribute("method"));
+        Assert.All(classes, name => Assert.Contains(name.TrimEnd('*'), onLinux, StringComparison.Ordinal));
+        var expected = onLinux.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(name => name.Split('.')[^1]);
+        Assert.Empty(expected.Except(results["Pass"]).Except(results["Skip"]));
+        return results;
+    }
 
     /// <summary>
     /// Starts the NightlyJob sample. It needs no response from its database to start, so a plain TCP listener can

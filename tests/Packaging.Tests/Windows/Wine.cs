@@ -2,11 +2,8 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 using AspireElection.AppHost.Servers;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Tests.Machine;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Stores.Tests.Windows;
+namespace AspireElection.Tests.Windows;
 
 /// <summary>
 /// Runs .NET assemblies on the Windows runtime under Wine. The Wine prefix and the runtime are kept in the user's
@@ -112,7 +109,8 @@ public sealed class Wine : IAsyncDisposable
             return;
         var project =
             Path.Combine(Directory.CreateDirectory(Path.Combine(Scratch, "runtime")).FullName, "WindowsRuntime.csproj");
-        File.Copy(Path.Combine(SourceFolder.Root, "tests", "Stores.Tests", "Windows", "WindowsRuntime.proj"), project);
+        File.Copy(
+            Path.Combine(SourceFolder.Root, "tests", "Packaging.Tests", "Windows", "WindowsRuntime.proj"), project);
         await Command.SucceedAsync("dotnet", [
             "msbuild", project, "-restore", "-t:LayOut", "-nodeReuse:false",
             $"-p:RuntimeVersion={Environment.Version};IcuVersion={IcuVersion};Destination={s_runtime}"]);

@@ -1,13 +1,13 @@
 using AspireElection.Hosting;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.AspireClients;
+namespace AspireElection.Tests.AspireClients;
 
 /// <summary>Tests a named store beside Aspire's client for the same name, which alone has the credentials.</summary>
 public sealed class HostClientTests(PostgresServer postgres, RedisServer redis, GarnetServer withoutPassword)

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -11,7 +11,7 @@ using Npgsql;
 using OpenTelemetry;
 using OpenTelemetry.Trace;
 
-namespace AspireElection.Stores.Tests.AspireClients;
+namespace AspireElection.Tests.AspireClients;
 
 /// <summary>Listens to every source of the process, with the sampler of an AppHost, so it must run alone.</summary>
 [CollectionDefinition(nameof(IdleTelemetryTests), DisableParallelization = true)]

@@ -1,8 +1,8 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Etcd;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,7 +11,7 @@ using MySqlConnector;
 using Npgsql;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.AspireClients;
+namespace AspireElection.Tests.AspireClients;
 
 /// <summary>A node with a job and partitions logs in as a user that the server does not know yet.</summary>
 public sealed class RefusedLoginTests(PostgresServer postgres, RedisServer redis, MariaDbServer mariaDb)

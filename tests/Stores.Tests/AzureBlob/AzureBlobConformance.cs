@@ -1,10 +1,10 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.AzureBlob;
 using AspireElection.Stores.Records;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Azure.Storage.Blobs;
 
-namespace AspireElection.Stores.Tests.AzureBlob;
+namespace AspireElection.Tests.AzureBlob;
 
 [Suite(TestSuite.Conformance)]
 public sealed class AzureBlobConformance(AzuriteServer server) : RecordStoreConformance, IClassFixture<AzuriteServer>

@@ -1,9 +1,9 @@
 using AspireElection.Stores.AzureBlob;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Azure.Storage.Blobs;
 using Azure.Storage.Sas;
 
-namespace AspireElection.Stores.Tests.AzureBlob;
+namespace AspireElection.Tests.AzureBlob;
 
 /// <summary>The tests of this collection share one Azurite, and each uses a unique container.</summary>
 [CollectionDefinition(Name)]

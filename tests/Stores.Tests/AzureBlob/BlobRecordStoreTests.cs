@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Diagnostics.Tracing;
 using AspireElection.Stores.Records;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Servers;
 using Azure;
 using Azure.Core.Diagnostics;
 using Azure.Core.Pipeline;
@@ -11,7 +11,7 @@ using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Specialized;
 using Azure.Storage.Sas;
 
-namespace AspireElection.Stores.Tests.AzureBlob;
+namespace AspireElection.Tests.AzureBlob;
 
 [Collection(SharedAzurite.Name)]
 public sealed class BlobRecordStoreTests(AzuriteServer server) : BlobFacts(server)

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace AspireElection.Stores.Tests.AzureBlob;
+namespace AspireElection.Tests.AzureBlob;
 
 /// <summary>Tests which container <c>UseAzureBlob</c> selects. No host is started, so no request is sent.</summary>
 public sealed class ClientSelectionTests

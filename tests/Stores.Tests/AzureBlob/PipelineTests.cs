@@ -5,7 +5,7 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Azure.Storage.Blobs;
 
-namespace AspireElection.Stores.Tests.AzureBlob;
+namespace AspireElection.Tests.AzureBlob;
 
 /// <summary>
 /// Tests what Azurite cannot produce. The SDK's real pipeline runs over a transport that opens no connection.

@@ -1,12 +1,12 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.AzureBlob;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Azure.Storage.Blobs;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Stores.Tests.AzureBlob;
+namespace AspireElection.Tests.AzureBlob;
 
 /// <summary>Tests <c>UseAzureBlob</c> on hosts, as an application would call it.</summary>
 [Collection(SharedAzurite.Name)]

@@ -1,10 +1,8 @@
 using AspireElection.FaultNodes;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Busy;
+namespace AspireElection.Tests.Busy;
 
 /// <summary>Tests the connections on which a busy leader renews. Every test server requires a password.</summary>
 public sealed class BusyConnectionTests

@@ -1,9 +1,9 @@
 using AspireElection.FaultNodes;
-using AspireElection.Stores.Tests.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Redis;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Busy;
+namespace AspireElection.Tests.Busy;
 
 /// <summary>Busy leaders on Redis servers whose certificates have an issuer, as those of managed servers do.</summary>
 public sealed class BusyRedisTlsTests : IDisposable

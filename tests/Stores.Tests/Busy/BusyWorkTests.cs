@@ -1,8 +1,6 @@
-using AspireElection.Faults;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Busy;
+namespace AspireElection.Tests.Busy;
 
 /// <summary>
 /// Tests work that blocks the thread pool. Only a real process shows whether a renewal resumes on the pool. The tests

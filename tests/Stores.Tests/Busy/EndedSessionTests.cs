@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Busy;
+namespace AspireElection.Tests.Busy;
 
 /// <summary>Tests a PostgreSQL session that ends before its leader has noticed that the thread pool is full.</summary>
 public sealed class EndedSessionTests

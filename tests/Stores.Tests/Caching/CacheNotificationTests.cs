@@ -2,13 +2,13 @@ using AspireElection.Caching;
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Caching;
 
 /// <summary>Every poll in these tests comes after their bounds, so only a message can deliver a refresh.</summary>
 public sealed class CacheNotificationTests(RedisServer redis) : IClassFixture<RedisServer>

@@ -1,14 +1,13 @@
 using AspireElection.Caching;
-using AspireElection.Faults;
-using AspireElection.Faults.Harness;
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Caching;
 
 /// <summary>Replicas with a cache on a real Redis, with default options.</summary>
 /// <remarks>A replica loads for itself if the leader is 5 s late, so these tests run alone.</remarks>

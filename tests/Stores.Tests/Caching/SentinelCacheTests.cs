@@ -1,14 +1,15 @@
 using AspireElection.Caching;
 using AspireElection.Hosting;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Redis;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using NSubstitute;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Caching;
 
 /// <summary>A cache whose client uses Sentinel. The election is on another store, so it cannot help.</summary>
 public sealed class SentinelCacheTests : RespServerTests

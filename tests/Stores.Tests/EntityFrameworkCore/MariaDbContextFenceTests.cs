@@ -1,12 +1,11 @@
 using AspireElection.Fencing;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Stores.Tests.Sql;
-using AspireElection.Tests.EntityFrameworkCore;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Sql;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using MySqlConnector;
 
-namespace AspireElection.Stores.Tests.EntityFrameworkCore;
+namespace AspireElection.Tests.EntityFrameworkCore;
 
 public sealed class MariaDbContextFenceTests(MariaDbServer server) : ContextFenceTests, IClassFixture<MariaDbServer>
 {

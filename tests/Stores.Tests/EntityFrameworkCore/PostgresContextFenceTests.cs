@@ -1,11 +1,10 @@
 using System.Transactions;
 using AspireElection.Fencing;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.EntityFrameworkCore;
+using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 
-namespace AspireElection.Stores.Tests.EntityFrameworkCore;
+namespace AspireElection.Tests.EntityFrameworkCore;
 
 public sealed class PostgresContextFenceTests(PostgresServer postgres)
     : ContextFenceTests, IClassFixture<PostgresServer>

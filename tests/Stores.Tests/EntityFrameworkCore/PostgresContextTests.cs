@@ -1,14 +1,13 @@
 using System.Data;
 using System.Data.Common;
 using AspireElection.Hosting;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.EntityFrameworkCore;
+using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.EntityFrameworkCore;
+namespace AspireElection.Tests.EntityFrameworkCore;
 
 /// <summary>Elections on the PostgreSQL database of a context. Each test starts without that database.</summary>
 public sealed class PostgresContextTests(PostgresServer postgres) : IClassFixture<PostgresServer>

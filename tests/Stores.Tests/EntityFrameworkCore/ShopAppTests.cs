@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Stores.Tests.EntityFrameworkCore;
+namespace AspireElection.Tests.EntityFrameworkCore;
 
 /// <summary>Runs replicas of an application that elects on its own database, as real processes.</summary>
 [Suite(TestSuite.Faults)]

@@ -1,14 +1,13 @@
 using System.Data.Common;
 using System.Diagnostics;
 using System.Globalization;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.EntityFrameworkCore;
+namespace AspireElection.Tests.EntityFrameworkCore;
 
 /// <summary>Processes of <c>tests/Apps/ShopApp</c>, and their database.</summary>
 internal sealed class ShopReplicas(string provider) : IAsyncDisposable

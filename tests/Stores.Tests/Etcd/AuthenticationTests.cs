@@ -1,8 +1,8 @@
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Etcdserverpb;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Authentication can be enabled and disabled while nodes with credentials are running.</summary>
 public sealed class AuthenticationTests(EtcdServer server) : EtcdTests(server)

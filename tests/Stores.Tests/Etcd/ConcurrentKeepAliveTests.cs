@@ -1,7 +1,7 @@
 using AspireElection.Stores.Etcd;
 using Etcdserverpb;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>
 /// Tests when a keep-alive that runs concurrently with a transaction, rather than after it, is valid.

@@ -1,9 +1,9 @@
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Etcdserverpb;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>
 /// Tests direct handover: when a releasing leader designates its successor, when it must not, and how the successor

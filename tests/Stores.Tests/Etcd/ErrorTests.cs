@@ -1,11 +1,11 @@
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Etcdserverpb;
 using Grpc.Core;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>
 /// Tests the errors for a server that is unavailable, unsuitable or rejects requests. They never contain the password.

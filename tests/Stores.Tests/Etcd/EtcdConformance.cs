@@ -1,8 +1,8 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>
 /// Runs the conformance suite on a dedicated etcd server, because the suite erases the server's data.

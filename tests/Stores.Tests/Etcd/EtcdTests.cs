@@ -2,12 +2,11 @@ using System.Diagnostics;
 using AspireElection.AppHost.Servers;
 using AspireElection.Conformance;
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Machine;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using AspireElection.Timing;
-using AspireElection.Workers;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>The base class for test classes that each use a dedicated etcd server.</summary>
 public abstract class EtcdTests(EtcdServer server) : StoreTestBase, IClassFixture<EtcdServer>

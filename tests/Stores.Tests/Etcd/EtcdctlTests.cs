@@ -1,8 +1,8 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using AspireElection.Timing;
-using AspireElection.Workers;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Checks that <c>etcdctl elect</c> and the etcd store take part in the same election.</summary>
 public sealed class EtcdctlTests(EtcdServer server) : EtcdTests(server)

@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Checks that waiting candidates send few requests.</summary>
 public sealed class IdleTests(EtcdServer server, ITestOutputHelper output) : EtcdTests(server)

@@ -1,10 +1,10 @@
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Etcdserverpb;
 using Google.Protobuf;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Tests independent applications that share one etcd.</summary>
 public sealed class KeyPrefixTests(EtcdServer server) : EtcdTests(server)

@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Tests the duration of etcd leases, and the ways in which a leader can lose one.</summary>
 public sealed class LeaseTests(EtcdServer server) : EtcdTests(server)

@@ -1,8 +1,8 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Etcdserverpb;
 using Grpc.Net.Client;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Tests an etcd server that loses its data, its connection or its cluster members.</summary>
 public sealed class LossTests(EtcdServer server) : EtcdTests(server)

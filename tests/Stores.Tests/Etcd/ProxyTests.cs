@@ -1,10 +1,9 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Machine;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 public sealed class ProxyTests(EtcdServer server) : EtcdTests(server)
 {

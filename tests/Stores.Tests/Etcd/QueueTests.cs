@@ -1,8 +1,8 @@
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Etcdserverpb;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Tests the queue: which candidate is woken, which one yields, and which one keeps its position.</summary>
 public sealed class QueueTests(EtcdServer server) : EtcdTests(server)

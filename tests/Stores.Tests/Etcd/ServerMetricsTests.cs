@@ -1,7 +1,7 @@
 using System.Globalization;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>A healthy election does not raise etcd's count of failed requests, on which its alerts are based.</summary>
 public sealed class ServerMetricsTests(EtcdServer server) : EtcdTests(server)

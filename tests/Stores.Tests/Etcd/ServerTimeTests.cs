@@ -1,8 +1,9 @@
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Stores;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>
 /// The etcd server provides the time to the second, and the node's clock only contributes the fraction.

@@ -1,8 +1,8 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Etcdserverpb;
 using Grpc.Core;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>
 /// Tests an etcd cluster member that hangs, and later applies stale requests or returns stale responses.

@@ -1,6 +1,6 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>An etcd that requires TLS and a client certificate.</summary>
 public sealed class TlsEtcd : IAsyncLifetime

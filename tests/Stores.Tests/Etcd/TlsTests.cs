@@ -1,9 +1,9 @@
 using AspireElection.Conformance;
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Certificate chains, rotation, and the advice for each kind of TLS failure.</summary>
 public sealed class TlsTests(TlsEtcd etcd) : StoreTestBase, IClassFixture<TlsEtcd>

@@ -1,11 +1,11 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Etcdserverpb;
 using Google.Protobuf;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Tests adding an etcd election to a host, as a user would.</summary>
 public sealed class UseEtcdTests(EtcdServer server) : EtcdTests(server)

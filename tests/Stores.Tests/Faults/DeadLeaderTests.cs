@@ -1,6 +1,6 @@
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// A leader on the same machine is replaced immediately if its process exits, long before its lease expires. A leader

@@ -1,4 +1,4 @@
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// Injects faults into real processes and servers, and asserts safety and eventual progress.

@@ -1,6 +1,6 @@
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 public sealed class FaultsOnRedis(StoreCluster cluster) : FaultTests("redis", cluster)
 {

@@ -1,4 +1,4 @@
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 public sealed class FaultsOnMariaDb(StoreCluster cluster) : FaultTests("mariadb", cluster)
 {

@@ -1,6 +1,6 @@
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// Verifies the safety checks of the fault test harness with synthetic histories: incorrect elections, and correct ones

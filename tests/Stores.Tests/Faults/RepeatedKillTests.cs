@@ -1,7 +1,7 @@
 using System.Globalization;
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>Repeatedly kills the leader at a random point in its lease.</summary>
 [Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]

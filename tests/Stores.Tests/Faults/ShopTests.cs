@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using AspireElection.FaultNodes;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>Checks which work a sample application loses or repeats when its processes and its store fail.</summary>
 [Suite(TestSuite.Faults)]

@@ -1,6 +1,6 @@
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// Asserts the recovery times that the documentation states. Every fault runs once on each engine; a configuration that

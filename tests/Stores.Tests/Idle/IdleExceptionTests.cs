@@ -1,11 +1,10 @@
 using System.Diagnostics;
 using AspireElection.FaultNodes;
-using AspireElection.Faults;
-using AspireElection.Stores.Tests.Busy;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Busy;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Idle;
+namespace AspireElection.Tests.Idle;
 
 /// <summary>Even a caught exception appears in a debugger's output and in the metric dotnet.exceptions.</summary>
 [Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]

@@ -1,8 +1,8 @@
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using k8s.Models;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>
 /// client-go restarts its expiry timer only if a Lease, with its times truncated to whole seconds, differs from the one

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Etcd;
+using AspireElection.Tests.Servers;
 using k8s;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>Errors quote the server, contain no credentials, and give advice that fits the cause.</summary>
 public sealed class ErrorTests(KubernetesServer server) : KubernetesFacts(server)

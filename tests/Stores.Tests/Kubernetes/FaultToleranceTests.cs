@@ -1,11 +1,11 @@
 using System.Net;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using k8s;
 using k8s.Models;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>
 /// Elections tolerate watches that end, busy servers, expired credentials and edits by other clients.

@@ -2,7 +2,7 @@ using k8s;
 using k8s.LeaderElection;
 using k8s.LeaderElection.ResourceLock;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>Runs KubernetesClient's own leader elector, on a dedicated client, as a competing implementation.</summary>
 internal sealed class ForeignElector : IAsyncDisposable

@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>
 /// This library and KubernetesClient's leader elector compete in the same election, whichever leads first.

@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>Idle nodes send few requests, yet handovers are fast.</summary>
 public sealed class IdleTests(KubernetesServer server, ITestOutputHelper output) : KubernetesFacts(server)

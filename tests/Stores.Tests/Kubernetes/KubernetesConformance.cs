@@ -1,9 +1,9 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using k8s;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>
 /// Runs the conformance suite on a real API server. An election stores nothing but Leases, so deleting them simulates

@@ -1,10 +1,10 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using k8s;
 using k8s.Models;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>The base class for tests on a real API server. Each test has a separate namespace.</summary>
 [Collection(SharedKubernetes.Name)]

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using AspireElection.Conformance;
 using AspireElection.Stores.Kubernetes;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>Every election name maps to a valid Lease name, and can be decoded from it.</summary>
 public sealed partial class LeaseNamesTests

@@ -1,7 +1,7 @@
 using AspireElection.Jobs;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>Tests that the records of many failing jobs fit into the annotations of one Lease.</summary>
 public sealed class LedgerSizeTests(KubernetesServer server, ITestOutputHelper output) : KubernetesFacts(server)

@@ -1,10 +1,10 @@
 using System.Net;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using k8s;
 using k8s.Models;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>
 /// An authorization denial is reported as a missing permission, on which a worker exits, only if it persists.

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>Intercepts requests to the API server, to modify them or to respond in the server's place.</summary>
 /// <param name="respond">Returns a response, or null to forward the request, which it may have modified.</param>

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>A request is not repeated before the time that the server names in <c>Retry-After</c>.</summary>
 public sealed class RetryAfterTests(KubernetesServer server) : KubernetesFacts(server)

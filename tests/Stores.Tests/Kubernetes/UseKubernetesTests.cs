@@ -1,10 +1,9 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
-using AspireElection.Workers;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>Tests <c>UseKubernetes</c> on a host, as an application would call it.</summary>
 public sealed class UseKubernetesTests(KubernetesServer server) : KubernetesFacts(server)

@@ -1,10 +1,9 @@
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mutants;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using k8s;
 using k8s.Models;
 
-namespace AspireElection.Stores.Tests.Kubernetes;
+namespace AspireElection.Tests.Kubernetes;
 
 /// <summary>
 /// Runs workers with exactly the permissions that <c>deploy/kubernetes/role.yaml</c> grants, and without them.

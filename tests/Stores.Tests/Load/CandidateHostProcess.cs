@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using AspireElection.FaultNodes;
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Load;
+namespace AspireElection.Tests.Load;
 
 /// <summary>A process that hosts many candidates.</summary>
 internal sealed class CandidateHostProcess(

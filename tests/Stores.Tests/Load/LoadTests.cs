@@ -1,10 +1,9 @@
 using System.Globalization;
-using AspireElection.Faults;
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Load;
+namespace AspireElection.Tests.Load;
 
 /// <summary>
 /// Checks that many candidates and elections keep one leader each through handover and failover, with few requests.

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Load;
+namespace AspireElection.Tests.Load;
 
 /// <summary>
 /// A leadership period as its process reports it. The node is known to have led from the first instant to the last.

@@ -2,10 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using AspireElection.FaultNodes;
-using AspireElection.Faults;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Load;
+namespace AspireElection.Tests.Load;
 
 /// <summary>Measures the memory and CPU time that an idle process uses for each election that it leads.</summary>
 [Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]

@@ -1,9 +1,8 @@
 using System.Text.Json;
 using AspireElection.FaultNodes;
-using AspireElection.Faults.Harness;
-using AspireElection.Workers;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Migrations;
 
 /// <summary>
 /// Each of three migrations takes effect exactly once, even if the database restarts or the leader dies while they run.

@@ -1,14 +1,14 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.Files;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using AspireElection.Workers.Settings;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Migrations;
 
 /// <summary>Tests failing and modified migrations on a real database.</summary>
 public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<PostgresServer>

@@ -1,12 +1,12 @@
 using AspireElection.Stores.InProcess;
-using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.EntityFrameworkCore;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres.Migrations;
+namespace AspireElection.Tests.Migrations;
 
 /// <summary>Replicas whose clients have connected before another tool creates an enum in a migration step.</summary>
 public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime

@@ -2,9 +2,9 @@ using System.Data.Common;
 using AspireElection.Hosting;
 using AspireElection.Migrations;
 using AspireElection.Stores.InProcess;
-using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.EntityFrameworkCore;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -12,7 +12,7 @@ using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.EntityFrameworkCore;
+namespace AspireElection.Tests.Migrations;
 
 /// <summary>The settings under which a context migrates on PostgreSQL.</summary>
 public sealed class PostgresMigrationTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime

@@ -3,11 +3,10 @@ using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using AspireElection.Jobs;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Postgres.Migrations;
+namespace AspireElection.Tests.Migrations;
 
 /// <summary>
 /// Deploys builds of an EF Core application as real processes, on the PostgreSQL database that also holds their

@@ -4,13 +4,13 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres.Migrations;
+namespace AspireElection.Tests.Migrations;
 
 /// <summary>Tests SQL migration files on a real server. Each test uses a database that does not exist yet.</summary>
 public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncDisposable

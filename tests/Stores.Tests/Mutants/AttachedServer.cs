@@ -1,8 +1,8 @@
 using System.Reflection;
 using AspireElection.AppHost.Servers;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>Exposes a running server to a mutant's load context, so that all mutants can share one server.</summary>
 internal static class AttachedServer

@@ -1,10 +1,9 @@
 using System.Reflection;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Servers;
 using Xunit.Sdk;
 using Xunit.v3;
 
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>
 /// Runs tests of this assembly in a mutant's load context, as xUnit would, against servers that are already running.

@@ -1,7 +1,6 @@
-using AspireElection.Stores.Tests.Etcd;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Etcd;
 
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>Common defects of etcd clients, applied to the etcd store.</summary>
 internal static class EtcdMutants

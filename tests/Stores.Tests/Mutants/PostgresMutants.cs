@@ -1,8 +1,7 @@
-using AspireElection.Stores.Tests.Postgres;
-using AspireElection.Stores.Tests.Postgres.SharedSessions;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Postgres;
+using AspireElection.Tests.Postgres.SharedSessions;
 
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>Defects found in other PostgreSQL leader elections, applied to the PostgreSQL store.</summary>
 internal static class PostgresMutants

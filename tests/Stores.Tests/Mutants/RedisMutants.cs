@@ -1,7 +1,6 @@
-using AspireElection.Stores.Tests.Redis;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Redis;
 
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>Defects found in other Redis lock and leader election libraries, applied to the Redis store.</summary>
 internal static class RedisMutants

@@ -1,6 +1,4 @@
-using AspireElection.Tests.Mutants;
-
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>A mutant of a store, and the tests of which at least one must detect it by failing.</summary>
 internal sealed record StoreMutant(Mutant Mutant, params DetectingTest[] Tests);

@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>Runs mutants sequentially, logs which test detected each one, and fails if any mutant survives.</summary>
 internal sealed class StoreMutantRunner(ITestOutputHelper output)

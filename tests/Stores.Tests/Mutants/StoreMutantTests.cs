@@ -1,8 +1,6 @@
-using AspireElection.Faults;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Mutants;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Mutants;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>Verifies on a real server that the Redis tests detect every mutant.</summary>
 [Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Stores.Tests.PacketDrops;
+namespace AspireElection.Tests.PacketDrops;
 
 /// <summary>Npgsql cancels a query over a new connection, and blocks the token's callback while it connects.</summary>
 [Suite(TestSuite.Faults)]

@@ -1,9 +1,8 @@
 using System.Diagnostics;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.PacketDrops;
+namespace AspireElection.Tests.PacketDrops;
 
 /// <summary>PostgreSQL and replicas of <c>tests/Apps/NetworkNode</c>, each on a host of a test network.</summary>
 internal sealed class NetworkDeployment : IAsyncDisposable

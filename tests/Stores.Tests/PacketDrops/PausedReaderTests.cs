@@ -1,11 +1,11 @@
 using System.Data.Common;
 using AspireElection.Fencing;
-using AspireElection.Stores.Tests.Servers;
 using AspireElection.Tests.EntityFrameworkCore;
+using AspireElection.Tests.Servers;
 using Microsoft.EntityFrameworkCore;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.PacketDrops;
+namespace AspireElection.Tests.PacketDrops;
 
 /// <summary>To the server, a reader that pauses looks much like one that has vanished.</summary>
 [Suite(TestSuite.Faults)]

@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.PacketDrops;
+namespace AspireElection.Tests.PacketDrops;
 
 [Suite(TestSuite.Faults)]
 public sealed class SilentConnectionTests

@@ -1,6 +1,4 @@
-using AspireElection.Stores.Tests.Deployment;
-
-namespace AspireElection.Stores.Tests.PacketDrops;
+namespace AspireElection.Tests.PacketDrops;
 
 /// <summary>
 /// Network namespaces for a server and its clients, each of which has one link to the server and no other route.

@@ -1,7 +1,7 @@
 using AspireElection.Partitions;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Partitions;
+namespace AspireElection.Tests.Partitions;
 
 /// <summary>
 /// The tables of <c>samples/Outbox</c>. Each deposit adds 1 to an account and puts the new balance into the outbox, so

@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using AspireElection.Stores.Tests.Deployment;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Partitions;
+namespace AspireElection.Tests.Partitions;
 
 /// <summary>Processes of <c>samples/Outbox</c>, and the faults that tests inject while messages arrive.</summary>
 /// <param name="postgres">The server with the outbox.</param>

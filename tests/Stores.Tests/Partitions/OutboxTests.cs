@@ -1,7 +1,7 @@
 using AspireElection.Partitions;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Partitions;
+namespace AspireElection.Tests.Partitions;
 
 /// <summary>Runs <c>samples/Outbox</c> as three processes.</summary>
 [Suite(TestSuite.Faults)]

@@ -1,15 +1,14 @@
 using AspireElection.Hosting;
 using AspireElection.Partitions;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
-using AspireElection.Workers;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Servers;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using MySqlConnector;
 
-namespace AspireElection.Stores.Tests.Partitions;
+namespace AspireElection.Tests.Partitions;
 
 /// <summary>Hosts in this process that run <see cref="PartitionJournal.Service"/> on a dedicated, real store.</summary>
 /// <param name="store">redis, postgres, mariadb, sqlite or file.</param>

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using AspireElection.Faults;
 using AspireElection.Hosting;
+using AspireElection.Stores;
 
-namespace AspireElection.Stores.Tests.Partitions;
+namespace AspireElection.Tests.Partitions;
 
 /// <summary>Runs each store at its documented limit, with the default options.</summary>
 [Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]

@@ -1,6 +1,6 @@
 using AspireElection.Hosting;
 
-namespace AspireElection.Stores.Tests.Partitions;
+namespace AspireElection.Tests.Partitions;
 
 /// <summary>Runs a partitioned service on each real store that supports it.</summary>
 public sealed class PartitionStoreTests

@@ -1,8 +1,8 @@
 using AspireElection.Partitions;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Partitions;
+namespace AspireElection.Tests.Partitions;
 
 [Collection(SharedPostgres.Name)]
 public sealed class SqlHashTests(PostgresServer server)

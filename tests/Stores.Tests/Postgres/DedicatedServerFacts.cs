@@ -1,6 +1,6 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Base class for tests that inject server faults. Each test gets a dedicated server.</summary>
 public abstract class DedicatedServerFacts() : PostgresFacts(new PostgresServer())

@@ -1,11 +1,11 @@
-using AspireElection.Faults.Harness;
 using AspireElection.Hosting;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// Tests how <see cref="ElectionOptions.FailoverOnDisconnect"/> affects the failover after a leader's session ends.

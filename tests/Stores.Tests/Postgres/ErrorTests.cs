@@ -1,8 +1,8 @@
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// Tests the error messages for a server that rejects the connection or is unavailable. Each is one line, gives advice,

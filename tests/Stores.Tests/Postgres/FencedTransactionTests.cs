@@ -1,9 +1,9 @@
-using AspireElection.Faults.Harness;
 using AspireElection.Fencing;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests <see cref="PostgresFencedTransaction"/>, which rejects the writes of older terms.</summary>
 [Collection(SharedPostgres.Name)]

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// Tests how many round trips an idle follower makes, and that the statements sent with its advisory lock wait do not

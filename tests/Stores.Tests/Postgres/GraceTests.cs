@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// Tests the handover to a live waiter that is queued behind dead or frozen worker processes, and the release of a

@@ -2,7 +2,7 @@ using AspireElection.Stores.Postgres;
 using AspireElection.Timing;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests that a session that waits on its socket misses nothing that Npgsql has already received.</summary>
 public sealed class IdleSessionTests : DedicatedServerFacts

@@ -1,11 +1,11 @@
 using AspireElection.Conformance;
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>The ledger's contract with asynchronous commits, and with writes that are held up.</summary>
 public sealed class LedgerTests(PostgresServer server) : StoreTestBase, IClassFixture<PostgresServer>

@@ -1,10 +1,9 @@
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Machine;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// Tests a candidate that is queued between a leader and a follower of an older version. Plain sessions simulate both

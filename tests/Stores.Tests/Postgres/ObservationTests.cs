@@ -1,6 +1,6 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests what observers see when a lease's row names a leader that no longer holds the lock.</summary>
 [Collection(SharedPostgres.Name)]

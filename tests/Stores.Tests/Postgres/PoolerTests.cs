@@ -1,12 +1,13 @@
 using AspireElection.Hosting;
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests the store behind PgBouncer. Only a session that no other client shares can hold a lease.</summary>
 [Collection(SharedPostgres.Name)]

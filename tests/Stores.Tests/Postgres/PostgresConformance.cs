@@ -1,9 +1,9 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 [Suite(TestSuite.Conformance)]
 public sealed class PostgresConformance(PostgresServer server)

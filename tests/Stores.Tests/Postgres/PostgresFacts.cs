@@ -1,10 +1,10 @@
 using AspireElection.Conformance;
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// Base class for tests of the PostgreSQL store, with helpers that create stores and inspect the server.

@@ -1,6 +1,6 @@
 using AspireElection.Stores.Postgres;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Runs a term before a server fault and checks when the next term begins.</summary>
 public abstract class RecoveryFacts : DedicatedServerFacts

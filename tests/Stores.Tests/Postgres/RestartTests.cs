@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// A restarted server has lost its locks, so it must wait for a term that a leader may still trust to expire.

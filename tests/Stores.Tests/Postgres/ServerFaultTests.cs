@@ -1,6 +1,6 @@
 using AspireElection.Stores.Postgres;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests a server that is unresponsive, is a standby, or has lost its synchronous standby.</summary>
 public sealed class ServerFaultTests : DedicatedServerFacts

@@ -1,8 +1,8 @@
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests the session that holds a lease: how its end is detected, and what its leader can rely on.</summary>
 [Collection(SharedPostgres.Name)]

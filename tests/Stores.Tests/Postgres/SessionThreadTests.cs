@@ -1,6 +1,7 @@
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests a session that a dedicated thread owns. No test observes, so no listening session wakes it.</summary>
 public sealed class SessionThreadTests : DedicatedServerFacts

@@ -1,8 +1,8 @@
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests a connection string that lists a primary and a standby.</summary>
 public sealed class SeveralHostsTests : DedicatedServerFacts

@@ -1,8 +1,8 @@
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Trimmed applications use a slim data source, which supports no arrays by default.</summary>
 [Collection(SharedPostgres.Name)]

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 public sealed class TlsTests : DedicatedServerFacts
 {

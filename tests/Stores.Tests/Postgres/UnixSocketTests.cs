@@ -1,8 +1,8 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 public sealed class UnixSocketTests : StoreTestBase
 {

@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>
 /// Tests that an unresponsive leader loses its lease after exactly the lease duration, regardless of other server

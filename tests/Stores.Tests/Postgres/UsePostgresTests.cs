@@ -1,10 +1,10 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Stores.Tests.Postgres;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests <c>UsePostgres</c> with options on a host, as an application would call it.</summary>
 [Collection(SharedPostgres.Name)]

@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>
 /// Tests real worker processes on the quorum store: partitions, refused peers, voter promotion and restarts.

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using AspireElection.Faults.Harness;
-using AspireElection.Workers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Quorum;
+namespace AspireElection.Tests.Quorum;
 
 /// <summary>
 /// Worker processes with a separate TCP proxy for each ordered pair, so that the network can be partitioned.

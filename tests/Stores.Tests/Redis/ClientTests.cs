@@ -1,12 +1,12 @@
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.Logging;
 using NSubstitute;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Clients other than one plain multiplexer.</summary>
 public sealed class ClientTests(RedisServer server) : RedisTests(server)

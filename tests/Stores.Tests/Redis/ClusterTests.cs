@@ -1,11 +1,13 @@
 using System.Globalization;
+using AspireElection.Stores;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Busy;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Busy;
+using AspireElection.Tests.Caching;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Runs elections across the three primaries of a Redis Cluster.</summary>
 public sealed class ClusterTests : IAsyncLifetime

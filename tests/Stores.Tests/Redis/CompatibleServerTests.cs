@@ -1,6 +1,6 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// Tests Valkey and Garnet. The conformance suite also runs on both servers.

@@ -1,8 +1,8 @@
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// Tests the errors for a Redis client that cannot be created, whether the library creates it from a connection string

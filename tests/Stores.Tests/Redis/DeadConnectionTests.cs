@@ -1,8 +1,8 @@
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Tests connections of the application's Redis client that stay open but deliver no data.</summary>
 public sealed class DeadConnectionTests(RedisServer server) : RedisTests(server)

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// Failover on disconnect: when a leader whose dedicated connection closed is replaced before its lease expires, and

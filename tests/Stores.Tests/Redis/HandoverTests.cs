@@ -1,7 +1,7 @@
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>A released lease goes to one successor. Dead waiters are skipped, and no other waiter wakes up.</summary>
 public sealed class HandoverTests(RedisServer server) : RedisTests(server)

@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Waiting candidates are notified instead of polling.</summary>
 [Suite(TestSuite.Timing)]

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 public sealed class InterleavedScriptTests(RedisServer server) : RedisTests(server)
 {

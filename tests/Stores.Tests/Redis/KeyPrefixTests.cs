@@ -1,11 +1,11 @@
 using AspireElection.Fencing;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
 using StackExchange.Redis.KeyspaceIsolation;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Two unrelated applications share one Redis server.</summary>
 public sealed class KeyPrefixTests(RedisServer server) : RedisTests(server)

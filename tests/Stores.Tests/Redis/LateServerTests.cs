@@ -1,10 +1,10 @@
 using AspireElection.Hosting;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// A host starts before its Redis server, with a default client that throws while the server is unavailable.

@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Tests a leader whose Redis server is slow or closes its connection.</summary>
 public sealed class LeaderConnectionTests(RedisServer server) : RedisTests(server)

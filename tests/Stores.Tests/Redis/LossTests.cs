@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Tests a Redis server that loses data, drops connections, stalls or runs out of memory.</summary>
 public sealed class LossTests(RedisServer server) : RedisTests(server)

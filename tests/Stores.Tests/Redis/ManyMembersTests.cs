@@ -1,8 +1,8 @@
 using System.Globalization;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// In an election with many members, a heartbeat transfers the members that affect election decisions, and only

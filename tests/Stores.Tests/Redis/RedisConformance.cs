@@ -1,6 +1,6 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 [Suite(TestSuite.Conformance)]
 public sealed class RedisConformance(RedisServer server) : RedisStoreConformance, IClassFixture<RedisServer>

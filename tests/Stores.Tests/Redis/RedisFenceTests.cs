@@ -1,8 +1,8 @@
 using AspireElection.Fencing;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>A stale leader's writes do not reach Redis.</summary>
 public sealed class RedisFenceTests(RedisServer server) : RedisTests(server)

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using AspireElection.Stores.Redis;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Queries that tests use to inspect a Redis server and its clients.</summary>
 internal static class RedisInspection

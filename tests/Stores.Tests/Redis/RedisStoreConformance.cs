@@ -3,7 +3,7 @@ using AspireElection.Stores.Redis;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>The conformance suite on a dedicated Redis-compatible server, which it wipes.</summary>
 public abstract class RedisStoreConformance : StoreConformance<RedisStore>

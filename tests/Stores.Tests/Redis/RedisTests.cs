@@ -1,10 +1,10 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// The base class for tests that have a server per class, so they can count its commands, freeze it and wipe it.

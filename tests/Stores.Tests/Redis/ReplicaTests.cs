@@ -1,11 +1,11 @@
-using AspireElection.Faults.Harness;
 using AspireElection.Fencing;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>
 /// Tests the guarantees when a Redis replica is promoted, with and without replicas confirming each lease write.

@@ -1,9 +1,9 @@
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>A released lease is reserved for one successor. Waiters try for an expired lease in queue order.</summary>
 public sealed class ReservationTests(RedisServer server) : RedisTests(server)

@@ -1,9 +1,9 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>A base for tests that start their own servers.</summary>
 public abstract class RespServerTests : StoreTestBase

@@ -1,7 +1,7 @@
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Planned Sentinel failovers, in which the old primary accepts writes for about ten more seconds.</summary>
 public sealed class SentinelTests : RespServerTests

@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using AspireElection.Stores;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.Logging;
 using StackExchange.Redis;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Compares the TLS handshakes of the store's separate connections with those of the client.</summary>
 public sealed class TlsTests(RedisServer server) : RedisTests(server)

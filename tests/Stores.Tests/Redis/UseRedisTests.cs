@@ -1,9 +1,9 @@
 using AspireElection.Hosting;
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Stores.Tests.Redis;
+namespace AspireElection.Tests.Redis;
 
 /// <summary>Tests <c>UseRedis</c> with options on a host, as an application would call it.</summary>
 public sealed class UseRedisTests(RedisServer server) : RedisTests(server)

@@ -1,6 +1,6 @@
 using Azure.Storage.Blobs;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>Checks that the servers keep and lose their data as the fault tests assume.</summary>
 public sealed class RestartedServerTests

@@ -2,9 +2,8 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>Tests the local store servers that the AppHost starts.</summary>
 public sealed class ServerTests

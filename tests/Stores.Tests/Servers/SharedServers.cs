@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>The tests of this collection share one PostgreSQL server, and each uses a unique election name.</summary>
 [CollectionDefinition(Name)]

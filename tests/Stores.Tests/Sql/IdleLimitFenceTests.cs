@@ -1,7 +1,7 @@
 using AspireElection.Fencing;
 using AspireElection.Stores.Sql;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>Adds the tests for databases that can end a transaction whose client is idle.</summary>
 public abstract class IdleLimitFenceTests(SqlDatabase database) : SqlFenceTests(database)

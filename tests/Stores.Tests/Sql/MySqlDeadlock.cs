@@ -1,7 +1,7 @@
 using System.Data.Common;
 using MySqlConnector;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>Makes an open transaction on MySQL or MariaDB the victim of a deadlock.</summary>
 internal static class MySqlDeadlock

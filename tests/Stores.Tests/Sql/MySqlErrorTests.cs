@@ -1,7 +1,7 @@
 using System.Data.Common;
 using AspireElection.Fencing;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>The messages of the SQL store on a misconfigured MySQL or MariaDB server.</summary>
 public abstract class MySqlFamilyErrorTests(ServerDatabase database) : SqlTestBase(database)

@@ -1,9 +1,9 @@
 using AspireElection.Fencing;
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>The SQL store on PostgreSQL. These tests bypass the pooler, which knows only one user.</summary>
 [Collection<SqlOnPostgres>]

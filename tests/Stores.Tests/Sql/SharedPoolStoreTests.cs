@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>Adds the tests for databases on which the store uses the application's limited connection pool.</summary>
 public abstract class SharedPoolStoreTests(SqlDatabase database) : SqlStoreTests(database)

@@ -1,9 +1,9 @@
 using System.Data.Common;
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Microsoft.Data.SqlClient;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>How the store opens SqlClient's connections, against a listener that drops them.</summary>
 public sealed class SqlClientTests

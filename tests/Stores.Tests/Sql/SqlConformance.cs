@@ -2,7 +2,7 @@ using AspireElection.Conformance;
 using AspireElection.Stores.Records;
 using AspireElection.Stores.Sql;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 public abstract class SqlConformance(SqlDatabase database) : RecordStoreConformance
 {

@@ -1,13 +1,13 @@
 using System.Data.Common;
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Microsoft.Data.SqlClient;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
 using Xunit.Sdk;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>A real database for the SQL store. Tests share it, and each uses separate tables.</summary>
 public abstract class SqlDatabase(SqlDialect dialect) : IAsyncLifetime

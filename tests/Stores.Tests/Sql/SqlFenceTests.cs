@@ -2,7 +2,7 @@ using System.Data.Common;
 using AspireElection.Fencing;
 using AspireElection.Stores.Sql;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>Fenced transactions on every database.</summary>
 public abstract class SqlFenceTests(SqlDatabase database) : SqlTestBase(database)

@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 [Collection<SqlOnSqlServer>, Suite(TestSuite.SqlServer)]
 public sealed class SqlServerStoreTests(SqlServerDatabase database) : SharedPoolStoreTests(database)

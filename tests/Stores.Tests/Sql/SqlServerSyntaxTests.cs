@@ -2,7 +2,7 @@ using System.Reflection;
 using AspireElection.Stores.Sql;
 using Microsoft.SqlServer.TransactSql.ScriptDom;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>Parses the SQL Server dialect with Microsoft's parser, which needs no server.</summary>
 public sealed class SqlServerSyntaxTests

@@ -1,7 +1,7 @@
 using System.Transactions;
 using AspireElection.Stores.Sql;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>The behavior of the SQL store on every database, beyond the conformance suite.</summary>
 public abstract class SqlStoreTests(SqlDatabase database) : SqlTestBase(database)

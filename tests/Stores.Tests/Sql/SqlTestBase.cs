@@ -1,7 +1,7 @@
 using AspireElection.Conformance;
 using AspireElection.Stores.Sql;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>Base class for tests of the SQL store. Each test has a separate table.</summary>
 public abstract class SqlTestBase(SqlDatabase database) : StoreTestBase

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Sql;
 using Microsoft.Data.Sqlite;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 [Collection<SqlOnSqlite>]
 public sealed class SqliteTests(SqliteDatabase database) : SqlTestBase(database)

@@ -1,12 +1,12 @@
 using System.Data.Common;
 using AspireElection.Conformance;
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using MySqlConnector;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Sql;
+namespace AspireElection.Tests.Sql;
 
 /// <summary>
 /// A planned switchover: the old primary becomes read-only and keeps its sessions, and the database's address leads to

@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>
 /// Runs worker processes that are configured only by environment variables, and checks that the <c>node_records</c>

@@ -2,12 +2,12 @@ using System.Net.Http.Headers;
 using AspireElection.History;
 using AspireElection.Stores.Postgres;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Redis;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Tests the transition history in which real workers record how each term started.</summary>
 public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis, ITestOutputHelper output)

@@ -1,9 +1,9 @@
 using Xunit.v3;
 
-namespace AspireElection;
+namespace AspireElection.Tests;
 
 /// <summary>
-/// Marks tests that use <see cref="TimingBounds"/>. Their own suite checks their behavior, and the timing suite runs
+/// Marks tests that use <c>TimingBounds</c>. Their own suite checks their behavior, and the timing suite runs
 /// them again with the bounds enforced.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Tests.Library;
+namespace AspireElection.Tests;
 
 /// <summary>Extracts the code from a Markdown page of the repository.</summary>
 internal static partial class CodeBlocks

@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Stores.Tests.Deployment;
+namespace AspireElection.Tests;
 
 /// <summary>Runs a command to completion in the repository root, as a user would.</summary>
 internal static class Command

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace AspireElection;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// Allocates local ports for servers that must know their port before they start. No port is returned twice, and none

@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace AspireElection;
+namespace AspireElection.Tests;
 
 internal static class HttpExtensions
 {

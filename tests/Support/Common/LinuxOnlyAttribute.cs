@@ -1,7 +1,7 @@
 using System.Reflection;
 using Xunit.v3;
 
-namespace AspireElection.Stores.Tests;
+namespace AspireElection.Tests;
 
 /// <summary>Skips tests on operating systems other than Linux.</summary>
 [AttributeUsage(AttributeTargets.Assembly)]

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Tests.Machine;
+namespace AspireElection.Tests;
 
 /// <summary>Inspects the processes on this machine through /proc.</summary>
 internal static class LinuxProcess

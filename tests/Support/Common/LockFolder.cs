@@ -1,4 +1,4 @@
-namespace AspireElection.Workers;
+namespace AspireElection.Tests;
 
 /// <summary>A temporary folder for one test, which is deleted on disposal.</summary>
 internal sealed class LockFolder : IDisposable

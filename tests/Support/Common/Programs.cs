@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Xunit.Sdk;
 
-namespace AspireElection.Tests.Machine;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// Locates the servers and the browser that tests need. If one is not installed, <c>eng/servers.sh</c> downloads it

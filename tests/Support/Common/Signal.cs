@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace AspireElection;
+namespace AspireElection.Tests;
 
 /// <summary>Sends Linux signals, for which .NET has no API.</summary>
 internal static class Signal

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Mutants;
+namespace AspireElection.Tests;
 
 /// <summary>Locates the repository from which these tests were built.</summary>
 internal static class SourceFolder

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
-namespace AspireElection;
+namespace AspireElection.Tests;
 
 /// <summary>A loopback server that records each request and sends the response that the test chooses.</summary>
 internal sealed class StubHttpServer : IDisposable

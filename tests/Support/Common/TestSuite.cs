@@ -1,4 +1,4 @@
-namespace AspireElection;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// The resource that a test needs. A test without a suite is in the logic suite, which needs only its own process.

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace AspireElection.Stores.Tests;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// A loopback port that refuses connections. It is bound without listening, so that no concurrent test can start a

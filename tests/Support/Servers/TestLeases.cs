@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests;
+namespace AspireElection.Tests;
 
 /// <summary>
 /// Lease durations for tests that wait for a lease to expire, and must still pass if the machine stalls for two

@@ -1,5 +1,4 @@
-using AspireElection.Tests.Machine;
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 public sealed class AppHostProcessTests
 {

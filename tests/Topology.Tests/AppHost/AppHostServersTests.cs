@@ -1,6 +1,4 @@
-using AspireElection.Tests.Machine;
-
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>
 /// Tests whether the AppHost runs the store servers in containers or locally, based on its first lines of output.

@@ -1,6 +1,6 @@
 using AspireElection.AppHost;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>Tests when a replica can start from its built assembly and when it must be rebuilt.</summary>
 public sealed class BuiltProgramTests : IDisposable

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>A temporary copy of the demo. It references the repository's library, which is already built.</summary>
 internal sealed partial class DemoCopy : IDisposable

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>Edits a copy of the demo as its owner would on the first day, and runs it without containers.</summary>
 [Suite(TestSuite.Topology)]

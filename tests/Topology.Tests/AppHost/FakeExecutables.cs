@@ -1,4 +1,4 @@
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>
 /// A folder of shell scripts that replace executables such as <c>docker</c> and behave as a test specifies.

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>Tests the rows, commands and test methods for a worker without an endpoint.</summary>
 [Suite(TestSuite.Topology)]

@@ -1,8 +1,7 @@
 using System.Text.RegularExpressions;
-using AspireElection.Tests.Machine;
 using Npgsql;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 public sealed class LeaderElectionTests
 {

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>
 /// Runs an AppHost whose project has no endpoint and two elections, and calls <c>WithReplicas</c> after

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using AspireElection.Hosting;
 using AspireElection.Resources;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>Tests the AppHost's side of the connection, with the test acting as the replica.</summary>
 public sealed class ReplicaListenerTests : IAsyncLifetime

@@ -1,6 +1,6 @@
 using AspireElection.Resources;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 public sealed class ReplicaNamesTests
 {

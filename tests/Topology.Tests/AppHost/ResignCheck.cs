@@ -1,4 +1,4 @@
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>Checks the election's properties and commands on the Aspire dashboard's resource page.</summary>
 internal static class ResignCheck

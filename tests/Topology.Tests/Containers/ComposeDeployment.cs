@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Topology.Tests.Containers;
+namespace AspireElection.Tests.Containers;
 
 /// <summary>
 /// Runs <c>deploy/compose.yaml</c> under a unique project name, so that it cannot touch a developer's volumes.

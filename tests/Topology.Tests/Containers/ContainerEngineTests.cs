@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
+using AspireElection.Tests.AppHost;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.Containers;
 
 /// <summary>Tests the container engine probe against a fake engine that fails in various ways.</summary>
 public sealed class ContainerEngineTests : IDisposable

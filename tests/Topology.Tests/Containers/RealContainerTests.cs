@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
-using AspireElection.Tests.Machine;
+using AspireElection.Tests.AppHost;
 
-namespace AspireElection.Topology.Tests.Containers;
+namespace AspireElection.Tests.Containers;
 
 /// <summary>Runs the AppHost and <c>deploy/compose.yaml</c> on a real container engine.</summary>
 [Suite(TestSuite.Topology)]

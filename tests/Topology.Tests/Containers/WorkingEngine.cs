@@ -2,7 +2,7 @@ using System.Diagnostics;
 using AspireElection.AppHost.Servers;
 using Xunit.Sdk;
 
-namespace AspireElection.Topology.Tests.Containers;
+namespace AspireElection.Tests.Containers;
 
 /// <summary>Finds a container engine that can pull an image and run it.</summary>
 internal static class WorkingEngine

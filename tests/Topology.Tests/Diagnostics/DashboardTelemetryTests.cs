@@ -1,10 +1,11 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using AspireElection.Tests.AppHost;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>
-/// Queries the real Aspire dashboard for the workers' telemetry. Dashboard.Tests checks that telemetry in a browser.
+/// Queries the real Aspire dashboard for the workers' telemetry. Browser.Tests checks that telemetry in a browser.
 /// </summary>
 [Suite(TestSuite.Topology)]
 public sealed class DashboardTelemetryTests

@@ -1,6 +1,6 @@
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Partitions.Histories;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>Runs jobs, services and commands through random faults. See <see cref="Seeds"/> for more seeds.</summary>
 public sealed class WorkHistoriesTests

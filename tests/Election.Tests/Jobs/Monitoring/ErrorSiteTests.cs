@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Text.Json;
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using AspireElection.Testing;
 using Cronos;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Jobs;
+namespace AspireElection.Tests.Jobs.Monitoring;
 
 /// <summary>Tests which stack frames a failed run records.</summary>
 public sealed class ErrorSiteTests

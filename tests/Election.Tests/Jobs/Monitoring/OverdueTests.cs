@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Testing;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,9 +1,10 @@
 using System.Text;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests that an occurrence either runs or is recorded, through downtime, pauses and cancels.</summary>
 [Collection(ProcessWideListeners.Name)]

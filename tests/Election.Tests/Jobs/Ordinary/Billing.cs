@@ -1,8 +1,9 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>A job for the leader or for each tenant, which records its starts and behaves as a test says.</summary>
 internal sealed class Billing(Deployment cluster, JobSchedule schedule, params string[] tenants)

@@ -1,13 +1,14 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.InProcess;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Hosts with default options in simulated time, and the signals that their operator sees.</summary>
 internal sealed class Deployment(SimulatedWorld world)

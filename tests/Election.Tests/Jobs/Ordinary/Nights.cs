@@ -2,7 +2,7 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Partitions;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>An hourly job for the leader or for each tenant, which bills once per tenant and scheduled time.</summary>
 internal sealed class Nights(Deployment cluster, params string[] tenants)

@@ -1,9 +1,9 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.Options;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests which time a run is for, and until when it may start.</summary>
 [Collection(ProcessWideListeners.Name)]

@@ -3,12 +3,13 @@ using AspireElection.Dashboard.Partitioning;
 using AspireElection.Dashboard.Watching;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Compares the health check, the gauge, the page's banner and the row in Aspire.</summary>
 [Collection(ProcessWideListeners.Name)]

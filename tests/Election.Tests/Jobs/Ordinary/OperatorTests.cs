@@ -1,8 +1,7 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
 using AspireElection.Tests.Hosting;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests canceling a run and running one partition, from a replica that does not have the job.</summary>
 [Collection(ProcessWideListeners.Name)]

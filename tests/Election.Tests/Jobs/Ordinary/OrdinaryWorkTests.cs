@@ -1,10 +1,10 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>
 /// Takes imperfect work through rolling updates at random times. The checks know only what an operator sees: processed

@@ -2,7 +2,7 @@ using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary><c>WaitForJobAsync</c> after <c>RunJobAsync</c>, on a follower.</summary>
 public sealed class RequestedWaitTests

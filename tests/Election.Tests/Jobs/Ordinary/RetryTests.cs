@@ -1,9 +1,9 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests retries of unfinished occurrences, from a replica that does not have the job.</summary>
 [Collection(ProcessWideListeners.Name)]

@@ -1,9 +1,10 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests when a run is canceled, and what it means if the job then returns.</summary>
 public sealed class RunResultTests

@@ -1,10 +1,10 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Testing;
-using AspireElection.Tests.Core;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests which runs start after a change of the clock, the schedule, the settings or the keys.</summary>
 [Collection(ProcessWideListeners.Name)]

@@ -1,6 +1,6 @@
 using AspireElection.Jobs;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Occurrences of a job that is paused, moved or new.</summary>
 public sealed class ScheduleEdgeTests

@@ -1,9 +1,9 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
 using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Tests that stalled work is reported with its reason, and only until it recovers.</summary>
 [Collection(ProcessWideListeners.Name)]

@@ -1,6 +1,7 @@
 using AspireElection.Jobs;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Commands and waits while a deployment is still starting its work.</summary>
 public sealed class StartingWorkTests

@@ -1,10 +1,11 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
+using AspireElection.Tests.Histories;
 using AspireElection.Tests.Hosting;
-using AspireElection.Tests.Simulation.Histories;
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Partitions.Histories;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Work.Ordinary;
+namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Rolls out replicas that await a job before their host starts, while an operator stops that job.</summary>
 public sealed class WaitingReplicaTests

@@ -1,5 +1,5 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AspireElection.Tests.Jobs.Rules;

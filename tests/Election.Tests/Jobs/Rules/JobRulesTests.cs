@@ -1,6 +1,5 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Simulation;
-using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Jobs.Rules;
 

@@ -1,6 +1,6 @@
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>What one change to a settled cluster may move.</summary>
 public sealed class MoveTests

@@ -1,7 +1,7 @@
 using AspireElection.Partitions;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Tests the steps that a node delays or spreads over time.</summary>
 public sealed class PacingTests

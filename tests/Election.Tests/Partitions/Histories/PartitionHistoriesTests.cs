@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Runs partitioned services through random faults. See <see cref="Seeds"/> for more seeds.</summary>
 public sealed class PartitionHistoriesTests

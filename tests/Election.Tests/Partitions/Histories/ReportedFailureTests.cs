@@ -1,7 +1,8 @@
 using AspireElection.Partitions;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Failures that users of other systems have reported. The checkers run in every scenario.</summary>
 public sealed class ReportedFailureTests

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Simulates failing instances, removed keys and dozens of nodes.</summary>
 public sealed class ScaleTests

@@ -1,7 +1,7 @@
 using System.Globalization;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>
 /// Runs the quorum store's Raft implementation through many simulated histories, each generated from a seed.

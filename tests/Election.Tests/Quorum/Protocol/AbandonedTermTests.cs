@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>
 /// A voter's promise not to vote during a leader's lease must not delay the next leader if that leader's term was

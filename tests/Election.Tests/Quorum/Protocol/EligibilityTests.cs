@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>Voter configuration: Raft thesis, sections 4.1 (single-server changes) and 4.2.</summary>
 public sealed class EligibilityTests

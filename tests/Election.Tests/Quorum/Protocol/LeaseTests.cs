@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>
 /// Leases and reads (Raft thesis, sections 4.2.3, 6.4 and 6.4.1), including the rules for a restarted voter.

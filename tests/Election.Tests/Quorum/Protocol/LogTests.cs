@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>
 /// Log replication: Raft paper, figure 2 (AppendEntries RPC), sections 5.3 and 5.4.2, figures 7 and 8.

@@ -1,9 +1,9 @@
 using System.Text;
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Tests.Simulation.Histories;
-using AspireElection.Tests.Stores.Quorum.Histories;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Quorum.Histories;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>
 /// A Raft group whose clock and network are controlled by the test. No message is delivered or dropped, and no timer

@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>
 /// Notifications of a lease release can be lost. A peer that misses one would wait for a lease that has already been

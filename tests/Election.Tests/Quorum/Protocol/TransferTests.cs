@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>Leadership transfer (Raft thesis, section 3.10) and its effect on leases.</summary>
 public sealed class TransferTests

@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Protocol;
+namespace AspireElection.Tests.Quorum.Protocol;
 
 /// <summary>
 /// Elections: Raft paper, figure 2 (RequestVote RPC) and sections 5.2 and 5.4.1; Raft thesis, section 9.6.

@@ -1,6 +1,6 @@
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Partitions.Histories;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>Runs <c>WorkHistoriesTests</c> with many more seeds.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Runs <c>PartitionHistoriesTests</c> with many more seeds.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]

@@ -1,6 +1,6 @@
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>Runs <c>RaftHistoriesTests</c> with many more seeds.</summary>
 [Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]

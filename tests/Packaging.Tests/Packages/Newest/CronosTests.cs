@@ -1,10 +1,9 @@
 using System.Xml.Linq;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Stores.Tests.Deployment.Newest;
+namespace AspireElection.Tests.Packages.Newest;
 
 /// <summary>Cronos 0.11.0 and later have a lower assembly version than 0.9.0, and all of them must load.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class CronosTests(PackageFeed feed)
 {
     private const string Program = """

@@ -1,10 +1,10 @@
 using System.Text;
-using AspireElection.Stores.Tests.Upgrades;
+using AspireElection.Tests.Upgrades;
 
-namespace AspireElection.Stores.Tests.Deployment.Newest;
+namespace AspireElection.Tests.Packages.Newest;
 
 /// <summary>Runs nodes with a copy of their client in which a non-public member has been renamed.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class FallbackTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("aspire-election-renamed-").FullName;

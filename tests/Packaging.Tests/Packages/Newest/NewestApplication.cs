@@ -1,7 +1,6 @@
 using System.Xml.Linq;
-using AspireElection.Tests.Mutants;
 
-namespace AspireElection.Stores.Tests.Deployment.Newest;
+namespace AspireElection.Tests.Packages.Newest;
 
 /// <summary>Builds applications whose dependencies float to their newest stable versions.</summary>
 internal static class NewestApplication

@@ -1,9 +1,9 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Deployment.Newest;
+namespace AspireElection.Tests.Packages.Newest;
 
 /// <summary>Runs the Aspire package, which is compiled against Aspire 13, in an Aspire 17 AppHost.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class NewestAspireTests(PackageFeed feed)
 {
     private const string Version = "17.*";

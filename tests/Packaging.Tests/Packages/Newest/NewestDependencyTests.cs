@@ -1,10 +1,9 @@
-using AspireElection.Stores.Tests.Servers;
-using AspireElection.Workers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Deployment.Newest;
+namespace AspireElection.Tests.Packages.Newest;
 
 /// <summary>Runs the packages with the newest version of every dependency, on the newest runtime.</summary>
-[Collection(SdkCommands.Name), Suite(TestSuite.Packaging)]
+[Collection(SdkCommands.Name)]
 public sealed class NewestDependencyTests(PackageFeed feed)
 {
     // The tests share the runtime and the executables, because creating them takes most of their time.

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace AspireElection.Stores.Tests.Deployment.Newest;
+namespace AspireElection.Tests.Packages.Newest;
 
 /// <summary>Assembles an installation of the newest .NET runtime from its NuGet runtime packs.</summary>
 internal static class NewestRuntime

@@ -1,6 +1,4 @@
-using AspireElection.Tests.Mutants;
-
-namespace AspireElection.Faults.Soaks;
+namespace AspireElection.Tests.Faults.Soaks;
 
 /// <summary>The one-minute soak test of the timing suite.</summary>
 [Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]

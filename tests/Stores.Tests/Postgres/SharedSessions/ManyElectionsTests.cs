@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
+namespace AspireElection.Tests.Postgres.SharedSessions;
 
 /// <summary>
 /// Runs two stores with 500 candidates each, as a user with the connection limit of a default server.

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
+namespace AspireElection.Tests.Postgres.SharedSessions;
 
 /// <summary>
 /// Base class for tests of PostgreSQL sessions that several elections share, with helpers for running many elections

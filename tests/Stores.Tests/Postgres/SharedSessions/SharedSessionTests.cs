@@ -1,7 +1,7 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
+namespace AspireElection.Tests.Postgres.SharedSessions;
 
 /// <summary>
 /// Tests sessions that hold the leases of many elections, and that those elections do not affect each other.

@@ -1,11 +1,11 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
+namespace AspireElection.Tests.Postgres.SharedSessions;
 
 /// <summary>
 /// Tests how PostgreSQL sessions that several elections share handle a lost term or an unavailable server, and that the

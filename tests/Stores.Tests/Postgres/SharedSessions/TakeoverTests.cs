@@ -1,9 +1,9 @@
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Postgres.SharedSessions;
+namespace AspireElection.Tests.Postgres.SharedSessions;
 
 /// <summary>Tests the failover and handover from a process that holds many leases.</summary>
 [Collection(SharedSessionsPostgres.Name)]

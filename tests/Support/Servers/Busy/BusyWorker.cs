@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
 using AspireElection.FaultNodes;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Stores.Tests.Busy;
+namespace AspireElection.Tests.Busy;
 
 /// <summary>How to start a process of <see cref="BusyCommand"/>.</summary>
 /// <param name="Store">The kind of store.</param>

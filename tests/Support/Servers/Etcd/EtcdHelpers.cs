@@ -1,10 +1,10 @@
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Etcdserverpb;
 using Grpc.Core;
 
-namespace AspireElection.Stores.Tests.Etcd;
+namespace AspireElection.Tests.Etcd;
 
 /// <summary>Helpers that read and modify etcd directly, bypassing the store.</summary>
 internal static class EtcdHelpers

@@ -1,7 +1,7 @@
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Etcd;
+using AspireElection.Tests.Etcd;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// Faults specific to etcd, in which it loses acknowledged state: its data, or the leader's lease or key.

@@ -1,4 +1,4 @@
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>A fault to inject into real processes, and the recovery that must follow.</summary>
 /// <param name="Name">The name of the fault in test output.</param>

@@ -1,8 +1,8 @@
 using System.Globalization;
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>One injection of a fault, with the leader at its start and the measured recovery.</summary>
 internal sealed class FaultInjection

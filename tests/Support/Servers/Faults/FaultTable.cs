@@ -1,4 +1,4 @@
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>All faults that <c>FaultTests</c>, <c>TimedFaultTests</c> and the soak test inject.</summary>
 internal static class FaultTable

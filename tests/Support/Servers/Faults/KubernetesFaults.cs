@@ -1,7 +1,7 @@
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 using k8s;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// Faults specific to Kubernetes: the API server depends on etcd, and any client with permission can delete a Lease.

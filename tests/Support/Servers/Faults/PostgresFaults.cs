@@ -1,8 +1,8 @@
-using AspireElection.Faults.Harness;
 using AspireElection.Stores.Postgres;
+using AspireElection.Tests.Faults.Harness;
 using Npgsql;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>Faults specific to PostgreSQL.</summary>
 internal static class PostgresFaults

@@ -1,6 +1,6 @@
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>Faults specific to the quorum store, in which the peers elect a leader among themselves.</summary>
 internal static class QuorumFaults

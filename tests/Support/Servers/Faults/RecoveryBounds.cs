@@ -1,4 +1,4 @@
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// The upper bounds on the time until there is a leader again, as listed in the fault table of the documentation. They

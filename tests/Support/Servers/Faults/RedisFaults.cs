@@ -1,7 +1,6 @@
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>Faults specific to Redis, in which it loses its data or the primary is demoted.</summary>
 internal static class RedisFaults

@@ -1,6 +1,6 @@
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>Faults that apply to any kind of store server.</summary>
 internal static class ServerFaults

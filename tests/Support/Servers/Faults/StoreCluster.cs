@@ -1,7 +1,6 @@
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults;
+namespace AspireElection.Tests.Faults;
 
 /// <summary>
 /// A cluster that consecutive tests share. It is re-created after a failed test, and when the store or the lease

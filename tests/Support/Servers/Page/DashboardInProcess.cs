@@ -1,3 +1,4 @@
+using AspireElection.Dashboard;
 using AspireElection.Dashboard.Live;
 using AspireElection.DemoPlumbing;
 using AspireElection.DemoPlumbing.Page;
@@ -6,7 +7,7 @@ using AspireElection.ServiceDefaults;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Hosts the standalone election page in the test process, on a free port, with the store that the test supplies.

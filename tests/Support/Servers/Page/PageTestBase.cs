@@ -1,9 +1,9 @@
 using AspireElection.Stores.Files;
 using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Workers;
 using AspireElection.Timing;
-using AspireElection.Workers;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// The base class of the page tests. It creates stores, workers and pages, and disposes them after each test.

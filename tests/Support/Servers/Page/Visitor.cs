@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>
 /// Simulates a browser user of the election page. It stores the admin key that the admin link issues and does not

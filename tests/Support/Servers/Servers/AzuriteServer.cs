@@ -1,9 +1,8 @@
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 using Azure;
 using Azure.Storage.Blobs;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>The blob service of Azurite, the Azure Storage emulator, with an empty storage account.</summary>
 /// <remarks>Its data survives a graceful restart. A kill loses the writes of the last few seconds.</remarks>

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A process that reads one command per line, and responds with lines that start with a keyword.</summary>
 internal abstract class ControlledProcess : IAsyncDisposable

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>
 /// A proxy that counts round trips, and how often a text was sent. A round trip is the first request of a connection or

@@ -1,7 +1,6 @@
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A real etcd server or cluster member, with a minimum lease TTL of one second.</summary>
 public sealed class EtcdServer : RealServer

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>
 /// An etcd member that a test controls. It records requests, and forwards those that the test does not handle to the

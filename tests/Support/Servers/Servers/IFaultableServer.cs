@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A server that a fault injection can stop, kill, freeze and restart.</summary>
 internal interface IFaultableServer

@@ -2,12 +2,11 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using AspireElection.AppHost.Servers;
 using AspireElection.Stores.Kubernetes;
-using AspireElection.Tests.Machine;
 using k8s;
 using k8s.Models;
 using Xunit.Sdk;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A real Kubernetes API server without nodes or controllers, backed by a dedicated etcd.</summary>
 public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>The last lines that a process printed, for the message of a failed test.</summary>
 internal sealed class LastLines

@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A real MariaDB with an empty database.</summary>
 public sealed class MariaDbServer() : MySqlProtocolServer("mariadb", "mariadbd");

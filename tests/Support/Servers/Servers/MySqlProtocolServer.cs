@@ -1,8 +1,7 @@
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 using MySqlConnector;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A real MariaDB or MySQL with an empty database named <c>election</c>.</summary>
 public abstract class MySqlProtocolServer : RealServer

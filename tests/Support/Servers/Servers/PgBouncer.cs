@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>
 /// A real PgBouncer in front of a test's PostgreSQL server. It exits with the test process, even if that is killed.

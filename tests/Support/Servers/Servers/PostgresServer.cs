@@ -1,10 +1,9 @@
 using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 using Npgsql;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A real PostgreSQL with an empty database.</summary>
 public sealed class PostgresServer : RealServer

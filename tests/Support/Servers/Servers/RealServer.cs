@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 using Xunit.Sdk;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A local server that tests start on a free port, and can kill, freeze and restart.</summary>
 /// <remarks>

@@ -1,9 +1,8 @@
 using System.Net.Sockets;
 using System.Text;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A real Redis.</summary>
 public sealed class RedisServer : RealServer

@@ -2,10 +2,9 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 using Xunit.Sdk;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A Redis-compatible server without a password or persistence, on a free loopback port.</summary>
 public abstract class RespServer : IAsyncLifetime

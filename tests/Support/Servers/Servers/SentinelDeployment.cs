@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A Redis primary, one replica and the Sentinels that monitor them.</summary>
 internal sealed class SentinelDeployment : IAsyncDisposable

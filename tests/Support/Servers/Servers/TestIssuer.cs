@@ -2,7 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A certificate authority that publishes no revocation list.</summary>
 internal sealed class TestIssuer : IDisposable

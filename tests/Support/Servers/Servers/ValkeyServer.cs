@@ -1,4 +1,4 @@
-namespace AspireElection.Stores.Tests.Servers;
+namespace AspireElection.Tests.Servers;
 
 /// <summary>A Valkey server.</summary>
 public sealed class ValkeyServer : RespServer

@@ -1,4 +1,4 @@
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Searches the output of a process.</summary>
 internal static class OutputLines

@@ -3,12 +3,13 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using AspireElection.DemoPlumbing.Worker;
+using AspireElection.Workers;
 using AspireElection.Workers.Output;
 using AspireElection.Workers.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Runs a real worker in the test process, on a free port.</summary>
 internal sealed class WorkerInProcess : IAsyncDisposable

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Text;
 using AspireElection.Workers.Settings;
 
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>Runs a worker as a separate process, as a user would.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable

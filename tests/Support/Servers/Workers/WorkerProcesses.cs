@@ -1,4 +1,4 @@
-namespace AspireElection.Workers;
+namespace AspireElection.Tests.Workers;
 
 /// <summary>The worker processes of one test. Disposing the collection terminates them.</summary>
 internal sealed class WorkerProcesses : List<WorkerProcess>, IAsyncDisposable

@@ -1,7 +1,7 @@
 using System.Reflection;
 using AspireElection.Hosting;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Conventions;
 
 /// <summary>The assemblies of the packages.</summary>
 internal static class LibraryAssemblies

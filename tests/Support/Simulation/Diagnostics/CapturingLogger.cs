@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>A logger that captures formatted messages for a test to read.</summary>
 /// <param name="minLevel">The lowest level that is captured.</param>

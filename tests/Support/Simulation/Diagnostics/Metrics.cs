@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using AspireElection.Telemetry;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>
 /// Listens to the election metrics of this process, including those of other tests that run concurrently.

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Diagnostics;
 
 /// <summary>Listens to the spans of this process, including those of other tests that run concurrently.</summary>
 internal static class Spans

@@ -1,5 +1,5 @@
 using AspireElection.Hosting;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Runs many simulated fault histories, one per random seed, on the requested number of threads.</summary>
 internal static class Exploration

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>An invariant violation that a checker found in a simulated history.</summary>
 /// <param name="Checker">The name of the checker that found the violation.</param>

@@ -1,6 +1,7 @@
 using AspireElection.Stores.Records;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// One simulation run of a fault plan: real candidates, jobs and store clients against a simulated server, in simulated

@@ -1,4 +1,6 @@
-namespace AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Simulation;
+
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Runs ranges of seeds, and fails the current test with a command that replays a violation.</summary>
 internal static class HistoryRuns

@@ -1,6 +1,6 @@
 using AspireElection.Jobs;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The simulated workload of a leader: it writes continuously to a fenced register, applies a migration once and warms

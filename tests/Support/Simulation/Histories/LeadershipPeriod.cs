@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>One leadership as the simulation observed it, in true time.</summary>
 internal sealed class LeadershipPeriod(Node node, Leadership leadership, long startedAt)

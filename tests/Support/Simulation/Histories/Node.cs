@@ -1,9 +1,10 @@
 using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Simulation;
 using AspireElection.Timing;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>A simulated node across restarts. Each start creates a new process with a new incarnation.</summary>
 internal sealed class Node

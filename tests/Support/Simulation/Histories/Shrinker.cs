@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// Shrinks a failing simulated history by removing faults and nodes as long as the same checker still fails. The number

@@ -1,6 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
-using AspireElection.Tests.Core;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Simulation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -2,7 +2,7 @@ using AspireElection.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Tests.Core;
+namespace AspireElection.Tests.Hosting;
 
 /// <summary>Runs two application hosts, each with one node of the same election.</summary>
 internal static class TwoHosts

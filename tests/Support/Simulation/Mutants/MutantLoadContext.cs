@@ -22,6 +22,10 @@ internal sealed class MutantLoadContext : AssemblyLoadContext, IDisposable
     public Type Copy(Type type) =>
         LoadFromAssemblyName(type.Assembly.GetName()).GetType(type.FullName!, throwOnError: true)!;
 
+    /// <summary>Loads a test class into this context from the output folder of its project.</summary>
+    public Type Copy(TestClass tests) =>
+        LoadFromAssemblyPath(Command.AssemblyPath(tests.Project)).GetType(tests.FullName, throwOnError: true)!;
+
     public void Dispose() => Unload();
 
     protected override Assembly? Load(AssemblyName assemblyName)

@@ -1,7 +1,4 @@
-using AspireElection.Tests.Mutants;
-using AspireElection.Tests.Stores.Quorum.Protocol;
-
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Mutants;
 
 /// <summary>
 /// Typical Raft defects that the tests must detect. The reasons cite the Raft paper and Ongaro's thesis.
@@ -22,73 +19,68 @@ internal static class RaftMutants
     /// <summary>
     /// The mutants that random histories rarely detect, by name, each with a scenario test that detects it directly.
     /// </summary>
-    public static IReadOnlyDictionary<string, (Type Tests, string Fact)> Scenarios { get; } =
-        new Dictionary<string, (Type, string)>
+    public static IReadOnlyDictionary<string, (TestClass Tests, string Fact)> Scenarios { get; } =
+        new Dictionary<string, (TestClass, string)>
         {
             ["the term is not persisted"] =
-                (typeof(VoteTests), nameof(VoteTests.A_vote_survives_a_restart_and_is_persisted_before_it_is_sent)),
+                (TestClass.VoteTests, "A_vote_survives_a_restart_and_is_persisted_before_it_is_sent"),
             ["the vote is not persisted"] =
-                (typeof(VoteTests), nameof(VoteTests.A_vote_survives_a_restart_and_is_persisted_before_it_is_sent)),
+                (TestClass.VoteTests, "A_vote_survives_a_restart_and_is_persisted_before_it_is_sent"),
             ["an earlier term's entry is committed by counting replicas"] = (
-                typeof(LogTests),
-                nameof(LogTests.An_entry_from_an_earlier_term_is_not_committed_by_counting_replicas)),
+                TestClass.LogTests,
+                "An_entry_from_an_earlier_term_is_not_committed_by_counting_replicas"),
             ["a late release frees a later lease"] = (
-                typeof(ReleaseNotificationTests),
-                nameof(ReleaseNotificationTests.A_late_release_does_not_end_a_later_lease)),
+                TestClass.ReleaseNotificationTests,
+                "A_late_release_does_not_end_a_later_lease"),
             ["first trust window anchored at the announcement"] =
                 (
-                    typeof(LeaseTests),
-                    nameof(LeaseTests.The_lease_starts_at_the_time_a_confirmed_heartbeat_round_was_sent)),
+                    TestClass.LeaseTests,
+                    "The_lease_starts_at_the_time_a_confirmed_heartbeat_round_was_sent"),
             ["a restarted voter votes immediately"] =
-                (typeof(LeaseTests), nameof(LeaseTests.A_restarted_voter_grants_no_vote_for_a_full_lease_duration)),
+                (TestClass.LeaseTests, "A_restarted_voter_grants_no_vote_for_a_full_lease_duration"),
             ["the promise is not persisted"] =
-                (typeof(LeaseTests), nameof(LeaseTests.A_restarted_voter_grants_no_vote_for_a_full_lease_duration)),
+                (TestClass.LeaseTests, "A_restarted_voter_grants_no_vote_for_a_full_lease_duration"),
             ["trust window anchored at the confirmation"] =
-                (typeof(LeaseTests), nameof(LeaseTests.A_heartbeat_round_is_confirmed_only_by_responses_to_that_round)),
+                (TestClass.LeaseTests, "A_heartbeat_round_is_confirmed_only_by_responses_to_that_round"),
             ["the released term is inferred from the request's term"] = (
-                typeof(TransferTests),
-                nameof(TransferTests.A_campaign_that_skips_terms_does_not_release_the_leases_of_those_terms)),
+                TestClass.TransferTests,
+                "A_campaign_that_skips_terms_does_not_release_the_leases_of_those_terms"),
             ["a membership change does not wait for a lease"] = (
-                typeof(EligibilityTests),
-                nameof(EligibilityTests
-                    .A_membership_change_waits_until_the_previous_one_is_committed_and_confirmed_by_a_lease)),
+                TestClass.EligibilityTests,
+                "A_membership_change_waits_until_the_previous_one_is_committed_and_confirmed_by_a_lease"),
             ["a shorter lease shortens the promise"] =
                 (
-                    typeof(LeaseTests),
-                    nameof(LeaseTests.A_shorter_lease_in_the_same_term_does_not_shorten_a_voters_promise_not_to_vote)),
+                    TestClass.LeaseTests,
+                    "A_shorter_lease_in_the_same_term_does_not_shorten_a_voters_promise_not_to_vote"),
             ["pre-votes from an earlier campaign count"] = (
-                typeof(VoteTests),
-                nameof(VoteTests.A_late_pre_vote_for_an_earlier_campaign_in_the_same_term_does_not_count)),
+                TestClass.VoteTests,
+                "A_late_pre_vote_for_an_earlier_campaign_in_the_same_term_does_not_count"),
             ["a candidate does not repeat the release"] = (
-                typeof(ReleaseNotificationTests),
-                nameof(ReleaseNotificationTests.A_candidate_repeats_a_lost_release_notification)),
+                TestClass.ReleaseNotificationTests,
+                "A_candidate_repeats_a_lost_release_notification"),
             ["an older term's release does not wake a bound peer"] = (
-                typeof(ReleaseNotificationTests),
-                nameof(
-                    ReleaseNotificationTests
-                        .The_release_of_an_older_term_lets_a_peer_that_still_honors_its_lease_campaign)),
+                TestClass.ReleaseNotificationTests,
+                "The_release_of_an_older_term_lets_a_peer_that_still_honors_its_lease_campaign"),
             ["a restart forgets the release"] = (
-                typeof(ReleaseNotificationTests),
-                nameof(ReleaseNotificationTests.A_restarted_peer_learns_from_its_log_that_it_had_released_the_lease)),
+                TestClass.ReleaseNotificationTests,
+                "A_restarted_peer_learns_from_its_log_that_it_had_released_the_lease"),
             ["a release is resent for only 3 s"] = (
-                typeof(ReleaseNotificationTests),
-                nameof(ReleaseNotificationTests.A_release_notification_is_resent_until_a_disconnected_peer_reconnects)),
+                TestClass.ReleaseNotificationTests,
+                "A_release_notification_is_resent_until_a_disconnected_peer_reconnects"),
             ["a release is never resent"] = (
-                typeof(ReleaseNotificationTests),
-                nameof(ReleaseNotificationTests.A_lost_release_notification_is_resent_until_there_is_a_leader)),
+                TestClass.ReleaseNotificationTests,
+                "A_lost_release_notification_is_resent_until_there_is_a_leader"),
             ["an unannounced term binds its voters"] = (
-                typeof(AbandonedTermTests),
-                nameof(
-                    AbandonedTermTests
-                        .A_term_lost_before_its_win_was_announced_does_not_keep_its_voters_from_voting_again)),
+                TestClass.AbandonedTermTests,
+                "A_term_lost_before_its_win_was_announced_does_not_keep_its_voters_from_voting_again"),
             ["a lost term is never released"] = (
-                typeof(AbandonedTermTests),
-                nameof(AbandonedTermTests.Voters_elect_no_new_leader_until_the_deposed_leader_releases_its_lost_term)),
+                TestClass.AbandonedTermTests,
+                "Voters_elect_no_new_leader_until_the_deposed_leader_releases_its_lost_term"),
             ["a rejection shortens the campaign"] = (
-                typeof(CampaignOrderTests),
-                nameof(CampaignOrderTests.A_rejection_does_not_shorten_the_wait_for_votes_in_flight)),
+                TestClass.CampaignOrderTests,
+                "A_rejection_does_not_shorten_the_wait_for_votes_in_flight"),
             ["writes extend the lease"] =
-                (typeof(LeaseTests), nameof(LeaseTests.Writes_do_not_extend_a_lease_that_is_not_renewed)),
+                (TestClass.LeaseTests, "Writes_do_not_extend_a_lease_that_is_not_renewed"),
         };
 
     public static IReadOnlyList<Mutant> All { get; } =

@@ -1,5 +1,3 @@
-using AspireElection.Tests.Stores.Records;
-
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>Defects in the election store that runs on compare-and-swap.</summary>
@@ -77,127 +75,127 @@ internal static class RecordMutants
                 "every write restarts the lease",
                 "candidates that join keep a dead leader's lease alive",
                 new Edit(State, "view.Content.Term?.Stamp == before?.Stamp", "view.Version == previous.View.Version")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.A_candidate_that_joins_the_queue_does_not_delay_a_failover)),
+            TestClass.RecordLeaseTests,
+            "A_candidate_that_joins_the_queue_does_not_delay_a_failover"),
         new(
             new(
                 "the token of a term is not compared",
                 "a late release ends the holder's next term",
                 new Edit(Content, "Term?.Token == term.Token &&", "Term is not null &&")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.An_earlier_term_of_the_holder_can_neither_renew_nor_release)),
+            TestClass.RecordLeaseTests,
+            "An_earlier_term_of_the_holder_can_neither_renew_nor_release"),
         new(
             new(
                 "the incarnation of a term is not compared",
                 "tokens can repeat after a data loss",
                 new Edit(Content, "new CandidateId(NodeId, Incarnation) == id", "NodeId == id.NodeId")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.Another_incarnation_with_the_same_token_cannot_renew)),
+            TestClass.RecordLeaseTests,
+            "Another_incarnation_with_the_same_token_cannot_renew"),
         new(
             new(
                 "a released term still holds the lease",
                 "its successor does not wait for it",
                 new Edit(Content, "!Released &&", string.Empty)),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.A_released_term_cannot_be_renewed)),
+            TestClass.RecordLeaseTests,
+            "A_released_term_cannot_be_renewed"),
         new(
             new(
                 "the last response to arrive is the newest",
                 "an outdated term looks like a data loss",
                 new Edit(Record, "view.Sequence >= _latest!.Sequence", "true")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.A_response_that_was_overtaken_is_not_mistaken_for_a_data_loss)),
+            TestClass.RecordLeaseTests,
+            "A_response_that_was_overtaken_is_not_mistaken_for_a_data_loss"),
         new(
             new(
                 "known terms are ignored",
                 "a wiped store grants the lease during a known trust window",
                 new Edit(Entry, "candidacy.LostUntil(Clock, state.Lease.Remembers)", "long.MinValue")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.After_a_wipe_a_candidate_waits_for_a_term_that_only_it_knows)),
+            TestClass.RecordLeaseTests,
+            "After_a_wipe_a_candidate_waits_for_a_term_that_only_it_knows"),
         new(
             new(
                 "a lost lease is counted from its last known renewal",
                 "a later renewal may have been lost too",
                 new Edit(State, "var until = view.ReceivedAt +", "var until = previous.SeenAt +")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.After_a_wipe_a_follower_waits_for_a_renewal_that_it_has_not_seen)),
+            TestClass.RecordLeaseTests,
+            "After_a_wipe_a_follower_waits_for_a_renewal_that_it_has_not_seen"),
         new(
             new(
                 "the holder waits for its own lost lease",
                 "a wipe leaves the election without a leader for a lease duration",
                 new Edit(State, "isExact ? before : null", "null")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.After_a_wipe_the_holder_acquires_the_lease_again_immediately)),
+            TestClass.RecordLeaseTests,
+            "After_a_wipe_the_holder_acquires_the_lease_again_immediately"),
         new(
             new(
                 "a former holder never waits after a data loss",
                 "another node may have acquired its expired lease",
                 new Edit(State, "isExact ? before : null", "before")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.After_a_wipe_a_holder_whose_lease_had_expired_waits)),
+            TestClass.RecordLeaseTests,
+            "After_a_wipe_a_holder_whose_lease_had_expired_waits"),
         new(
             new(
                 "the stored token is ignored",
                 "a node with a slow clock lowers the token",
                 new Edit(Entry, "Next(seen.HighestToken,", "Next(0,")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.A_token_exceeds_the_stored_one_if_the_clock_is_behind)),
+            TestClass.RecordLeaseTests,
+            "A_token_exceeds_the_stored_one_if_the_clock_is_behind"),
         new(
             new(
                 "a lost token is forgotten",
                 "a node with a slow clock lowers the token after a wipe",
                 new Edit(State, "previous?.HighestToken ?? 0", "0")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.After_a_wipe_a_token_exceeds_a_released_one_if_the_clock_is_behind)),
+            TestClass.RecordLeaseTests,
+            "After_a_wipe_a_token_exceeds_a_released_one_if_the_clock_is_behind"),
         new(
             new(
                 "the candidate's highest token is ignored",
                 "it may come from another store instance",
                 new Edit(Entry, "candidacy.HighestToken", "0")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.A_token_exceeds_one_that_only_the_candidate_knows)),
+            TestClass.RecordLeaseTests,
+            "A_token_exceeds_one_that_only_the_candidate_knows"),
         new(
             new(
                 "the time is not part of the token",
                 "tokens restart at 1 after a wipe",
                 new Edit(Entry, "client.Time.Microseconds", "0")),
-            typeof(RecordLeaseTests),
-            nameof(RecordLeaseTests.After_a_wipe_a_new_node_derives_its_token_from_the_server_time)),
+            TestClass.RecordLeaseTests,
+            "After_a_wipe_a_new_node_derives_its_token_from_the_server_time"),
         new(
             new(
                 "a failed write is not looked for",
                 "the caller's retry appends the entry twice",
                 new Edit(Record, "found.WriteId == envelope.WriteId", "false")),
-            typeof(RecordRequestTests),
-            nameof(RecordRequestTests.An_append_whose_reply_is_lost_succeeds_and_is_stored_once)),
+            TestClass.RecordRequestTests,
+            "An_append_whose_reply_is_lost_succeeds_and_is_stored_once"),
         new(
             new(
                 "any record confirms a failed write",
                 "a lost write is acknowledged",
                 new Edit(Record, "found.WriteId == envelope.WriteId", "true")),
-            typeof(RecordRequestTests),
-            nameof(RecordRequestTests.An_append_whose_request_is_lost_fails)),
+            TestClass.RecordRequestTests,
+            "An_append_whose_request_is_lost_fails"),
         new(
             new(
                 "a conflict with the write itself is retried",
                 "a repeated request appends the entry twice",
                 new Edit(Record, "new(current.WriteId == envelope.WriteId, current)", "new(false, current)")),
-            typeof(RecordRequestTests),
-            nameof(RecordRequestTests.An_append_that_the_driver_repeats_is_stored_once)),
+            TestClass.RecordRequestTests,
+            "An_append_that_the_driver_repeats_is_stored_once"),
         new(
             new(
                 "the ledger accepts an older token",
                 "a former leader overwrites its successor's data",
                 new Edit(Ledger, "Token > term.Token ||", string.Empty)),
-            typeof(RecordLedgerTests),
-            nameof(RecordLedgerTests.A_write_of_an_older_term_is_refused)),
+            TestClass.RecordLedgerTests,
+            "A_write_of_an_older_term_is_refused"),
         new(
             new(
                 "the ledger accepts any holder of the token",
                 "tokens can repeat after a data loss",
                 new Edit(Ledger, "new CandidateId(NodeId, Incarnation) != term.Candidate", "false")),
-            typeof(RecordLedgerTests),
-            nameof(RecordLedgerTests.A_write_of_another_holder_of_the_same_token_is_refused)),
+            TestClass.RecordLedgerTests,
+            "A_write_of_another_holder_of_the_same_token_is_refused"),
         new(
             new(
                 "a conflicting write is repeated unchanged",
@@ -207,70 +205,70 @@ internal static class RecordMutants
                     "timeout, mode == UpdateMode.Owner);",
                     "timeout, mode == UpdateMode.Owner); " +
                     "if (!isWritten) (isWritten, view) = await TryWriteAsync(view, content, timeout);")),
-            typeof(RecordLedgerTests),
-            nameof(RecordLedgerTests.A_write_that_a_newer_term_overtakes_is_refused)),
+            TestClass.RecordLedgerTests,
+            "A_write_that_a_newer_term_overtakes_is_refused"),
         new(
             new(
                 "a new term does not fence the separate entries",
                 "a former leader changes a job's state after its successor has read it",
                 new Edit(Folder + "Ledgers/RecordLedger.cs", "Token == term.Token ? []", "Token >= 0 ? []")),
-            typeof(SeparateEntryTests),
-            nameof(SeparateEntryTests.A_write_in_flight_is_refused_once_a_newer_term_has_written_another_key)),
+            TestClass.SeparateEntryTests,
+            "A_write_in_flight_is_refused_once_a_newer_term_has_written_another_key"),
         new(
             new(
                 "the queue is in order of arrival",
                 "a handover skips the preferred candidate",
                 new Edit(Content, "others.Count(other => Outranks(other, waiter))", "others.Count")),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.The_queue_is_ordered_by_priority_and_node_ID)),
+            TestClass.RecordQueueTests,
+            "The_queue_is_ordered_by_priority_and_node_ID"),
         new(
             new(
                 "a release names no successor",
                 "a newcomer overtakes the next candidate",
                 new Edit(Content, "Successor = successor }", "Successor = null }")),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.A_released_lease_is_reserved_for_a_successor_that_polls_late)),
+            TestClass.RecordQueueTests,
+            "A_released_lease_is_reserved_for_a_successor_that_polls_late"),
         new(
             new(
                 "a reservation is ignored",
                 "a newcomer overtakes the next candidate",
                 new Edit(Entry, "TimeSpan.Zero : _schedule.Reservation", "TimeSpan.Zero : TimeSpan.Zero")),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.A_released_lease_is_reserved_for_a_successor_that_polls_late)),
+            TestClass.RecordQueueTests,
+            "A_released_lease_is_reserved_for_a_successor_that_polls_late"),
         new(
             new(
                 "a successor that missed its turn stays in the queue",
                 "it delays every handover",
                 new Edit(Entry, "&& waiter.Id != content.Term?.Successor?.Id", string.Empty)),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.A_crashed_successor_delays_the_handover_once_by_its_reservation)),
+            TestClass.RecordQueueTests,
+            "A_crashed_successor_delays_the_handover_once_by_its_reservation"),
         new(
             new(
                 "a waiter that missed its turn stays in the queue",
                 "it delays every failover",
                 new Edit(Entry, ".Take(MaxPosition)", ".Take(0)")),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.A_crashed_waiter_delays_a_failover_once_by_its_slot)),
+            TestClass.RecordQueueTests,
+            "A_crashed_waiter_delays_a_failover_once_by_its_slot"),
         new(
             new(
                 "a withdrawal keeps the reservation",
                 "the others wait for a candidate that has left",
                 new Edit(Content, "? rest.Release(stamp) : rest", "? rest : rest")),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.A_canceled_successor_passes_its_reservation_on)),
+            TestClass.RecordQueueTests,
+            "A_canceled_successor_passes_its_reservation_on"),
         new(
             new(
                 "a withdrawal does not wait for its write",
                 "the lease is orphaned until it expires",
                 new Edit(Entry, "await Task.WhenAny(_lastWrite ?? Task.CompletedTask);", string.Empty)),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.A_canceled_campaign_releases_a_lease_that_was_in_flight)),
+            TestClass.RecordQueueTests,
+            "A_canceled_campaign_releases_a_lease_that_was_in_flight"),
         new(
             new(
                 "a withdrawal releases any term",
                 "the candidate's next campaign may already lead",
                 new Edit(Lease, "lease.Term?.Stamp == stamp", "lease.Term is { Released: false }")),
-            typeof(RecordQueueTests),
-            nameof(RecordQueueTests.A_late_withdrawal_does_not_release_a_later_term_with_the_same_token)),
+            TestClass.RecordQueueTests,
+            "A_late_withdrawal_does_not_release_a_later_term_with_the_same_token"),
     ];
 }

@@ -3,7 +3,7 @@ using System.Reflection;
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>A mutant, and the synchronous test without parameters that must detect it.</summary>
-internal sealed record TestedMutant(Mutant Mutant, Type Class, string Method)
+internal sealed record TestedMutant(Mutant Mutant, TestClass Class, string Method)
 {
     private const int MaxMessageLength = 1000;
 
@@ -11,9 +11,10 @@ internal sealed record TestedMutant(Mutant Mutant, Type Class, string Method)
     public string? RunTest(MutantLoadContext context)
     {
         var type = context.Copy(Class);
+        var test = type.GetMethod(Method) ?? throw new MissingMethodException(Class.FullName, Method);
         try
         {
-            type.GetMethod(Method)!.Invoke(Activator.CreateInstance(type), null);
+            test.Invoke(Activator.CreateInstance(type), null);
             return null;
         }
         catch (TargetInvocationException failure)

@@ -1,10 +1,3 @@
-using AspireElection.Tests.Hosting;
-using AspireElection.Tests.Jobs;
-using AspireElection.Tests.Jobs.Rules;
-using AspireElection.Tests.Jobs.Rules.Exhaustive;
-using AspireElection.Tests.Partitions;
-using AspireElection.Tests.Simulation.Work;
-
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>Defects of jobs, services and commands, each with the test that must detect it.</summary>
@@ -69,8 +62,8 @@ internal static class WorkMutants
                     Retry,
                     "isStable || duration / MuchLonger >= policy.GetDelay(Level)",
                     "duration > policy.MaxDelay")),
-            typeof(ServiceRestartTests),
-            nameof(ServiceRestartTests.The_delay_starts_over_after_a_run_that_lasted_much_longer)),
+            TestClass.ServiceRestartTests,
+            "The_delay_starts_over_after_a_run_that_lasted_much_longer"),
         InHistories("any other request is new", "a stale or restored request runs the job again",
             new Edit(Requests, "commands.Request > requests.Known", "commands.Request != requests.Known"),
             new Edit(Known, "_isRequestLost ? null : _request;", "_request;")),
@@ -82,8 +75,8 @@ internal static class WorkMutants
         new(
             new("an older pause command applies", "a restore resumes a paused job",
                 new Edit(Pause, "other?.Order > known.Order ||", "other is not null ||")),
-            typeof(PauseOrderTests),
-            nameof(PauseOrderTests.A_command_replaces_only_an_older_one)),
+            TestClass.PauseOrderTests,
+            "A_command_replaces_only_an_older_one"),
         InHistories("a pause does not hold the schedule", "a paused job keeps running",
             new Edit(Events, "due = plan.Control.IsSuspended ?", "due = plan.Control.IsDisabled ?")),
         InHistories("commands are read too seldom", "a pause takes longer than a retry period",
@@ -102,47 +95,45 @@ internal static class WorkMutants
         new(
             new("partitions do not count crashes", "one partition kills every node in turn",
                 new Edit(Runner, "term.Leadership.Succession.WasHandedOver ?", "term.Leadership.Token > 0 ?")),
-            typeof(LongWorkHistoriesTests),
-            nameof(LongWorkHistoriesTests.A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run)),
+            TestClass.LongWorkHistoriesTests,
+            "A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run"),
         new(
             new("a leader's request covers partitions", "a job that becomes partitioned runs at the deployment",
                 new Edit(Commands, "null => key is null,", "null => true,")),
-            typeof(PartitionRequestTests),
-            nameof(PartitionRequestTests
-                .A_request_that_the_leader_has_served_does_not_run_the_partitions_of_a_later_build)),
+            TestClass.PartitionRequestTests,
+            "A_request_that_the_leader_has_served_does_not_run_the_partitions_of_a_later_build"),
         new(
             new("a served request stays open", "deleting a damaged ledger repeats the last request",
                 new Edit(Known, "if (isLeader &&", "if (!isLeader && isLeader &&")),
-            typeof(JobCommandTests),
-            nameof(JobCommandTests
-                .A_served_request_is_not_repeated_by_another_node_after_the_jobs_records_were_deleted)),
+            TestClass.JobCommandTests,
+            "A_served_request_is_not_repeated_by_another_node_after_the_jobs_records_were_deleted"),
         new(
             new("a lost lease cancels the cleanup", "a service that honors the token of StopAsync stops nothing",
                 new Edit(
                     Instance,
                     "if (WasCalled) {",
                     "if (!term.Leadership.IsTrusted) limit.Cancel(); if (WasCalled) {")),
-            typeof(ServiceTokenTests),
-            nameof(ServiceTokenTests.A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure)),
+            TestClass.ServiceTokenTests,
+            "A_cleanup_that_the_drain_limit_cancels_is_logged_as_a_failure"),
         new(
             new("a failed service is not reported", "the leader is healthy while the service runs nowhere",
                 new Edit("Core/Execution/Services/SupervisedService.cs", "Error = error;", "Error = null;")),
-            typeof(ServiceRestartTests),
-            nameof(ServiceRestartTests.The_leader_is_degraded_while_a_service_cannot_start)),
+            TestClass.ServiceRestartTests,
+            "The_leader_is_degraded_while_a_service_cannot_start"),
     ];
 
     private static TestedMutant InRules(string name, string reason, params Edit[] edits) => new(
         new(name, reason, edits),
-        typeof(JobRulesTests),
-        nameof(JobRulesTests.Every_run_is_due_and_every_due_run_starts_on_time));
+        TestClass.JobRulesTests,
+        "Every_run_is_due_and_every_due_run_starts_on_time");
 
     private static TestedMutant InSearch(string name, string reason, params Edit[] edits) => new(
         new(name, reason, edits),
-        typeof(LongExhaustiveRulesTests),
-        nameof(LongExhaustiveRulesTests.Long_random_sequences_of_events_account_for_every_run));
+        TestClass.LongExhaustiveRulesTests,
+        "Long_random_sequences_of_events_account_for_every_run");
 
     private static TestedMutant InHistories(string name, string reason, params Edit[] edits) => new(
         new(name, reason, edits),
-        typeof(LongWorkHistoriesTests),
-        nameof(LongWorkHistoriesTests.The_first_histories_of_work_satisfy_every_invariant));
+        TestClass.LongWorkHistoriesTests,
+        "The_first_histories_of_work_satisfy_every_invariant");
 }

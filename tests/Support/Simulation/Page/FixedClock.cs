@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>A clock that is fixed at 14:10:00 UTC.</summary>
 internal sealed class FixedClock : TimeProvider

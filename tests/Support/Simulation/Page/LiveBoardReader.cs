@@ -2,7 +2,7 @@ using System.Net.ServerSentEvents;
 using System.Text.Json;
 using AspireElection.Dashboard.Live;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Reads live updates as the page's script does: a full rendering first, then patches.</summary>
 internal sealed class LiveBoardReader(Stream live, CancellationToken cancellationToken) : IAsyncDisposable

@@ -1,7 +1,7 @@
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Creates election snapshots and transitions for the time of <see cref="FixedClock"/>.</summary>
 internal static class Snapshots

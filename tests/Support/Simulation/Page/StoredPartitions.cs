@@ -2,7 +2,7 @@ using AspireElection.Jobs;
 using AspireElection.Partitions;
 using AspireElection.Stores;
 
-namespace AspireElection.Dashboard;
+namespace AspireElection.Tests.Page;
 
 /// <summary>Writes the records of a partitioned service to a store as its nodes would, without running it.</summary>
 internal sealed class StoredPartitions(IElectionStore store, string election, string service)

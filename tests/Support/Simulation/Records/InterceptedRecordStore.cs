@@ -1,6 +1,6 @@
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Counts the requests of one process to a shared record store, and lets a test interfere with them.</summary>
 internal sealed class InterceptedRecordStore(IRecordStore inner) : IRecordStore

@@ -1,6 +1,6 @@
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>A record store in memory, with only the two required methods.</summary>
 internal sealed class MemoryRecordStore : IRecordStore

@@ -1,7 +1,7 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Jobs;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Runs nodes on a record store with the default settings and one job per election.</summary>
 internal static class RecordLoad

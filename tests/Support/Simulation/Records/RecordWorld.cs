@@ -1,7 +1,7 @@
 using AspireElection.Stores.Records;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Stores.Records;
+namespace AspireElection.Tests.Records;
 
 /// <summary>Processes that share a record store in simulated time, with the default durations.</summary>
 internal sealed class RecordWorld(SimulatedWorld world)

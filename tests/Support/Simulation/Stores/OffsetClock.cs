@@ -1,6 +1,6 @@
 using AspireElection.Timing;
 
-namespace AspireElection.Stores;
+namespace AspireElection.Tests.Stores;
 
 /// <summary>
 /// Simulates the clock of another process: its timestamps have a different origin and its wall clock is offset.

@@ -1,8 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using AspireElection.Tests.Machine;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>
 /// Runs the AppHost as a separate process, with the environment that <c>dotnet run</c> would give it.

@@ -1,7 +1,6 @@
 using AspireElection.AppHost.Servers;
-using AspireElection.Tests.Machine;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>
 /// Runs a topology on local server processes, because a container engine would have to download images.

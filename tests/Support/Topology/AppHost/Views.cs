@@ -1,4 +1,4 @@
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 /// <summary>The fields of a worker's <c>/election</c> response that these tests use.</summary>
 internal sealed record ElectionView(

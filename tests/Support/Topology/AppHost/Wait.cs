@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace AspireElection.Topology.Tests;
+namespace AspireElection.Tests.AppHost;
 
 internal static class Wait
 {

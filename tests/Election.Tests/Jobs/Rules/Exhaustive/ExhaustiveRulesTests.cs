@@ -1,5 +1,4 @@
 using AspireElection.Tests.Simulation;
-using AspireElection.Tests.Simulation.Histories;
 
 namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 

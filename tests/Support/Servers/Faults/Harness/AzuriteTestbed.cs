@@ -1,9 +1,9 @@
 using AspireElection.FaultNodes.Registers;
 using AspireElection.Stores.AzureBlob;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Azure.Storage.Blobs;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// The blob store on a dedicated Azurite. Leaders write their fencing tokens to a value in the election's ledger.

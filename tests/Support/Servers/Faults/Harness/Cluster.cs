@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using AspireElection.FaultNodes;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>A set of real node processes, their store, and the recording of their behavior.</summary>
 internal sealed class Cluster : IAsyncDisposable

@@ -1,4 +1,4 @@
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>The faults applied to one direction of traffic through a <see cref="TcpProxy"/>.</summary>
 internal sealed class Direction

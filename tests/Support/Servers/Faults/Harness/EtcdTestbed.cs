@@ -1,10 +1,10 @@
 using AspireElection.FaultNodes.Registers;
 using AspireElection.Stores.Etcd;
-using AspireElection.Stores.Tests.Etcd;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Etcd;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A testbed with a dedicated etcd server. Leaders write their fencing tokens to a value in the election's ledger.

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>A console line in which a node reported a leadership or job event of one of its terms.</summary>
 internal sealed partial record EventLine(TimeSpan At, string Kind, long Term)

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>Sets the file size limit of a process. Writes beyond the limit fail as on a full disk.</summary>
 internal static class FileSizeLimit

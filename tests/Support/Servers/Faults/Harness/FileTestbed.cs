@@ -1,7 +1,7 @@
 using AspireElection.Stores.Files;
 using AspireElection.Timing;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A testbed for the file store in a temporary folder. Leaders write their fencing tokens to a log in the election's

@@ -1,4 +1,4 @@
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>A testbed of the SQL or the blob store, which the node registers in place of the worker's store.</summary>
 internal interface IRecordTestbed

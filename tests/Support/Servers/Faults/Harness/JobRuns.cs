@@ -1,4 +1,4 @@
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// Tracks when the leader job ran on each process, based on the events that the job prints. A job run can write until

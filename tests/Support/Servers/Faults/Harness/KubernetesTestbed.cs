@@ -1,8 +1,8 @@
 using AspireElection.FaultNodes.Registers;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using k8s;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A testbed with a dedicated Kubernetes API server and its etcd. Leaders write their fencing tokens to a value in the

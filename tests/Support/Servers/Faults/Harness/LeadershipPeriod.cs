@@ -1,4 +1,4 @@
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>One term of leadership, as the test observed it from outside the node's process.</summary>
 /// <param name="Process">The process that led.</param>

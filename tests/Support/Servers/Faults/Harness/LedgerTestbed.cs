@@ -1,6 +1,6 @@
 using AspireElection.FaultNodes.Registers;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A testbed whose leaders write their fencing tokens to the election's ledger: to a log, or to a single value if the

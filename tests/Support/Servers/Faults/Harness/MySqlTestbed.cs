@@ -1,8 +1,8 @@
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using MySqlConnector;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>The SQL store on a dedicated MariaDB or MySQL server.</summary>
 internal sealed class MySqlTestbed(string store, MySqlProtocolServer server)

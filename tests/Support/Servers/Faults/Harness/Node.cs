@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A test node that persists across process restarts, with its start command and its TCP proxy to the store's server.

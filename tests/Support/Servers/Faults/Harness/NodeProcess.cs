@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
-using AspireElection.Workers;
+using AspireElection.Tests.Workers;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// One process of a node. The events that it prints and its status responses are recorded for the safety checks.

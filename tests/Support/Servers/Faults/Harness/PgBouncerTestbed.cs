@@ -1,8 +1,8 @@
 using AspireElection.Stores.Sql;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using Npgsql;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// The SQL store on a dedicated PostgreSQL server behind PgBouncer in transaction mode. Connection faults occur between

@@ -1,9 +1,9 @@
 using AspireElection.Stores.Postgres;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using Npgsql;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>A dedicated PostgreSQL server that the nodes access with an unprivileged role.</summary>
 internal sealed class PostgresTestbed(bool failoverOnDisconnect = true) : Testbed

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>Starts nodes that are subject to file permissions and limits as an ordinary user is.</summary>
 internal static class Privileges

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>The resource usage of a process, as the operating system reports it.</summary>
 /// <param name="Megabytes">The resident memory.</param>

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>A connection from a node and the corresponding connection to the server.</summary>
 /// <param name="node">The socket that the proxy accepted.</param>

@@ -2,7 +2,7 @@ using AspireElection.DemoPlumbing.Stores;
 using AspireElection.Stores.Quorum;
 using AspireElection.Timing;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A testbed in which the nodes themselves form the quorum store. Leaders write their fencing tokens to a log in the

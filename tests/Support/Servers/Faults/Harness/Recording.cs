@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// Records an election as observed from outside and checks its invariants. A node's status response describes some

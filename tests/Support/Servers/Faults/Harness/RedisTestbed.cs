@@ -1,10 +1,10 @@
 using AspireElection.FaultNodes.Registers;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using AspireElection.Timing;
 using StackExchange.Redis;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>A dedicated Redis server.</summary>
 /// <param name="failoverOnDisconnect">Enables failover on disconnect and disables failover on process exit.</param>

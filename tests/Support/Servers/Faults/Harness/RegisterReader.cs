@@ -1,4 +1,4 @@
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// Polls the register, the fenced test resource to which leaders write their fencing tokens, until this reader is

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>The status that a node reported for its first election.</summary>
 internal sealed record ReportedStatus(bool IsLeader, long Term, string Role, string? LeaderNode, long LeaderTerm)

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// The monotonic clock of a test run. The timestamps of the events that the nodes print are converted to it.

@@ -1,7 +1,7 @@
 using AspireElection.FaultNodes;
 using AspireElection.Jobs;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>Checks that <see cref="OnceJob"/> takes effect, and never again after it is recorded as done.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// Measures the scheduling delay of this machine, so that load from other processes is not blamed on the election. A

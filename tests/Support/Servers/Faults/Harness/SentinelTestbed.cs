@@ -1,9 +1,9 @@
 using AspireElection.FaultNodes.Registers;
 using AspireElection.Stores.Redis;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 using StackExchange.Redis;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A testbed with Redis and three Sentinels. Leaders write their fencing tokens to a separate server, so a Redis

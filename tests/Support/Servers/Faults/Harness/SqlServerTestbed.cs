@@ -6,7 +6,7 @@ using AspireElection.Stores.Sql;
 using Microsoft.Data.SqlClient;
 using Xunit.Sdk;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// The SQL store in an existing SQL Server database on this machine. The tests do not control the server's process.

@@ -5,7 +5,7 @@ using AspireElection.FaultNodes;
 using AspireElection.FaultNodes.Registers;
 using AspireElection.Stores.Sql;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// A testbed for the SQL store. Leaders write their fencing tokens to a table, the register, in fenced transactions.

@@ -2,7 +2,7 @@ using System.Data.Common;
 using AspireElection.FaultNodes;
 using AspireElection.Stores.Sql;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>The SQL store on a SQLite file in a temporary folder, with the default rollback journal.</summary>
 internal sealed class SqliteTestbed() : SqlTestbed(SqlDialect.Sqlite, "integer")

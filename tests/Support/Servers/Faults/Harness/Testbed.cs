@@ -1,6 +1,6 @@
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Faults.Harness;
+namespace AspireElection.Tests.Faults.Harness;
 
 /// <summary>
 /// The store that hosts the election under test, together with the register: a fenced test resource to which leaders

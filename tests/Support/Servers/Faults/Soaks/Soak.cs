@@ -1,7 +1,7 @@
-using AspireElection.Faults.Harness;
-using AspireElection.Stores.Tests.Servers;
+using AspireElection.Tests.Faults.Harness;
+using AspireElection.Tests.Servers;
 
-namespace AspireElection.Faults.Soaks;
+namespace AspireElection.Tests.Faults.Soaks;
 
 /// <summary>
 /// Injects a seeded random sequence of faults into a cluster while all safety checks run continuously.

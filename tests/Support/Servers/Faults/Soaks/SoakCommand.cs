@@ -1,7 +1,7 @@
 using System.Globalization;
 using AspireElection.Timing;
 
-namespace AspireElection.Faults.Soaks;
+namespace AspireElection.Tests.Faults.Soaks;
 
 /// <summary>The command line of the soak test.</summary>
 internal static class SoakCommand

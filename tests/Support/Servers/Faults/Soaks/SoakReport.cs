@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
-using AspireElection.Faults.Harness;
+using AspireElection.Tests.Faults.Harness;
 
-namespace AspireElection.Faults.Soaks;
+namespace AspireElection.Tests.Faults.Soaks;
 
 /// <summary>Formats the results of a soak test as Markdown.</summary>
 internal static class SoakReport

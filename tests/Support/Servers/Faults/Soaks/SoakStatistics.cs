@@ -1,4 +1,4 @@
-namespace AspireElection.Faults.Soaks;
+namespace AspireElection.Tests.Faults.Soaks;
 
 /// <summary>The statistics of one kind of fault on one store.</summary>
 internal sealed class SoakStatistics(string store, Fault fault)

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// At any instant of true time, at most one node considers itself the leader. If the store lost acknowledged state, the

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// Bounds the failover time: if a healthy candidate is waiting, a new leader is elected as soon as the old lease

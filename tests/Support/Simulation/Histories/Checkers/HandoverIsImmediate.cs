@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// If a healthy candidate is waiting, a released lease is acquired immediately, without waiting for expiry. Each waiter

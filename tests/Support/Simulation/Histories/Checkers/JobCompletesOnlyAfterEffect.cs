@@ -1,6 +1,6 @@
 using AspireElection.Jobs;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A run-once job is recorded as done only after one of its runs took effect. Otherwise the job would be lost, because

@@ -1,6 +1,6 @@
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A record server enforces nothing but versions, so its clients must. They replace another node's lease only after it

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// When a leadership ends, its <c>Lost</c> token is canceled immediately. After a machine suspend, during which timers

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// No leadership ends without cause: it is lost only if the store no longer holds its lease, and it is preempted only

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The longest delays that polling causes on a record store, in ticks of true time on the slowest clock. They restate

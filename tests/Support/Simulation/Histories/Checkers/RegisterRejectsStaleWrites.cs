@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A fenced resource never accepts a write from an older term after one from a newer term, nor a write with the same

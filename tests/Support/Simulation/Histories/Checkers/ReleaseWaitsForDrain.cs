@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A leader that resigns gracefully releases the lease only after its work has finished or the drain limit has elapsed.

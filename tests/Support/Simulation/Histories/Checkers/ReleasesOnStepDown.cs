@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// In the absence of faults, a leader that steps down voluntarily releases the lease immediately instead of letting it

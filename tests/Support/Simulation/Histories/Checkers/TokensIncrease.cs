@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// Fencing tokens increase, each token belongs to only one leadership, and a node that has stepped down never resumes

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A leader's trust window, measured by its own clock, ends before its lease expires by the store's clock. This detects

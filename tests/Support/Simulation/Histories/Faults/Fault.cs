@@ -1,6 +1,7 @@
 using System.Globalization;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 internal enum FaultKind
 {

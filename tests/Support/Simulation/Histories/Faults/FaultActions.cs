@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Applies each kind of fault to the simulation when it starts, and reverts it when it ends.</summary>
 internal static class FaultActions

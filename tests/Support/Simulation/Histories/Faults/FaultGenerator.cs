@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// Generates the faults of a simulated history. Each history uses only a few kinds of fault, so that a failing seed

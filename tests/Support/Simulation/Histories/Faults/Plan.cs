@@ -1,6 +1,7 @@
 using System.Globalization;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The kind of store that a history simulates. The client code is the library's; only the server is simulated.

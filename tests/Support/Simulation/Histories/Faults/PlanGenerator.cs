@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// Generates the plan (nodes, timing and faults) of a simulated history from a seed. Most plans are small; some have

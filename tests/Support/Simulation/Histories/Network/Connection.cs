@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The connection from one process to a server. Requests arrive in order unless a fault reorders them. An abandoned

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>The current network conditions of one connection: its latency and its active faults.</summary>
 /// <param name="random">The source of randomness.</param>

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>A simulated server with a separate clock. It can hang, and restart with or without its data.</summary>
 internal abstract class Server(History history, double rate)

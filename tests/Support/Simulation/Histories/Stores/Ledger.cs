@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>The simulated server's ledger. Writes are fenced by fencing token and lease holder.</summary>
 internal sealed class Ledger(History history)

@@ -1,6 +1,6 @@
 using AspireElection.Stores;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The base class of simulated store clients. It provides requests with timeouts, membership and the ledger.

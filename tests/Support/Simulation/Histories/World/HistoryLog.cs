@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The event log of a simulated history. It keeps the latest entries for display, and a hash of all entries to compare

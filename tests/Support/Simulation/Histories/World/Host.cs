@@ -1,6 +1,6 @@
 using AspireElection.Timing;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// One simulated process, with its clocks and its run queue. It runs nothing while it is paused or suspended, or after

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The clocks of one simulated host. The boot clock has its own rate and origin and never stops. The wall clock can be

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using AspireElection.Timing;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// Runs the library's dedicated threads on the simulation thread. Each piece of their work is an item in the simulated

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A seeded random generator (SplitMix64) that yields the same sequence on every machine and .NET version. It is cheap

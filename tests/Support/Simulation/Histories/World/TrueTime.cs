@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The global simulated time, in ticks of 100 ns, and its event queue. No node can read this time. It advances only by

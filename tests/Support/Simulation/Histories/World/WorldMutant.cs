@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Defects that can be enabled in the simulated environment to verify that the checkers detect them.</summary>
 internal enum WorldMutant

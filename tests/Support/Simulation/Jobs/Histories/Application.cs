@@ -1,11 +1,11 @@
 using AspireElection.Jobs;
 using AspireElection.Partitions;
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Partitions.Histories;
 using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>The jobs and services that each process of a cluster has, besides its partitioned services.</summary>
 internal sealed class Application(Cluster cluster, JobRetry retry)

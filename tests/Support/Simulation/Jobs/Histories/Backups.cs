@@ -1,7 +1,7 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Partitions.Histories;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>Restores earlier commands and job records on any simulated store, by replacing what reads return.</summary>
 internal sealed class Backups(Cluster cluster)

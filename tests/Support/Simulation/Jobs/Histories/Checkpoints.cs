@@ -1,7 +1,7 @@
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Partitions.Histories;
 using AspireElection.Timing;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>Writes and reads a partition's checkpoint, and checks the order in which writes take effect.</summary>
 internal static class Checkpoints

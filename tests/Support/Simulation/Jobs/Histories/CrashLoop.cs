@@ -1,8 +1,8 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation.Histories;
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Partitions.Histories;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>A scenario in which one partition kills every process that runs it.</summary>
 internal static class CrashLoop

@@ -1,7 +1,7 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Partitions.Histories;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>Requests runs of manual jobs, and checks that one request causes one run per key.</summary>
 internal sealed class RunRequests(Cluster cluster, bool repeatsInterruptedRuns)

@@ -1,8 +1,8 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation.Histories;
-using AspireElection.Tests.Simulation.Partitions;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Partitions.Histories;
 
-namespace AspireElection.Tests.Simulation.Work;
+namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>
 /// A cluster with jobs, services and partitions, and the default lease duration. It receives commands during random

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>The names under which the simulation of partitions reports a violation.</summary>
 internal static class Checkers

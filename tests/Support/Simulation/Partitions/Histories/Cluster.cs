@@ -1,9 +1,9 @@
 using System.Globalization;
 using AspireElection.Partitions;
-using AspireElection.Tests.Simulation.Histories;
-using AspireElection.Tests.Simulation.Work;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Jobs.Histories;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>
 /// Runs the real partitioned services in a simulated history that a test drives step by step. All durations are in

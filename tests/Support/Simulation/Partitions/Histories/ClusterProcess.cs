@@ -1,9 +1,9 @@
 using AspireElection.Jobs;
 using AspireElection.Partitions;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 using AspireElection.Timing;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>One process of a simulated cluster: a real candidate with its partitioned services.</summary>
 internal sealed class ClusterProcess

@@ -1,7 +1,7 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>The application and the environment of a simulated cluster. The seed decides the rest.</summary>
 internal sealed record ClusterSetup(ulong Seed, StoreKind Store)

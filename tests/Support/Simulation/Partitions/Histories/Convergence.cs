@@ -1,6 +1,6 @@
 using AspireElection.Jobs;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Checks that a cluster without faults reaches the right state, and then stays in it.</summary>
 internal sealed class Convergence(Cluster cluster)

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>
 /// Tracks the running services, and checks safety whenever one starts. That is sufficient, because a term that is no

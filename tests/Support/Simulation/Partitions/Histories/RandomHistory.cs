@@ -1,6 +1,6 @@
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>
 /// A cluster that suffers the faults of an ordinary history and those that are specific to partitions, and must then

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using AspireElection.Stores;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>The store of one process. It records reports, plans and what the process has learned.</summary>
 internal sealed class RecordingStore(Cluster cluster, Host host, IElectionStore store)

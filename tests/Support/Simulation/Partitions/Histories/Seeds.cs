@@ -1,7 +1,8 @@
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Simulation;
 using Xunit.Sdk;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Repeats a simulation for consecutive seeds, which rotate through the simulated stores.</summary>
 /// <remarks>

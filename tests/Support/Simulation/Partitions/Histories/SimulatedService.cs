@@ -1,10 +1,10 @@
 using AspireElection.Jobs;
-using AspireElection.Tests.Simulation.Histories;
-using AspireElection.Tests.Simulation.Work;
+using AspireElection.Tests.Histories;
+using AspireElection.Tests.Jobs.Histories;
 using AspireElection.Timing;
 using Microsoft.Extensions.Hosting;
 
-namespace AspireElection.Tests.Simulation.Partitions;
+namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>A partitioned service that takes time to start and to drain, and reports both to the checkers.</summary>
 internal sealed class SimulatedService(

@@ -1,6 +1,6 @@
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>Checks the safety properties in figure 3 of the Raft paper, plus those of the lease.</summary>
 internal sealed class RaftCheckers(RaftHistory history)

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>A simulated disk: the state of a peer that survives a crash.</summary>
 internal sealed class RaftDisk

@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>Injects faults into the Raft simulation and schedules their end.</summary>
 internal static class RaftFaults

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>A violation of a Raft safety or liveness property, found by a checker.</summary>
 internal sealed class RaftFailure(string checker, string message) : Exception($"{checker}: {message}")

@@ -1,7 +1,7 @@
 using System.Text;
 using AspireElection.Stores.Quorum.Protocol;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>The simulated state machine: a hash over all applied entries, with writes, reads and snapshots.</summary>
 internal sealed class RaftMachine(RaftHistory history, RaftNode node)

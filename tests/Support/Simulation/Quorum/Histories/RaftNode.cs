@@ -1,8 +1,8 @@
 using System.Text;
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>A simulated peer: its process (which can crash, pause and slow down), its clock and its disk.</summary>
 internal sealed class RaftNode

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>Runs simulated Raft histories, and describes their failures.</summary>
 internal static class RaftRuns

@@ -1,8 +1,8 @@
 using System.Text;
 using AspireElection.Stores.Quorum.Protocol;
-using AspireElection.Tests.Simulation.Histories;
+using AspireElection.Tests.Histories;
 
-namespace AspireElection.Tests.Stores.Quorum.Histories;
+namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>
 /// Models the real candidate on top of the Raft protocol. It campaigns, trusts the lease for the lease duration minus a

@@ -2,7 +2,7 @@ using Etcdserverpb;
 using Google.Protobuf;
 using Mvccpb;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>The keys and revisions of a simulated etcd, with the transactions that the store uses.</summary>
 internal sealed class EtcdData

@@ -3,7 +3,7 @@ using Etcdserverpb;
 using Grpc.Core;
 using Mvccpb;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A simulated etcd that implements the operations the store uses and has no election logic. A restart resets every

@@ -3,7 +3,7 @@ using Etcdserverpb;
 using Grpc.Core;
 using Mvccpb;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Implements the gRPC calls of the etcd store over a simulated connection.</summary>
 internal sealed class SimulatedEtcdConnection : EtcdConnection

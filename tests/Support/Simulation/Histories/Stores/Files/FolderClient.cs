@@ -1,6 +1,6 @@
 using AspireElection.Stores.Files;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The file store of one process. It runs the real <see cref="FileLease"/>, and each file operation is a simulated

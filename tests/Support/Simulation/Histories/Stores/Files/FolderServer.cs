@@ -1,6 +1,6 @@
 using AspireElection.Stores.Files;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A simulated folder without election logic. Each file operation is a separate request, so other operations and faults

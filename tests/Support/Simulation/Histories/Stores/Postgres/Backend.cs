@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>The server side of one PostgreSQL session.</summary>
 internal sealed class Backend(int pid, SessionClient client)

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The PostgreSQL store of one process. The lease and observation code is real; only its statements are simulated and

@@ -1,7 +1,7 @@
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A simulated PostgreSQL server. It ends sessions that exceed their idle timeout, releases the locks of an ended

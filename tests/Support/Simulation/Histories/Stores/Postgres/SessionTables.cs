@@ -1,6 +1,6 @@
 using AspireElection.Stores.Postgres;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>The database row that describes an election's last term. It survives server restarts.</summary>
 internal sealed record TermRow(

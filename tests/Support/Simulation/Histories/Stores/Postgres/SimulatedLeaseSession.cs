@@ -2,7 +2,7 @@ using AspireElection.Stores.Postgres;
 using AspireElection.Timing;
 using Npgsql;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The client side of a simulated PostgreSQL session that holds leases. It reports failures as Npgsql does, and notices

@@ -2,7 +2,7 @@ using AspireElection.Stores.Postgres;
 using AspireElection.Timing;
 using Npgsql;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>The client side of the simulated PostgreSQL session that listens for notifications.</summary>
 internal sealed class SimulatedListeningSession(SessionClient client, SessionServer server) : IListeningSession

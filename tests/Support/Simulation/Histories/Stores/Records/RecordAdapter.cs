@@ -1,6 +1,6 @@
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The adapter of one process. Like a driver with a connection pool, it keeps no order between requests, and a request

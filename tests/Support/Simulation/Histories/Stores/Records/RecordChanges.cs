@@ -1,6 +1,6 @@
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>Translates the writes that the record server applies into the events that the checkers verify.</summary>
 internal sealed class RecordChanges(History history)

@@ -1,7 +1,7 @@
 using AspireElection.Stores;
 using AspireElection.Stores.Records;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The real <see cref="RecordElectionStore"/> of one process. Renewals are reported to the checkers when they are

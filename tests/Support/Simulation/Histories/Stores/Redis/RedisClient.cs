@@ -2,7 +2,7 @@ using System.Reflection;
 using AspireElection.Stores.Redis;
 using StackExchange.Redis;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A fake of StackExchange.Redis over a simulated connection, with requests, subscriptions and connection events.

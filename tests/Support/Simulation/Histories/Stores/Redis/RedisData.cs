@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>The keys of a simulated Redis, and the commands that the store's scripts use.</summary>
 /// <param name="microseconds">The server's clock.</param>

@@ -1,7 +1,7 @@
 using System.Text;
 using KeraLua;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// Runs the store's real Lua scripts, so that the simulation does not duplicate their logic. Each script is compiled

@@ -1,7 +1,8 @@
 using System.Globalization;
 using AspireElection.Stores.Redis;
+using AspireElection.Tests.Simulation;
 
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// A simulated Redis that implements the commands the store uses and has no election logic. The store and its scripts

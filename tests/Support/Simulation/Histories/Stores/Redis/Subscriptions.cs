@@ -1,4 +1,4 @@
-namespace AspireElection.Tests.Simulation.Histories;
+namespace AspireElection.Tests.Histories;
 
 /// <summary>
 /// The Redis Pub/Sub subscriptions of one connection. Changes are versioned so that they take effect in order even if

@@ -1,0 +1,3 @@
+using AspireElection.Tests;
+
+[assembly: Suite(TestSuite.Timing)]
