@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using AspireElection.Dashboard;
 using AspireElection.Tests.Browsing;
 
 namespace AspireElection.Tests.Page;

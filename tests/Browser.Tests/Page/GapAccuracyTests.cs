@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using AspireElection.Dashboard;
 using AspireElection.Tests.AppHost;
 
 namespace AspireElection.Tests.Page;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using AspireElection.Dashboard;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Testing;

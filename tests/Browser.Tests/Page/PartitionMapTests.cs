@@ -1,4 +1,3 @@
-using AspireElection.Dashboard;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Tests.AppHost;

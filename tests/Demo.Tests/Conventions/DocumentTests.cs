@@ -12,7 +12,8 @@ namespace AspireElection.Tests.Conventions;
 /// </summary>
 public sealed partial class DocumentTests
 {
-    public static TheoryData<string> Pages => ["CONTRIBUTING.md", "SECURITY.md", "samples/README.md", .. Manual.Pages];
+    public static TheoryData<string> Pages =>
+        ["CONTRIBUTING.md", "SECURITY.md", "samples/README.md", "tests/README.md", .. Manual.Pages];
 
     [Theory]
     [MemberData(nameof(Pages))]

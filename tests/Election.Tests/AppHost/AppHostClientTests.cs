@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using AspireElection.Hosting;
 using AspireElection.Testing;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -16,7 +17,7 @@ public sealed class AppHostClientTests : IAsyncLifetime
     private readonly TestElection _test = new();
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(1));
-    private readonly Core.CapturingLogger _log = new(LogLevel.Warning);
+    private readonly CapturingLogger _log = new(LogLevel.Warning);
     private IHost? _host;
 
     public ValueTask InitializeAsync()

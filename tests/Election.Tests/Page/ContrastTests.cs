@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using AspireElection.Dashboard;
+using AspireElection.Dashboard.Timeline;
 
 namespace AspireElection.Tests.Page;
 
@@ -38,7 +39,7 @@ public sealed partial class ContrastTests
             pairs.Add("card", condition, Text);
         }
 
-        for (var node = 0; node < Timeline.NodeColors.Count; node++)
+        for (var node = 0; node < NodeColors.Count; node++)
         {
             pairs.Add("on-node", $"node-{node}", Text);
             pairs.Add($"node-{node}", "card", Shape);

@@ -1,4 +1,5 @@
 using AspireElection.Dashboard;
+using AspireElection.Dashboard.Timeline;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -45,7 +46,7 @@ public sealed class PageViewTests
     public void Link_to_a_leader_change_rounds_its_time_up_to_the_next_millisecond()
     {
         var at = FixedClock.At("14:03:22") + TimeSpan.FromTicks(1);
-        var link = PageLinks.AtTime(at, "a", Timeline.TimelineRange.Day);
+        var link = PageLinks.AtTime(at, "a", TimelineRange.Day);
         Assert.Equal("./?at=2026-11-21T14:03:22.001Z&election=a&range=24h", link);
         Assert.True(Read(link[2..]).At >= at);
     }

@@ -57,7 +57,7 @@ public sealed class PostgresContextFenceTests(PostgresServer postgres)
         {
             await db.Orders.ExecuteDeleteAsync(token);
             // The successor is another process, so it is outside this strategy.
-            await Stores.Sql.IsolatedTask.Start(() => Task.WhenAny(SaveAsync(New, 2))).Unwrap();
+            await AspireElection.Stores.Sql.IsolatedTask.Start(() => Task.WhenAny(SaveAsync(New, 2))).Unwrap();
         }));
 
         Assert.Equal("1 2", await ReadAsync());

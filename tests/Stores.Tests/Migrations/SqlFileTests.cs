@@ -209,7 +209,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await old.Connection.RunAsync(
             [
                 new(Raise),
-                Stores.Postgres.Sql.Command(
+                AspireElection.Stores.Postgres.Sql.Command(
                     "INSERT INTO applied_migrations VALUES ('2.sql', $1, 1, 'old')",
                     new SqlMigration("2.sql", Raise).Checksum),
             ],

@@ -79,7 +79,7 @@ public sealed class SwitchoverTests : StoreTestBase
         await promoted.QueryAsync("SELECT pg_promote()");
         var address = DisposeAfterTest(new TcpProxy(old.Port));
         var source = DisposeAfterTest(NpgsqlDataSource.Create($"{old.ConnectionString};Port={address.Port}"));
-        var store = DisposeAfterTest(new Stores.Postgres.PostgresStore(source));
+        var store = DisposeAfterTest(new AspireElection.Stores.Postgres.PostgresStore(source));
         await HeartbeatAsync();
 
         await old.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");

@@ -1,3 +1,5 @@
+using AspireElection.Tests.Histories;
+
 namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Simulates failing instances, removed keys and dozens of nodes.</summary>
@@ -98,7 +100,7 @@ public sealed class ScaleTests
             cluster.StartSettled(2);
             for (var outage = 0; outage < 5; outage++)
             {
-                cluster.Schedule(Histories.FaultKind.StoreHang, 0, duration: 1.5);
+                cluster.Schedule(FaultKind.StoreHang, 0, duration: 1.5);
                 cluster.Run(4);
             }
 

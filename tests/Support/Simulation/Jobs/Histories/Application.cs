@@ -61,7 +61,7 @@ internal sealed class Application(Cluster cluster, JobRetry retry)
     /// <summary>Blocks the thread pool of a process for longer than its trust windows.</summary>
     public void StallPool(ClusterProcess process)
     {
-        cluster.Schedule(Histories.FaultKind.Pause, process.Index, duration: 1.3);
+        cluster.Schedule(Tests.Histories.FaultKind.Pause, process.Index, duration: 1.3);
         cluster.After(1.1, $"the dedicated threads of {process} run", () =>
         {
             if (!process.Host.IsAlive)
@@ -78,7 +78,7 @@ internal sealed class Application(Cluster cluster, JobRetry retry)
     private JobDefinition Define(ClusterProcess process, string name, JobSchedule schedule)
     {
         var clock = process.Host.Clock;
-        var job = new Jobs.TestJob(name, schedule, async (context, stopping) =>
+        var job = new TestJob(name, schedule, async (context, stopping) =>
         {
             using var active = OnStarted(process, name, context.Leadership, stopping);
             var run = schedule.IsManual ? Requests.OnStarted(name, context) : null;
@@ -88,7 +88,8 @@ internal sealed class Application(Cluster cluster, JobRetry retry)
             run?.HasFinished = true;
             return JobOutcome.Done;
         });
-        return new JobDefinition(job with { Retry = retry }, Histories.History.Election, clock, NullLogger.Instance);
+        return new JobDefinition(
+            job with { Retry = retry }, Tests.Histories.History.Election, clock, NullLogger.Instance);
     }
 
     private sealed class Consumer(Application application, ClusterProcess process, JobContext context) : IHostedService

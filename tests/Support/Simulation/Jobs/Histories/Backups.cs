@@ -6,7 +6,7 @@ namespace AspireElection.Tests.Jobs.Histories;
 /// <summary>Restores earlier commands and job records on any simulated store, by replacing what reads return.</summary>
 internal sealed class Backups(Cluster cluster)
 {
-    private static readonly string s_commands = JobCommands.ElectionOf(Histories.History.Election);
+    private static readonly string s_commands = JobCommands.ElectionOf(Tests.Histories.History.Election);
 
     private readonly HashSet<(string Election, string Key)> _restored = [];
     private readonly Dictionary<(string Election, string Key), string> _current = [];

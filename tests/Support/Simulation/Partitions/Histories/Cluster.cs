@@ -18,14 +18,14 @@ internal sealed class Cluster : IDisposable
         Setup = setup;
         Random = new SeededRandom(setup.Seed).Fork(300);
         Keys = [.. Enumerable.Range(0, setup.Partitions).Select(KeyOf)];
-        History = new Histories.History(setup.CreatePlan() with { CreateCandidate = CreateCandidate });
+        History = new Tests.Histories.History(setup.CreatePlan() with { CreateCandidate = CreateCandidate });
         Ownership = new Ownership(this);
         Work = setup.JobRetry is { } retry ? new Application(this, retry) : null;
     }
 
     public ClusterSetup Setup { get; }
 
-    public Histories.History History { get; }
+    public Tests.Histories.History History { get; }
 
     public Ownership Ownership { get; }
 

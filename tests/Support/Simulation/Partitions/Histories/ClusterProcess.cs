@@ -18,8 +18,8 @@ internal sealed class ClusterProcess
     {
         (_cluster, _node, Host, StartedAt) = (cluster, node, node.Host!, cluster.Now);
         Store = new RecordingStore(cluster, Host, store);
-        Candidate =
-            new Candidate(Histories.History.Election, Store, options, null, new(Host.Clock, Host.Threads, random));
+        Candidate = new Candidate(
+            Tests.Histories.History.Election, Store, options, null, new(Host.Clock, Host.Threads, random));
         var setup = cluster.Setup;
         List<PartitionDefinition> definitions =
         [

@@ -1,5 +1,6 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Histories;
+using AspireElection.Tests.Jobs.Histories;
 
 namespace AspireElection.Tests.Partitions.Histories;
 
@@ -32,7 +33,7 @@ internal sealed record ClusterSetup(ulong Seed, StoreKind Store)
     /// <summary>Whether the wall clocks of the nodes always agree. Otherwise the seed decides.</summary>
     public bool SynchronizesClocks { get; init; }
 
-    /// <summary>If set, each process also has the jobs and services of a <see cref="Work.Application"/>.</summary>
+    /// <summary>If set, each process also has the jobs and services of a <see cref="Application"/>.</summary>
     public JobRetry? JobRetry { get; init; }
 
     public Plan CreatePlan()
