@@ -1,4 +1,5 @@
 using AspireElection.AppHost.Servers;
+using AspireElection.Tests.AppHost;
 
 namespace AspireElection.Tests.Browsing;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using AspireElection.Tests.AppHost;
 
 namespace AspireElection.Tests.Browsing;
 

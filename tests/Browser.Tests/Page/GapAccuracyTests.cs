@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using AspireElection.Tests.AppHost;
+using AspireElection.Tests.Browsing;
 
 namespace AspireElection.Tests.Page;
 

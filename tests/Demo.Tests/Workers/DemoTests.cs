@@ -50,7 +50,7 @@ public sealed partial class DemoTests
         {
             RedirectStandardInput = true,
         };
-        await using var worker = new WorkerProcess(info, [$"{Demos.StopOnEndOfInput.Variable}=1"]);
+        await using var worker = new WorkerProcess(info, [$"{StopOnEndOfInput.Variable}=1"]);
         await worker.WaitUntilListeningAsync();
         await Wait.UntilAsync(() => worker.BecameLeader, "the worker leads");
 

@@ -1,6 +1,5 @@
 using System.Reflection;
 using AspireElection.Tests.Histories;
-using AspireElection.Tests.Jobs.Rules.Exhaustive;
 
 namespace AspireElection.Tests.Mutants;
 

@@ -27,6 +27,29 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         Assert.Contains("Windows_accepts_the_memory_layout_of_the_file_rename_structure", results["Pass"]);
     }
 
+    /// <remarks>
+    /// Each row is a separate process, which must end before its first garbage collection. That rules out the
+    /// folder Core. Tests that start <c>dotnet</c> or read the checkout cannot run either.
+    /// </remarks>
+    [Theory]
+    [InlineData("Election.Tests", "AspNetCore.AdminApiTests", "AspNetCore.AuthorizationTests")]
+    [InlineData("Election.Tests", "Page.*")]
+    [InlineData("Election.Tests", "Stores.*")]
+    [InlineData("Election.Tests", "Testing.*")]
+    [InlineData("Election.Tests", "Diagnostics.*")]
+    [InlineData("Election.Tests", "Migrations.*")]
+    [InlineData("Election.Tests", "Platforms.*")]
+    [InlineData("Demo.Tests", "Page.StartCommandTests", "Page.DashboardSettingsTests")]
+    [InlineData("Demo.Tests", "Workers.HttpTests", "Workers.SettingsTests")]
+    public async Task The_quick_tests_pass_on_the_Windows_runtime(string project, params string[] classes)
+    {
+        await wine.RequireAsync();
+
+        var results = await RunQuickTestsAsync(project, classes);
+
+        Assert.NotEmpty(results["Pass"]);
+    }
+
     [Theory]
     [InlineData("FileShop", ".UseFile()")]
     [InlineData(
@@ -139,13 +162,15 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 
         using var runner = wine.Start(
             assembly, [.. filter, "-result-xml", Wine.WindowsPath(report)], ("TIMING_BOUNDS", "0"), Wine.WithIcu);
-        var onLinux = await Command.SucceedAsync("dotnet", [assembly, "-noLogo", "-list", "methods", .. filter]);
+        var onLinux = await Command.SucceedAsync("dotnet", [assembly, "-noColor", "-list", "methods", .. filter]);
 
         Assert.True(await runner.WaitForExitAsync() == 0, runner.Output);
         var results = XDocument.Load(report).Descendants("test")
             .ToLookup(test => (string?)test.Attribute("result"), test => (string?)test.Attribute("method"));
         Assert.All(classes, name => Assert.Contains(name.TrimEnd('*'), onLinux, StringComparison.Ordinal));
-        var expected = onLinux.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(name => name.Split('.')[^1]);
+        var expected = onLinux.Split('\n')
+            .Where(line => line.Contains("AspireElection.Tests.", StringComparison.Ordinal))
+            .Select(name => name.Split('.')[^1]);
         Assert.Empty(expected.Except(results["Pass"]).Except(results["Skip"]));
         return results;
     }

@@ -70,8 +70,9 @@ public sealed class Wine : IAsyncDisposable
             info.Environment.Remove(name);
         info.Environment["DOTNET_ROOT"] = WindowsPath(s_runtime);
         // Under Wine 8 the runtime crashes when it finalizes a dynamic method. With a generation 0 budget of 1 GB, no
-        // test process allocates enough to trigger a garbage collection.
+        // test process allocates enough to trigger a garbage collection. Large objects must count against it too.
         info.Environment["DOTNET_GCgen0size"] = "40000000";
+        info.Environment["DOTNET_GCLOHThreshold"] = "3F0000";
         info.Environment["DOTNET_gcConcurrent"] = "0";
         foreach (var (name, value) in variables)
             info.Environment[name] = value;

@@ -11,7 +11,7 @@ namespace AspireElection.Tests.Jobs.Monitoring;
 /// <summary>Tests which stack frames a failed run records.</summary>
 public sealed class ErrorSiteTests
 {
-    private const string Self = "AspireElection.Jobs.ErrorSiteTests";
+    private const string Self = "AspireElection.Tests.Jobs.Monitoring.ErrorSiteTests";
 
     [Fact]
     public async Task The_first_frame_is_the_line_of_the_application_that_called_a_failing_library()
@@ -45,7 +45,7 @@ public sealed class ErrorSiteTests
 
     [Fact]
     public void The_projects_of_the_application_are_distinguished_from_its_packages() =>
-        Assert.Equal(["Workers"], ApplicationAssemblies.Select(["Workers", "Npgsql", "AspireElection.Core"]));
+        Assert.Equal(["WebApp"], ApplicationAssemblies.Select(["WebApp", "Npgsql", "AspireElection.Core"]));
 
     [Fact]
     public async Task The_latest_three_errors_that_differ_in_type_or_frames_are_kept()

@@ -1,6 +1,5 @@
 using AspireElection.Partitions;
 using AspireElection.Tests.Histories;
-using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Partitions.Histories;
 

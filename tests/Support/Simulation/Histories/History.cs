@@ -1,5 +1,4 @@
 using AspireElection.Stores.Records;
-using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Histories;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Histories;
 
