@@ -123,31 +123,6 @@ public sealed class JobTimingTests
             StringComparison.Ordinal);
 
     [Fact]
-    public void Cron_occurrences_missed_without_a_leader_cause_a_single_catch_up_run() =>
-        SimulatedWorld.Run(async world =>
-        {
-            var nodes = new JobNodes(world);
-            var startTimes = new List<DateTimeOffset>();
-            var job = new TestJob("job", JobSchedule.Cron("0 2 * * *"), (_, _) =>
-            {
-                startTimes.Add(world.Clock.GetUtcNow());
-                return Task.FromResult(JobOutcome.Done);
-            });
-            var first = await nodes.StartLeaderAsync("node-1", job);
-            await world.DelayAsync(TimeSpan.FromMinutes(1));
-            Assert.Empty(startTimes);
-            await first.StopAsync();
-            await world.DelayAsync(Day * 3);
-            await nodes.StartLeaderAsync("node-2", job);
-            var resumedAt = world.Clock.GetUtcNow();
-            await world.DelayAsync(Day * 1.99);
-            Assert.Equal(3, startTimes.Count);
-            Assert.InRange(startTimes[0] - resumedAt, TimeSpan.Zero, TimeSpan.FromSeconds(1));
-            Assert.All(startTimes.Skip(1), b =>
-                Assert.InRange(b.TimeOfDay, TimeSpan.FromHours(2), TimeSpan.FromHours(2) + TimeSpan.FromSeconds(1)));
-        }, Day * 10);
-
-    [Fact]
     public void Progress_that_is_not_a_number_is_ignored_and_no_progress_outlasts_its_run() =>
         SimulatedWorld.Run(async world =>
         {

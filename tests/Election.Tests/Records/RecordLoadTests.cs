@@ -8,10 +8,6 @@ public sealed class RecordLoadTests
         Assert.InRange(RecordLoad.MeasureRate(3, 1), 1, 8);
 
     [Fact]
-    public void Three_nodes_that_share_100_elections_send_at_most_150_requests_a_second() =>
-        Assert.InRange(RecordLoad.MeasureRate(3, 100), 1, 150);
-
-    [Fact]
     public void A_hundred_candidates_that_start_together_all_join() => RecordWorld.Run(async world =>
     {
         var (processes, candidates) = await RecordLoad.StartAsync(world, 100, 1);

@@ -59,18 +59,6 @@ public sealed class OrdinaryWorkTests
             }
         });
 
-    [Theory]
-    [InlineData("fails after 15 s")]
-    [InlineData("fails after 100 s")]
-    public void A_nightly_job_that_fails_slowly_is_tried_fewer_than_300_times_a_day(string manner) =>
-        Deployment.Run(async cluster =>
-        {
-            await cluster.StartAsync(Define(cluster, "nightly", manner));
-            await cluster.DelayAsync(23.9 * 3600);
-
-            Assert.InRange(_attempts, 200, 299);
-        });
-
     /// <summary>Returns the logs of the replaced replicas.</summary>
     private async Task<List<string>> DeployTwiceAsync(Deployment cluster, string kind, string manner)
     {

@@ -19,4 +19,12 @@ public sealed class LongWorkHistoriesTests
     [Fact]
     public void A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run() =>
         CrashLoop.Run(seeds: 2);
+
+    [Theory]
+    [InlineData(307)]
+    [InlineData(493)]
+    [InlineData(555)]
+    [InlineData(6981)]
+    [InlineData(14853)]
+    public void A_history_of_work_that_once_failed_satisfies_every_invariant(int seed) => WorkHistory.Run((ulong)seed);
 }

@@ -11,7 +11,6 @@ internal sealed record TestClass(string Project, string FullName)
     public static readonly TestClass ServiceTokenTests = Quick("Hosting");
     public static readonly TestClass JobCommandTests = Quick("Jobs");
     public static readonly TestClass PauseOrderTests = Quick("Jobs");
-    public static readonly TestClass JobRulesTests = Quick("Jobs.Rules");
     public static readonly TestClass MoveTests = Quick("Partitions.Histories");
     public static readonly TestClass ReportedFailureTests = Quick("Partitions.Histories");
     public static readonly TestClass PartitionRequestTests = Quick("Partitions");
@@ -29,6 +28,7 @@ internal sealed record TestClass(string Project, string FullName)
     public static readonly TestClass RecordRequestTests = Quick("Records");
     public static readonly TestClass SeparateEntryTests = Quick("Records");
     public static readonly TestClass LongWorkHistoriesTests = Long("Jobs.Histories");
+    public static readonly TestClass LongJobRulesTests = Long("Jobs.Rules");
     public static readonly TestClass LongExhaustiveRulesTests = Long("Jobs.Rules.Exhaustive");
 
     private static TestClass Quick(string feature, [CallerMemberName] string name = "") =>

@@ -124,7 +124,7 @@ internal static class WorkMutants
 
     private static TestedMutant InRules(string name, string reason, params Edit[] edits) => new(
         new(name, reason, edits),
-        TestClass.JobRulesTests,
+        TestClass.LongJobRulesTests,
         "Every_run_is_due_and_every_due_run_starts_on_time");
 
     private static TestedMutant InSearch(string name, string reason, params Edit[] edits) => new(

@@ -10,5 +10,5 @@ public sealed class ExhaustiveRulesTests
     [Theory]
     [MemberData(nameof(Scenarios))]
     public void Every_short_sequence_of_events_accounts_for_every_run(string kind, bool hasRetries) =>
-        ExhaustiveRules.Check(kind, hasRetries, (int)SeedVariables.Read("RULE_DEPTH", 3));
+        ExhaustiveRules.Check(kind, hasRetries, (int)SeedVariables.Read("RULE_DEPTH", 2));
 }

@@ -1,4 +1,5 @@
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using AspireElection.Stores.InProcess;
 using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Hosting;
@@ -95,6 +96,9 @@ internal sealed class Deployment(SimulatedWorld world)
             await StopAsync(old);
         }
     }
+
+    public async Task<IReadOnlyDictionary<string, string>> ReadLedgerAsync() =>
+        await Store.ReadAsync(_election, JobState.KeyPrefix, default);
 
     /// <summary>Returns the highest value of an instrument on any replica.</summary>
     public double Measure(string instrument)

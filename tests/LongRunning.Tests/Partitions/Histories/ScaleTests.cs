@@ -3,6 +3,7 @@ using AspireElection.Tests.Histories;
 namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Simulates failing instances, removed keys and dozens of nodes.</summary>
+[Suite(TestSuite.Histories)]
 public sealed class ScaleTests
 {
     [Fact]

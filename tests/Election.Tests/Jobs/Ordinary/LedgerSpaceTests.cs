@@ -1,0 +1,78 @@
+using System.Text;
+using AspireElection.Jobs;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Simulation;
+
+namespace AspireElection.Tests.Jobs.Ordinary;
+
+/// <summary>Tests how much of the ledger the unfinished runs use, and what a full ledger drops first.</summary>
+public sealed class LedgerSpaceTests
+{
+    [Fact]
+    public void The_stored_list_has_at_most_300_bytes_for_each_of_20_times() => Deployment.Run(async cluster =>
+    {
+        var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
+        await cluster.StartAsync(job.Add);
+
+        await job.UntilAsync(22, 60);
+
+        var stored = (await cluster.ReadLedgerAsync())["jobs/bill/unfinished"];
+        Assert.InRange(Encoding.UTF8.GetByteCount(stored), 20 * 200, (20 * 300) + 20);
+        Assert.All((await job.StateAsync()).UnfinishedRuns, run => Assert.StartsWith("No route.", run.Error));
+    });
+
+    [Fact]
+    public void A_full_ledger_loses_the_unfinished_runs_of_one_job_instead_of_the_state_of_another() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
+            var store = new InterceptedStore(cluster.Store);
+            var replica = await cluster.StartAsync(
+                election => job.Add(election.AddJob("export", JobSchedule.Manual, () => { })), store: store);
+            await job.UntilAsync(5, 60);
+            var ledger = new Dictionary<string, string>(await cluster.ReadLedgerAsync());
+            var capacity = ledger.Values.Sum(value => value.Length);
+            store.OnWriteEntry = (key, value) =>
+            {
+                if (!key.StartsWith(JobState.KeyPrefix, StringComparison.Ordinal))
+                    return;
+
+                var size = ledger.Where(entry => entry.Key != key).Sum(entry => entry.Value.Length) + value.Length;
+                ledger[key] = size <= capacity ? value : throw new ArgumentException("The ledger is full.");
+            };
+
+            await replica.Node.RunJobAsync("export");
+            await cluster.DelayAsync(5);
+
+            var export = (await replica.StateAsync("export"))!;
+            Assert.Equal((1, "done"), (export.Runs, export.LastRuns[0].Outcome));
+            Assert.Equal("5 failed", await job.UnfinishedAsync());
+        });
+
+    [Fact]
+    public void A_full_ledger_keeps_the_unfinished_runs_if_dropping_the_stack_frames_makes_room() =>
+        Deployment.Run(async cluster =>
+        {
+            var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
+            var store = new InterceptedStore(cluster.Store);
+            var replica = await cluster.StartAsync(
+                election => job.Add(election.AddJob("export", JobSchedule.Manual, () => { })), store: store);
+            await job.UntilAsync(5, 60);
+            var unfinished = await job.UnfinishedAsync();
+            Assert.NotEmpty((await job.StateAsync()).View.ErrorSites);
+            var isFull = true;
+            store.OnWriteEntry = (key, value) =>
+            {
+                isFull &= (key, value) != ("jobs/bill/frames", "[]");
+                if (isFull && key.StartsWith("jobs/export", StringComparison.Ordinal))
+                    throw new ArgumentException("The ledger is full.");
+            };
+
+            await replica.Node.RunJobAsync("export");
+            await cluster.DelayAsync(5);
+
+            Assert.Equal(1, (await replica.StateAsync("export"))!.Runs);
+            Assert.Empty((await job.StateAsync()).View.ErrorSites);
+            Assert.Equal(unfinished, await job.UnfinishedAsync());
+        });
+}
