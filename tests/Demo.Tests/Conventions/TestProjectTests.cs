@@ -15,7 +15,7 @@ public sealed class TestProjectTests
 
         Assert.True(
             neverRun.Count == 0,
-            $"No command runs {string.Join(", ", neverRun)}. Add it to AspireElection.sln and eng/shards.txt, " +
+            $"No command runs {string.Join(", ", neverRun)}. List it as tests/README.md describes, " +
             "or run it from a test in tests/Packaging.Tests.");
     }
 
@@ -42,12 +42,15 @@ public sealed class TestProjectTests
     {
         var isInSolution = Read("AspireElection.sln").Replace('\\', '/')
             .Contains($"\"{folder}/", StringComparison.Ordinal);
-        var isInDotnetTest = Read("Directory.Solution.targets")
-            .Contains("tests/*.Tests/*.csproj", StringComparison.Ordinal);
-        var hasShard = Read("eng/shards.txt").Split('\n')
+        var suites = Read("eng/shards.txt").Split('\n')
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .Any(row => row.Length > 3 && row[2].Split(',').Any(name => folder == $"tests/{name}.Tests"));
-        return isInSolution && isInDotnetTest && hasShard;
+            .Where(row => row.Length > 3 && row[2].Split(',').Any(name => folder == $"tests/{name}.Tests"))
+            .Select(row => row[3])
+            .ToList();
+        var hasQuickTests = suites.Exists(suite => suite is "logic" or "smoke");
+        var pattern = hasQuickTests ? $"{folder}/*.csproj" : "tests/*.Tests/*.csproj";
+        var isInDotnetTest = Read("Directory.Solution.targets").Contains(pattern, StringComparison.Ordinal);
+        return isInSolution && isInDotnetTest && suites.Count > 0;
     }
 
     /// <summary>Whether a test of the packaging suite names the project, in order to start it as a process.</summary>

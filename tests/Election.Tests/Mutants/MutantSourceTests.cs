@@ -27,4 +27,19 @@ public sealed class MutantSourceTests
         Assert.NotEmpty(tests);
         Assert.All(tests, test => Assert.NotNull(assembly.GetType(test.Tests.FullName)?.GetMethod(test.Fact)));
     }
+
+    [Fact]
+    public void Every_long_test_that_a_mutant_names_exists()
+    {
+        const string Project = "LongRunning.Tests";
+        var mutants = WorkMutants.All.Where(mutant => mutant.Class.Project == Project).ToList();
+
+        Assert.NotEmpty(mutants);
+        foreach (var mutant in mutants)
+        {
+            var file = mutant.Class.FullName["AspireElection.Tests.".Length..].Replace('.', '/');
+            var source = File.ReadAllText(Path.Combine(SourceFolder.Root, "tests", Project, $"{file}.cs"));
+            Assert.Contains($"void {mutant.Method}(", source, StringComparison.Ordinal);
+        }
+    }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Xunit.Sdk;
 
 namespace AspireElection.Tests;
@@ -65,6 +64,5 @@ internal static class Programs
         }
     }
 
-    private static string ScriptFile([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "eng", "servers.sh"));
+    private static string ScriptFile() => Path.Combine(SourceFolder.Root, "eng", "servers.sh");
 }
