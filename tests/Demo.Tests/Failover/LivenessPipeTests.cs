@@ -19,7 +19,11 @@ public sealed class LivenessPipeTests(ITestOutputHelper output)
         await using var leader = StartWorker(folder.Path, "one");
         await Wait.UntilAsync(() => leader.BecameLeader, "the first worker leads", within: WorkerProcess.StartTimeout);
         await using var follower = StartWorker(folder.Path, "two");
-        await follower.WaitUntilListeningAsync();
+        // A follower connects to the pipe only after it has seen the leader, and a frozen leader cannot answer.
+        await Wait.UntilAsync(
+            () => follower.Output.Any(line => line.Contains("NEW LEADER one", StringComparison.Ordinal)),
+            "the second worker follows",
+            within: WorkerProcess.StartTimeout);
         await AssertFollowsAsync();
         Assert.NotEmpty(Directory.GetFiles(folder.Path, "CoreFxPipe_aspire-election-*"));
 
