@@ -1,7 +1,5 @@
 using AspireElection.Jobs;
 using AspireElection.Tests.Diagnostics;
-using AspireElection.Tests.Hosting;
-using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Jobs.Ordinary;
 
