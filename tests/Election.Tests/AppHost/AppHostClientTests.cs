@@ -82,6 +82,8 @@ public sealed class AppHostClientTests : IAsyncLifetime
 
         await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
             await node.Store.RenewAsync(term, node.LeaseDuration, _timeout.Token));
+        await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
+            await node.Store.ReleaseAsync(term, _timeout.Token));
     }
 
     [Theory]

@@ -9,7 +9,7 @@ namespace AspireElection.Hosting;
 /// <summary>
 /// Wraps a node's store and injects the faults of a failover test: a lost connection, or failing renewals.
 /// </summary>
-internal sealed class DrilledStore(IElectionStore store, Drill drill) : DelegatingStore(store.Kind)
+internal sealed class DrilledStore(IElectionStore store, Drill drill) : DelegatingStore(store.Kind), ILeaseStore
 {
     public override string Promise => store.Promise;
 
@@ -59,6 +59,13 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
         // A renewal that was in flight when the failover test injected its fault must lose its response.
         drill.ThrowIfPaused();
         return result;
+    }
+
+    async ValueTask ILeaseStore.ReleaseAsync(Term term, CancellationToken cancellationToken)
+    {
+        // A leader releases a term that it could not renew. Its successor would then see a handover, not a failover.
+        drill.ThrowIfPaused();
+        await ReleaseAsync(term, cancellationToken);
     }
 
     public override async IAsyncEnumerable<Sighting> ObserveAsync(
