@@ -142,13 +142,23 @@ internal static class ConnectionFaults
             // checks the lease before it forwards each reply. The lease is then orphaned, and only that follower can
             // reclaim it.
             ProxiedConnection? granted = null;
+            var gate = new Lock();
             deaf.Proxy.ToNode.OnChunk = (connection, _) =>
             {
                 if (!redis.IsLeaseHeldBy(deaf.NodeId))
                     return;
-                granted = connection;
-                deaf.Proxy.ToNode.OnChunk = null;
-                deaf.Proxy.ToNode.Drop();
+
+                // The reply and its notification arrive on two connections. The slower one must not start dropping
+                // again after the proxy has healed.
+                lock (gate)
+                {
+                    if (granted is not null)
+                        return;
+
+                    deaf.Proxy.ToNode.OnChunk = null;
+                    deaf.Proxy.ToNode.Drop();
+                    granted = connection;
+                }
             };
             injection.Leader.Process.Kill();
             await RunClock.UntilAsync(() => granted is { LostBytes: true }, TimingBounds.Generous * 2, () =>
