@@ -1,26 +1,12 @@
-using System.Text;
 using AspireElection.Jobs;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Jobs.Ordinary;
 
-/// <summary>Tests how much of the ledger the unfinished runs use, and what a full ledger drops first.</summary>
+/// <summary>Tests what a full ledger drops first.</summary>
 public sealed class LedgerSpaceTests
 {
-    [Fact]
-    public void The_stored_list_has_at_most_300_bytes_for_each_of_20_times() => Deployment.Run(async cluster =>
-    {
-        var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
-        await cluster.StartAsync(job.Add);
-
-        await job.UntilAsync(22, 60);
-
-        var stored = (await cluster.ReadLedgerAsync())["jobs/bill/unfinished"];
-        Assert.InRange(Encoding.UTF8.GetByteCount(stored), 20 * 200, (20 * 300) + 20);
-        Assert.All((await job.StateAsync()).UnfinishedRuns, run => Assert.StartsWith("No route.", run.Error));
-    });
-
     [Fact]
     public void A_full_ledger_loses_the_unfinished_runs_of_one_job_instead_of_the_state_of_another() =>
         Deployment.Run(async cluster =>

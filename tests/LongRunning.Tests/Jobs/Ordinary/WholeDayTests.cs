@@ -1,3 +1,4 @@
+using System.Text;
 using AspireElection.Jobs;
 using AspireElection.Tests.Simulation;
 
@@ -31,6 +32,19 @@ public sealed class WholeDayTests
                 throw new TimeoutException("The server did not respond.");
             }
         });
+
+    [Fact]
+    public void The_stored_list_has_at_most_300_bytes_for_each_of_20_times() => Deployment.Run(async cluster =>
+    {
+        var job = new Nights(cluster) { Retry = JobRetry.Never, Fails = (_, _) => true };
+        await cluster.StartAsync(job.Add);
+
+        await job.UntilAsync(22, 60);
+
+        var stored = (await cluster.ReadLedgerAsync())["jobs/bill/unfinished"];
+        Assert.InRange(Encoding.UTF8.GetByteCount(stored), 20 * 200, (20 * 300) + 20);
+        Assert.All((await job.StateAsync()).UnfinishedRuns, run => Assert.StartsWith("No route.", run.Error));
+    });
 
     [Fact]
     public void Cron_occurrences_missed_without_a_leader_cause_a_single_catch_up_run() =>

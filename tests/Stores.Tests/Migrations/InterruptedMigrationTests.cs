@@ -8,7 +8,7 @@ namespace AspireElection.Tests.Migrations;
 /// Each of three migrations takes effect exactly once, even if the database restarts or the leader dies while they run.
 /// </summary>
 [Suite(TestSuite.Faults)]
-public sealed class MigrationTests
+public sealed class InterruptedMigrationTests
 {
     private const string First = "CREATE TABLE effects (file text NOT NULL); INSERT INTO effects VALUES ('first')";
     private const string Second = "INSERT INTO effects VALUES ('second')";

@@ -11,7 +11,7 @@ using Npgsql;
 namespace AspireElection.Tests.Migrations;
 
 /// <summary>Tests failing and modified migrations on a real database.</summary>
-public sealed class MigrationsTests(PostgresServer postgres) : IClassFixture<PostgresServer>
+public sealed class InvalidMigrationTests(PostgresServer postgres) : IClassFixture<PostgresServer>
 {
     private static readonly SqlMigration ValidMigration =
         new("0001_good.sql", "CREATE TABLE good (id int); INSERT INTO good VALUES (1)");
