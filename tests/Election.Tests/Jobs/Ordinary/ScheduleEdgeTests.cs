@@ -3,6 +3,7 @@ using AspireElection.Jobs;
 namespace AspireElection.Tests.Jobs.Ordinary;
 
 /// <summary>Occurrences of a job that is paused, moved or new.</summary>
+[Collection(ProcessWideListeners.Name)]
 public sealed class ScheduleEdgeTests
 {
     [Theory]

@@ -8,6 +8,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Xunit.v3;
 
 namespace AspireElection.Tests.Jobs.Ordinary;
 
@@ -103,6 +104,11 @@ internal sealed class Deployment(SimulatedWorld world)
     /// <summary>Returns the highest value of an instrument on any replica.</summary>
     public double Measure(string instrument)
     {
+        // The gauges read the stores of all candidates, which corrupts a simulation that runs on another thread.
+        Assert.True(
+            TestContext.Current.TestCollection is ICoreTestCollection { DisableParallelization: true },
+            "A test that reads gauges must be in the collection ProcessWideListeners.");
+
         var highest = 0.0;
         using var meters = Metrics.Listen((name, value, tags) =>
             highest = name == instrument && tags.ContainsValue(_election) ? Math.Max(highest, value) : highest);
