@@ -107,6 +107,8 @@ run_shards() {
             local -x DOTNET_TC_CallCountingDelayMs=5000 DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_TieredPGO=0
             ;;
     esac
+    # These classes mostly wait for leases to expire, so all of them start together.
+    if [[ $1 == faults-redis || $1 == faults-postgres ]]; then threads=8; fi
     if [ -n "$setting" ]; then local -x "${setting?}"; fi
     run_tests "$name" "${assemblies[@]}" --filter "$filter" ${threads:+-- "xUnit.MaxParallelThreads=$threads"}
 }

@@ -10,6 +10,14 @@ public sealed class FaultsOnRedis(StoreCluster cluster) : FaultTests("redis", cl
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
 }
 
+public sealed class ThreadPoolFaultsOnRedis(StoreCluster cluster) : FaultTests("redis", cluster)
+{
+    public static TheoryData<string> Faults => WithBlockedPool("redis");
+
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
+}
+
 public sealed class StableTermFaultsOnRedis(StoreCluster cluster) : FaultTests("redis", cluster)
 {
     public static TheoryData<string> Faults => WithStableTerm("redis");
@@ -21,6 +29,14 @@ public sealed class StableTermFaultsOnRedis(StoreCluster cluster) : FaultTests("
 public sealed class FaultsOnPostgres(StoreCluster cluster) : FaultTests("postgres", cluster)
 {
     public static TheoryData<string> Faults => WithShortLease("postgres");
+
+    [Theory, MemberData(nameof(Faults))]
+    public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
+}
+
+public sealed class ThreadPoolFaultsOnPostgres(StoreCluster cluster) : FaultTests("postgres", cluster)
+{
+    public static TheoryData<string> Faults => WithBlockedPool("postgres");
 
     [Theory, MemberData(nameof(Faults))]
     public Task The_election_stays_safe_and_recovers(string fault) => RunAsync(fault);
