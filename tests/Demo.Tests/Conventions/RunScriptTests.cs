@@ -49,7 +49,8 @@ public sealed class RunScriptTests : IDisposable
     [InlineData(
         "test integration --filter Name=A",
         "dotnet test AspireElection.sln -maxCpuCount:1 --blame-hang-timeout 9m --blame-hang-dump-type none " +
-        "--filter (Name=A)&(Suite=stores|Suite=topology|Suite=packaging)&Suite!=timing&Suite!=mutants")]
+        "--filter (Name=A)&(Suite=stores|Suite=topology|Suite=packaging)" +
+        "&Suite!=timing&Suite!=mutants&Suite!=sqlserver")]
     [InlineData(
         "test all --filter Name=A",
         "dotnet test AspireElection.sln -maxCpuCount:1 --filter Name=A -- xUnit.MaxParallelThreads=2")]

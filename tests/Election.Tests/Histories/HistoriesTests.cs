@@ -5,8 +5,8 @@ namespace AspireElection.Tests.Histories;
 /// <summary>Runs randomized fault histories in the deterministic simulation and checks every invariant.</summary>
 /// <remarks>
 /// The first seed is fixed, so every run is identical. To run more or different seeds, use <c>HISTORIES=1000000
-/// FIRST_SEED=500000 dotnet test tests/Election.Tests --filter Random_histories</c>. Add <c>ONLY_STORE=Folder</c> to
-/// restrict the run to one kind of store. A failure prints its replay command.
+/// FIRST_SEED=500000 dotnet test tests/Election.Tests --filter Random_histories_satisfy</c>. Add
+/// <c>ONLY_STORE=Folder</c> to restrict the run to one kind of store. A failure prints its replay command.
 /// </remarks>
 public sealed class HistoriesTests(ITestOutputHelper output)
 {

@@ -61,7 +61,7 @@ internal static class HistoryRuns
         Assert.Fail(
             $"""
             seed {seed} violates {failure.Checker}; to replay it:
-            {variables} dotnet test tests/Election.Tests --filter Random_histories
+            {variables} dotnet test tests/Election.Tests --filter Random_histories_satisfy
             {string.Join(Environment.NewLine, others)}
             {Shrinker.Shrink(failure).Text()}
             """);
