@@ -8,7 +8,7 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace AspireElection.Tests.Conventions;
 
 /// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs several.</summary>
-[Suite(TestSuite.Smoke), Collection(ExclusiveCpu.Name)]
+[Suite(TestSuite.Smoke)]
 public sealed class ReadmeTests
 {
     // The implicit usings of the Web SDK.

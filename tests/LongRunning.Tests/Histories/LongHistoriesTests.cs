@@ -3,7 +3,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Histories;
 
 /// <summary>Runs <c>HistoriesTests</c> with many more seeds.</summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Histories)]
 public sealed class LongHistoriesTests(ITestOutputHelper output)
 {
     private const int Parts = 8;

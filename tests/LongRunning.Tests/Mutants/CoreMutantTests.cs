@@ -4,8 +4,8 @@ using AspireElection.Tests.Histories;
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>Validates the simulation's checkers by mutation testing: each mutant must be detected.</summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Mutants)]
-public sealed class CoreMutantTests(ITestOutputHelper output)
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]
+public sealed class CoreMutantTests(ITestOutputHelper output) : IClassFixture<BuiltQuickTests>
 {
     /// <summary>
     /// The most histories to run per mutant. The search stops at the first failing history, usually within 100.

@@ -7,8 +7,8 @@ namespace AspireElection.Tests.Mutants;
 /// <summary>
 /// Validates the Raft simulation's checkers by mutation testing: each mutant of the protocol must be detected.
 /// </summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Mutants)]
-public sealed class RaftMutantTests(ITestOutputHelper output)
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]
+public sealed class RaftMutantTests(ITestOutputHelper output) : IClassFixture<BuiltQuickTests>
 {
     /// <summary>The maximum number of histories per mutant. The search stops at the first failure.</summary>
     private const int MaxHistories = 20_000;

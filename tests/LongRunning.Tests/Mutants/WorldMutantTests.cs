@@ -3,7 +3,7 @@ using AspireElection.Tests.Histories;
 namespace AspireElection.Tests.Mutants;
 
 /// <summary>Verifies that the checkers can fail: they must detect each mutant of the simulated environment.</summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Mutants)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Mutants)]
 public sealed class WorldMutantTests(ITestOutputHelper output)
 {
     private const int MaxHistories = 12_000;

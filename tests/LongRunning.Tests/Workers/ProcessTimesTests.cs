@@ -7,7 +7,7 @@ namespace AspireElection.Tests.Workers;
 /// <summary>
 /// Measures the latency of a worker process. These tests run alone, because parallel tests would distort the timings.
 /// </summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Timing)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Timing)]
 public sealed class ProcessTimesTests
 {
     /// <summary>The time within which a new process must respond to its first request.</summary>

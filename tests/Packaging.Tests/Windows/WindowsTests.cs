@@ -156,6 +156,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
     /// <summary>Asserts that each test of the classes passes or skips itself. Returns the methods by result.</summary>
     private async Task<ILookup<string?, string?>> RunQuickTestsAsync(string project, params string[] classes)
     {
+        await QuickTests.BuildAsync(project);
         var assembly = Command.AssemblyPath(project);
         var filter = classes.SelectMany(name => new[] { "-class", $"AspireElection.Tests.{name}" }).ToList();
         var report = Path.Combine(wine.Scratch, $"{Guid.NewGuid():N}.xml");

@@ -6,9 +6,9 @@ namespace AspireElection.Tests.Jobs.Histories;
 public sealed class WorkHistoriesTests
 {
     [Fact]
-    public void Random_histories_of_work_satisfy_every_invariant() => Seeds.Run(6, seed => WorkHistory.Run(seed));
+    public void Random_histories_of_work_satisfy_every_invariant() => Seeds.Run(3, seed => WorkHistory.Run(seed));
 
     [Fact]
     public void A_history_of_work_replays_identically() =>
-        Seeds.Run(3, seed => Assert.Equal(WorkHistory.Run(seed), WorkHistory.Run(seed)));
+        Seeds.Run(1, seed => Assert.Equal(WorkHistory.Run(seed), WorkHistory.Run(seed)));
 }

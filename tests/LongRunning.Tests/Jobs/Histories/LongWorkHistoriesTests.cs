@@ -3,7 +3,7 @@ using AspireElection.Tests.Partitions.Histories;
 namespace AspireElection.Tests.Jobs.Histories;
 
 /// <summary>Runs <c>WorkHistoriesTests</c> with many more seeds.</summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Histories)]
 public sealed class LongWorkHistoriesTests
 {
     /// <summary>The mutants of jobs and services must fail this test.</summary>
@@ -15,6 +15,10 @@ public sealed class LongWorkHistoriesTests
     public void Many_random_histories_of_work_satisfy_every_invariant() => Parallel.Invoke(
         () => Seeds.Run(450, seed => WorkHistory.Run(seed + 150)),
         () => Seeds.Run(450, seed => WorkHistory.Run(seed + 600)));
+
+    [Fact]
+    public void Histories_of_work_replay_identically_on_every_store() =>
+        Seeds.Run(3, seed => Assert.Equal(WorkHistory.Run(seed), WorkHistory.Run(seed)));
 
     [Fact]
     public void A_partition_that_kills_its_process_starts_ever_more_slowly_while_the_others_run() =>

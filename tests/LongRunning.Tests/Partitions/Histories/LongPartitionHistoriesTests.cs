@@ -1,7 +1,7 @@
 namespace AspireElection.Tests.Partitions.Histories;
 
 /// <summary>Runs <c>PartitionHistoriesTests</c> with many more seeds.</summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Histories)]
 public sealed class LongPartitionHistoriesTests
 {
     [Fact]

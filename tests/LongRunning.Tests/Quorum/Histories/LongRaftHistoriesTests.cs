@@ -3,7 +3,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Quorum.Histories;
 
 /// <summary>Runs <c>RaftHistoriesTests</c> with many more seeds.</summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Histories)]
 public sealed class LongRaftHistoriesTests(ITestOutputHelper output)
 {
     [Fact]

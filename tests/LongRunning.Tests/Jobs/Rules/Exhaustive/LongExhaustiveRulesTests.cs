@@ -3,7 +3,7 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 
 /// <summary>Runs <c>ExhaustiveRulesTests</c> to a greater depth, and follows long random sequences.</summary>
-[Collection(ExclusiveCpu.Name), Suite(TestSuite.Histories)]
+[Collection(ExclusiveMachine.Name), Suite(TestSuite.Histories)]
 public sealed class LongExhaustiveRulesTests
 {
     private const int Depth = 4;
