@@ -48,7 +48,7 @@ tools_of() {
     local shard servers='redis postgres etcd pgbouncer kube-apiserver valkey-server garnet-server mariadbd mysqld'
     for shard in "$@"; do
         case $shard:$(shard_field "$shard" 3) in
-            *:Election* | *:LongRunning | smoke-*) ;;
+            *:Election* | *:LongRunning | smoke-* | packaging-layers:*) ;;
             topology-containers:* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
             faults-redis:* | faults-postgres:*) echo redis postgres ;;
             faults-network:*) echo postgres ip nft ;;

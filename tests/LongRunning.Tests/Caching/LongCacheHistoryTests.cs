@@ -6,5 +6,5 @@ public sealed class LongCacheHistoryTests
 {
     [Fact]
     public void No_replica_serves_an_incomplete_or_outdated_value_in_many_histories() =>
-        Assert.All(Enumerable.Range(5, 500), CacheHistory.Run);
+        Assert.All(Enumerable.Range(3, 502), CacheHistory.Run);
 }

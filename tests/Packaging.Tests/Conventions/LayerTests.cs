@@ -5,6 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace AspireElection.Tests.Conventions;
 
 /// <summary>Resolves each name in Core with the compiler, because its namespaces do not follow its folders.</summary>
+[Collection(ExclusiveMachine.Name)]
 public sealed class LayerTests
 {
     /// <summary>The folders of Core, from the bottom up.</summary>

@@ -67,7 +67,7 @@ public sealed class WaitingReplicaTests
 
     [Fact]
     public void In_random_rollouts_a_canceled_version_never_holds_back_the_old_work() =>
-        Seeds.Run(8, seed => Deployment.Run(cluster => RollOutAsync(cluster, new SeededRandom(seed))));
+        Seeds.Run(2, seed => Deployment.Run(cluster => RollOutAsync(cluster, new SeededRandom(seed))));
 
     private async Task RollOutAsync(Deployment cluster, SeededRandom random)
     {

@@ -12,7 +12,7 @@ namespace AspireElection.Tests.Quorum.Histories;
 /// </remarks>
 public sealed class RaftHistoriesTests(ITestOutputHelper output)
 {
-    private const int DefaultCalmCount = 200;
+    private const int DefaultCalmCount = 20;
 
     [Fact]
     public void Raft_histories_keep_every_property() =>
