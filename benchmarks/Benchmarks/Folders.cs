@@ -10,6 +10,8 @@ internal static class Folders
 
     public static string CommittedPage => Path.Combine(Root, "docs", "reference", "benchmarks.md");
 
+    public static string CommittedMethodPage => Path.Combine(Root, "benchmarks", "README.md");
+
     /// <summary>
     /// The path, without a file extension, of the last full benchmark run's results. A partial run does not replace
     /// them.

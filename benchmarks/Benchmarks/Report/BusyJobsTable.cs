@@ -8,6 +8,27 @@ internal sealed class BusyJobsTable(Findings findings)
 {
     private static readonly BusyBody[] s_bodies = Enum.GetValues<BusyBody>();
 
+    /// <summary>The text of this part in <see cref="MethodPage"/>.</summary>
+    public static string Method
+    {
+        get
+        {
+            var jobSeconds = BusyJob.Duration.TotalSeconds;
+            var itemMilliseconds = BusyJob.ItemDuration.TotalMilliseconds;
+            var limitSeconds = BusyCluster.WatchLimit.TotalSeconds;
+            var extraSeconds = BusyCluster.WatchAfterFinish.TotalSeconds;
+            return string.Create(CultureInfo.InvariantCulture, $"""
+                Each cell is one round with two node processes and the default thread pool settings.
+                An attempt works for {jobSeconds} s from its own start, unless its token is canceled.
+                In the first two columns, each item blocks its thread for {itemMilliseconds} ms, and the cells run
+                concurrently. The CPU-bound job is a `Parallel.ForEach` whose items spin for as long, and its cells run
+                one at a time. Starts are counted on both nodes until {extraSeconds} s after an attempt has finished.
+                A job is unfinished if no attempt finishes within {limitSeconds} s. {Names.Own} runs an hourly job
+                with default options; Quartz and Hangfire use the [settings above](#library-settings).
+                """);
+        }
+    }
+
     /// <summary>Whether the run measured at least one cell.</summary>
     public bool HasFigures => BusySubject.All
         .SelectMany(CellsOf)
@@ -25,11 +46,7 @@ internal sealed class BusyJobsTable(Findings findings)
             if (!HasFigures)
                 return string.Empty;
 
-            var jobSeconds = BusyJob.Duration.TotalSeconds;
-            var itemMilliseconds = BusyJob.ItemDuration.TotalMilliseconds;
-            var limitSeconds = BusyCluster.WatchLimit.TotalSeconds;
-            var extraSeconds = BusyCluster.WatchAfterFinish.TotalSeconds;
-            return string.Create(CultureInfo.InvariantCulture, $"""
+            return $"""
                 ## Busy jobs
 
                 A job that fills the thread pool can delay its own node's renewals. The ideal result is one start.
@@ -38,16 +55,10 @@ internal sealed class BusyJobsTable(Findings findings)
 
                 {findings.Caption(BusySubject.All.SelectMany(CellsOf).Select(cell => cell.StartsFigure))}
 
-                Each cell is one round with two node processes and the default thread pool settings.
-                An attempt works for {jobSeconds} s from its own start, unless its token is canceled.
-                In the first two columns, each item blocks its thread for {itemMilliseconds} ms, and the cells run
-                concurrently. The CPU-bound job is a `Parallel.ForEach` whose items spin for as long, and its cells run
-                one at a time. Starts are counted on both nodes until {extraSeconds} s after an attempt has finished.
-                A job is unfinished if no attempt finishes within {limitSeconds} s. {Names.Own} runs an hourly job
-                with default options; Quartz and Hangfire use the [settings below](#library-settings).
+                Each cell is [one round with two nodes](../../benchmarks/README.md#busy-jobs).
 
 
-                """);
+                """;
         }
     }
 

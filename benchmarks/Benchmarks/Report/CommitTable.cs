@@ -2,7 +2,7 @@ using AspireElection.Benchmarks.Parts;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Copies the latest results into <c>committed.json</c> and regenerates the benchmark page.</summary>
+/// <summary>Copies the latest results into <c>committed.json</c> and regenerates the benchmark pages.</summary>
 internal static class CommitTable
 {
     /// <param name="remeasuredParts">The benchmark parts to take from the last run that used <c>--only</c>.</param>
@@ -32,7 +32,11 @@ internal static class CommitTable
         var committed = Committed.From(full, quick, previous);
         Committed.WriteFile(Folders.CommittedFile, committed);
         if (committed.Full is { } copied)
+        {
             File.WriteAllText(Folders.CommittedPage, FiguresPage.Text(copied));
+            File.WriteAllText(Folders.CommittedMethodPage, MethodPage.Text(copied));
+        }
+
         Console.WriteLine(
             full is null
                 ? "No full run was found; the table is unchanged"

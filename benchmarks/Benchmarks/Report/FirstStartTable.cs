@@ -7,6 +7,13 @@ internal sealed class FirstStartTable(Findings findings)
     public const string SecondStart = "`dotnet run --project AppHost`, second start";
     public const string Tests = "`dotnet test`";
 
+    /// <summary>The text of this part in <see cref="MethodPage"/>.</summary>
+    public const string Method = """
+        The commands run once each, in this order, in a fresh clone with empty NuGet caches. The times include
+        building, and restoring from a nearby package mirror, so a slower source adds to them. The demo uses
+        `--servers embedded`, as on a machine with only the SDK, and has started when a worker serves `/products`.
+        """;
+
     private static readonly string[] s_figures = [FirstStart, SecondStart, Tests];
 
     /// <summary>The section of the benchmark page.</summary>
@@ -17,9 +24,7 @@ internal sealed class FirstStartTable(Findings findings)
 
         {findings.Caption(s_figures)}
 
-        The commands run once each, in this order, in a fresh clone with empty NuGet caches. The times include
-        building, and restoring from a nearby package mirror, so a slower source adds to them. The demo uses
-        `--servers embedded`, as on a machine with only the SDK, and has started when a worker serves `/products`.
+        The times include [restoring and building a fresh clone](../../benchmarks/README.md#the-first-start).
         """;
 
     private string[] FormatRow(string figure) => [figure, FiguresTable.Cell(findings.Find(figure))];

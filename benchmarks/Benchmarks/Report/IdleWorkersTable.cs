@@ -22,19 +22,24 @@ internal sealed class IdleWorkersTable(Findings findings)
         TitleOf(Names.Postgres, Role.Leader),
     ];
 
+    /// <summary>The text of this part in <see cref="MethodPage"/>.</summary>
+    public static string Method => string.Create(CultureInfo.InvariantCulture, $"""
+        Each worker is a generic host with one hourly job, default options and the runtime's default settings, and
+        exports no telemetry. It is measured after {IdleWorkers.WarmUp.TotalMinutes} minutes, because background JIT
+        compilation adds to the CPU time until then. Wake-ups are counted over all threads. The working set includes
+        the store's client library, the runtime's shared libraries, and garbage that has not been collected yet.
+        """);
+
     /// <summary>The section of the benchmark page.</summary>
-    public string Section => string.Create(CultureInfo.InvariantCulture, $"""
+    public string Section => $"""
         ## An idle worker
 
         {TextTable.Of(["worker", .. s_measurements.Select(m => $"{m}:")], s_workers.Select(FormatRow))}
 
         {findings.Caption(s_workers.Select(worker => FigureName(worker, Cpu)))}
 
-        Each worker is a generic host with one hourly job, default options and the runtime's default settings, and
-        exports no telemetry. It is measured after {IdleWorkers.WarmUp.TotalMinutes} minutes, because background JIT
-        compilation adds to the CPU time until then. Wake-ups are counted over all threads. The working set includes
-        the store's client library, the runtime's shared libraries, and garbage that has not been collected yet.
-        """);
+        Each worker is [a generic host with one hourly job](../../benchmarks/README.md#an-idle-worker).
+        """;
 
     public static string TitleOf(string store, Role role) => $"{role.ToString().ToLowerInvariant()} on {store}";
 

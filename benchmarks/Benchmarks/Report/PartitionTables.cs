@@ -7,7 +7,8 @@ namespace AspireElection.Benchmarks.Report;
 /// <summary>Formats the figures of partitioned services, and describes how they were measured.</summary>
 internal sealed class PartitionTables(Findings findings)
 {
-    private const string Method = """
+    /// <summary>The text of this part in <see cref="MethodPage"/>.</summary>
+    public const string Method = """
         - A **gap** is the time from the stop of a partition's instance, or from the SIGKILL, until the next instance
           starts. Both are read from the machine's monotonic clock. A **move** is the start of an instance.
           **Relative moves** are divided by the fewest possible.
@@ -24,7 +25,7 @@ internal sealed class PartitionTables(Findings findings)
           and the spinning of idle thread pool threads. Memory is the whole live heap.
         - The **3 idle nodes** are hosts in one process, with an hourly job per tenant. A proxy counts bytes in both
           directions, and Redis commands, for one minute after 45 s. PostgreSQL's requests are its transactions,
-          excluding the empty one that [a waiting follower](stores/postgres.md) runs every 400 ms.
+          excluding the empty one that [a waiting follower](../docs/reference/stores/postgres.md) runs every 400 ms.
         - **DistributedLock** has one lock per partition, which a node keeps until it stops. On Redis, a node waits for
           each lock, with a 10 s expiry. On PostgreSQL, it tries each lock once per second, because every waiting
           lock would need a connection. It does not monitor its locks.
@@ -32,6 +33,11 @@ internal sealed class PartitionTables(Findings findings)
           keepalives that its PostgreSQL guide recommends. **Tuned**, it checks health and assignments every second,
           like a sample in its documentation, and a node is stale after 10 s instead of 60 s. The two run
           concurrently. Both send commands through PostgreSQL; its documentation expects a broker to be faster.
+        """;
+
+    private const string Legend = """
+        A *gap* is the time for which a partition runs on no node, and *relative moves* are divided by the fewest
+        possible. See [the method and each library's settings](../../benchmarks/README.md#partitions).
         """;
 
     private static readonly string[] s_rows =
@@ -56,7 +62,7 @@ internal sealed class PartitionTables(Findings findings)
 
     /// <summary>The section of the benchmark page followed by a blank line, or an empty string.</summary>
     public string Section => Tables is { Length: > 0 } tables
-        ? $"## Partitions\n\nEach figure is from one round, with four nodes unless stated.\n\n{tables}\n\n{Method}\n\n"
+        ? $"## Partitions\n\nEach figure is from one round, with four nodes unless stated.\n\n{tables}\n\n{Legend}\n\n"
         : string.Empty;
 
     private string? Compare(string store, params NodeKind[] kinds)

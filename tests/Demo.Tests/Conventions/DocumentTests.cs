@@ -13,7 +13,10 @@ namespace AspireElection.Tests.Conventions;
 public sealed partial class DocumentTests
 {
     public static TheoryData<string> Pages =>
-        ["CONTRIBUTING.md", "SECURITY.md", "samples/README.md", "tests/README.md", .. Manual.Pages];
+    [
+        "CONTRIBUTING.md", "SECURITY.md", "benchmarks/README.md", "samples/README.md", "tests/README.md",
+        .. Manual.Pages,
+    ];
 
     [Theory]
     [MemberData(nameof(Pages))]
