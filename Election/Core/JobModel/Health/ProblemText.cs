@@ -17,8 +17,12 @@ internal static class ProblemText
             StopSignal.DrainLimit => "beyond the drain limit",
             _ => "after it was canceled",
         };
-        var waiting = work.Kind == WorkKind.Service || work.WaitingRuns == 0 ? ""
-            : Invariant($", and {work.WaitingRuns} {(work.WaitingRuns == 1 ? "run waits" : "runs wait")} for it");
+        var waiting = work switch
+        {
+            { Kind: WorkKind.Service } or { WaitingRuns: 0 } => "",
+            { WaitingRuns: 1 } => ", and 1 run waits for it",
+            _ => Invariant($", and {work.WaitingRuns} runs wait for it"),
+        };
         return new(
             ProblemReason.Hung,
             $"{Subject(work)} hangs {limit}{KeysOf(hung)}{waiting}. " +

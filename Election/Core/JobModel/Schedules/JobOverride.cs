@@ -44,10 +44,12 @@ internal sealed record JobOverride(bool IsDisabled, string? Schedule, string? Ti
     }
 
     /// <summary>Also accepts <c>every 15s</c>, which is how the election page shows an interval.</summary>
-    private static TimeSpan? ParseInterval(string text) =>
-        DurationText.ParseUpTo(
-            text.StartsWith(IntervalPrefix, StringComparison.OrdinalIgnoreCase) ? text[IntervalPrefix.Length..] : text,
-            MaxInterval) is { Ticks: > 0 } interval
-            ? interval
-            : null;
+    private static TimeSpan? ParseInterval(string text)
+    {
+        if (text.StartsWith(IntervalPrefix, StringComparison.OrdinalIgnoreCase))
+            text = text[IntervalPrefix.Length..];
+
+        var interval = DurationText.ParseUpTo(text, MaxInterval);
+        return interval > TimeSpan.Zero ? interval : null;
+    }
 }

@@ -48,6 +48,10 @@ public sealed record JobSchedule
 
     internal TimeSpan? StartWindow { get; init; }
 
+    internal bool IsCron => Expression is not null;
+
+    internal bool IsRunOnce => Version is not null;
+
     /// <summary>
     /// Creates a schedule that runs the job until it has succeeded once for the given version, under any leader. A
     /// failed run is retried according to <see cref="ILeaderJob.Retry"/>. A new leader starts its services and
@@ -210,11 +214,21 @@ public sealed record JobSchedule
     }
 
     /// <summary>Moves a missed run past those that were due before a time. Null if no later run is due.</summary>
-    internal DateTimeOffset? FirstRunFrom(DateTimeOffset planned, DateTimeOffset time) =>
-        Expression is not null ? NextAfter(time)
-        : Period is { } period && period < DateTimeOffset.MaxValue - time
-            ? time + period - TimeSpan.FromTicks((time - planned).Ticks % period.Ticks)
-        : null;
+    internal DateTimeOffset? FirstRunFrom(DateTimeOffset planned, DateTimeOffset time)
+    {
+        if (IsCron)
+            return NextAfter(time);
+
+        if (Period is not { } period)
+            return null;
+
+        var wouldOverflow = period >= DateTimeOffset.MaxValue - time;
+        if (wouldOverflow)
+            return null;
+
+        var sinceLastDue = TimeSpan.FromTicks((time - planned).Ticks % period.Ticks);
+        return time + period - sinceLastDue;
+    }
 
     /// <summary>Returns the latest cron occurrence from a due time until now. Other schedules keep that time.</summary>
     internal DateTimeOffset LatestDue(DateTimeOffset due, DateTimeOffset now)
@@ -223,7 +237,10 @@ public sealed record JobSchedule
         while (Expression is not null && NextAfter(due) <= now)
         {
             var middle = due + ((now - due) / 2);
-            (due, now) = NextAfter(middle) is { } later && later <= now ? (later, now) : (due, middle);
+            if (NextAfter(middle) is { } later && later <= now)
+                due = later;
+            else
+                now = middle;
         }
 
         return due;

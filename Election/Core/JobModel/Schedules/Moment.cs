@@ -19,8 +19,14 @@ internal readonly record struct Moment(DateTimeOffset Wall, TimeSpan Uptime)
     public DueTime After(TimeSpan delay) => delay > MaxDelay ? After(MaxDelay) : new(Wall + delay, Uptime + delay);
 
     /// <summary>Converts a stored time. It is limited, because the clock that wrote it may be ahead.</summary>
-    public DueTime? At(DateTimeOffset? time, TimeSpan limit) =>
-        time - Wall is { } delay ? After(delay < limit ? delay : limit) : null;
+    public DueTime? At(DateTimeOffset? time, TimeSpan limit)
+    {
+        if (time is null)
+            return null;
+
+        var delay = time.Value - Wall;
+        return After(delay < limit ? delay : limit);
+    }
 
     /// <summary>Returns the time that is left, which is negative if it has passed.</summary>
     public TimeSpan Until(DueTime due) => due.Uptime - Uptime ?? due.Wall - Wall;
