@@ -15,11 +15,15 @@ internal sealed record JobCatalog(long Term, IReadOnlyDictionary<string, string?
     /// <summary>When the leader wrote the catalog, by the clock of the jobs. Earlier releases omit it.</summary>
     public DateTimeOffset? At { get; init; }
 
-    public static JobCatalog? From(IReadOnlyDictionary<string, string> entries) =>
-        entries.TryGetValue(Key, out var json) &&
-            UntrustedJson.Parse(json, JobCatalogJson.Default.JobCatalog) is { Jobs: not null } catalog
-            ? catalog
-            : null;
+    /// <summary>Returns the catalog among a ledger's entries, or null if it is missing or corrupt.</summary>
+    public static JobCatalog? From(IReadOnlyDictionary<string, string> entries)
+    {
+        if (!entries.TryGetValue(Key, out var json))
+            return null;
+
+        var catalog = UntrustedJson.Parse(json, JobCatalogJson.Default.JobCatalog);
+        return catalog is { Jobs: not null } ? catalog : null;
+    }
 
     public bool Contains(string job, string? version) => Jobs.TryGetValue(job, out var known) && known == version;
 

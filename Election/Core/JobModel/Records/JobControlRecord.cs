@@ -50,7 +50,7 @@ internal sealed record JobControlRecord
         if (!record.IsPaused)
             return record;
 
-        var pause = record.Pause ?? new(true, DateTimeOffset.MinValue);
+        var pause = record.Pause ?? new(IsPaused: true, DateTimeOffset.MinValue);
         return record with { Pause = pause, SuspendedAt = record.SuspendedAt ?? pause.At };
     }
 
@@ -60,7 +60,7 @@ internal sealed record JobControlRecord
         // Both times are limited, because they may come from a clock that was ahead.
         var from = Earlier(SuspendedAt ?? DateTimeOffset.MinValue, now);
         if (IsSuspended)
-            return new(from, null, WasDisabled);
+            return new(from, Until: null, WasDisabled);
 
         return ResumedAt is { } resumedAt ? new(from, Earlier(resumedAt, now), WasDisabled) : null;
     }
@@ -77,12 +77,11 @@ internal sealed record JobControlRecord
         // A job may have been resumed while there was no leader. Runs that were due after that are still caught up.
         if (IsDisabled && !commands.IsDisabled)
             next = next with { ResumedAt = now };
-        else if (pause is { IsPaused: false } && pause != Pause && pause.At > ResumedAt.GetValueOrDefault())
+        else if (pause is not null && IsNewResume(pause))
             next = next.EndSuspension(Earlier(pause.At, now), wasSeen: IsSuspended, began: null);
 
         // Partitions have no owner while they are disabled on all nodes.
-        if (commands.Disabling is { IsPaused: false } enabling && enabling.At > next.ResumedAt.GetValueOrDefault() &&
-            enabling.At - now <= Moment.MaxClockSkew)
+        if (commands.Disabling is { IsPaused: false } enabling && next.AcceptsEnablingAt(enabling.At, now))
         {
             next = next.EndSuspension(enabling.At, wasSeen: IsSuspended, began: enabling.Previous?.At);
             next = next with { WasDisabled = true };
@@ -96,6 +95,20 @@ internal sealed record JobControlRecord
     private static DateTimeOffset Earlier(DateTimeOffset first, DateTimeOffset second) =>
         first < second ? first : second;
 
+    private bool IsNewResume(PauseCommand command) =>
+        !command.IsPaused && command != Pause && IsAfterLastResume(command.At);
+
+    private bool AcceptsEnablingAt(DateTimeOffset time, DateTimeOffset now)
+    {
+        var isFromWrongClock = time - now > Moment.MaxClockSkew;
+        return IsAfterLastResume(time) && !isFromWrongClock;
+    }
+
+    private bool IsAfterLastResume(DateTimeOffset time) => time > ResumedAt.GetValueOrDefault();
+
+    /// <param name="at">When the job was resumed or enabled.</param>
+    /// <param name="wasSeen">Whether this record already has the beginning of the suspension.</param>
+    /// <param name="began">When a suspension that was not seen began, or null if that is unknown.</param>
     private JobControlRecord EndSuspension(DateTimeOffset at, bool wasSeen, DateTimeOffset? began) => wasSeen
         ? this with { ResumedAt = at }
         : this with { ResumedAt = at, SuspendedAt = began, WasDisabled = false };

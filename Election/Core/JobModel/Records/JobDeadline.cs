@@ -19,33 +19,63 @@ internal sealed record JobDeadline(DateTimeOffset DueAt, TimeSpan GracePeriod)
     {
         if (state.Schedule == JobState.ServiceSchedule || state.Schedule == JobSchedule.Manual.ToString())
             return null;
-        var dueAt = RecordReader.GetDueSince(state) ?? (state.Plan is { } plan ? plan.Scheduled : state.NextRun);
-        var until = state.Plan is null ? state.NextRun ?? DateTimeOffset.MaxValue : state.Plan.FirstAttemptUntil;
-        var isFirst = state.Status == LeaderJobStatus.Running && (state.Plan is not null || dueAt == state.LastRun);
-        return dueAt is null ? null : new(dueAt.Value, state.Plan?.GracePeriod ?? MaxGracePeriod)
+
+        // Earlier releases store no plan, only the time of the next run.
+        var nextScheduled = state.Plan is { } plan ? plan.Scheduled : state.NextRun;
+        var dueAt = RecordReader.GetDueSince(state) ?? nextScheduled;
+        if (dueAt is null)
+            return null;
+
+        var limit = FindFirstAttemptLimit(state, dueAt.Value);
+        return new(dueAt.Value, state.Plan?.GracePeriod ?? MaxGracePeriod)
         {
-            FirstAttempt = isFirst && until is not null ? (state.LastTerm, until.Value) : null,
+            FirstAttempt = limit is { } until ? (state.LastTerm, until) : null,
         };
     }
 
     /// <summary>Returns the time between two runs, but at least a minute and at most 15 minutes.</summary>
     public static TimeSpan GetDefaultGracePeriod(JobSchedule schedule, DateTimeOffset now)
     {
-        var interval = schedule.Expression is not null && schedule.NextAfter(now) is { } next
+        var interval = schedule.IsCron && schedule.NextAfter(now) is { } next
             ? schedule.NextAfter(next) - next
             : schedule.Period;
-        return interval < MinGracePeriod ? MinGracePeriod : interval < MaxGracePeriod ? interval.Value : MaxGracePeriod;
+        if (interval is null || interval >= MaxGracePeriod)
+            return MaxGracePeriod;
+
+        return interval < MinGracePeriod ? MinGracePeriod : interval.Value;
     }
 
     /// <summary>Returns for how long the success has been missing beyond the grace period, or zero.</summary>
     /// <param name="now">The current time.</param>
     /// <param name="currentTerm">The leader's term, or null. A run of any other term has been interrupted.</param>
-    public TimeSpan GetOverdue(DateTimeOffset now, long? currentTerm) =>
-        now - DueAt <= GracePeriod || (FirstAttempt is var (term, until) && term == currentTerm && now < until)
-            ? TimeSpan.Zero
-            : now - DueAt - GracePeriod;
+    public TimeSpan GetOverdue(DateTimeOffset now, long? currentTerm)
+    {
+        var missingFor = now - DueAt;
+        if (missingFor <= GracePeriod)
+            return TimeSpan.Zero;
+
+        var firstAttemptHasTimeLeft = FirstAttempt is { } attempt && attempt.Term == currentTerm && now < attempt.Until;
+        return firstAttemptHasTimeLeft ? TimeSpan.Zero : missingFor - GracePeriod;
+    }
 
     /// <summary>A run that was due while the job was paused or disabled is not missing.</summary>
     public JobDeadline NotBefore(DateTimeOffset? resumedAt) =>
         resumedAt > DueAt ? this with { DueAt = resumedAt.Value } : this;
+
+    /// <summary>Returns until when a running attempt keeps the job from being overdue, or null if none does.</summary>
+    private static DateTimeOffset? FindFirstAttemptLimit(JobState state, DateTimeOffset dueAt)
+    {
+        if (state.Status != LeaderJobStatus.Running)
+            return null;
+
+        if (state.Plan is { } plan)
+            return plan.FirstAttemptUntil;
+
+        // Earlier releases store no limit, so their first attempt may last until the next run.
+        var isFirstAttempt = state.LastRun == dueAt;
+        if (!isFirstAttempt)
+            return null;
+
+        return state.NextRun ?? DateTimeOffset.MaxValue;
+    }
 }

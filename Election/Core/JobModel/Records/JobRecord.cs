@@ -82,9 +82,7 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     /// <summary>Adds an attempt to the history, where it replaces a failed attempt of the same run.</summary>
     public JobRecord WithAttempt(PastRun attempt)
     {
-        // Earlier releases store no scheduled time.
-        var previous = Runs.LastOrDefault(run => run.ScheduledTime == attempt.ScheduledTime) ??
-            (Runs is [.., { ScheduledTime: null } last] && !attempt.IsRetry ? last : null);
+        var previous = FindEntryOfSameRun(attempt);
         var runs = attempt.Attempts > 1 && previous is { HasFailed: true }
             ? Runs.Where(run => !ReferenceEquals(run, previous)).Append(attempt.AsRepeatOf(previous))
             : Runs.Append(attempt);
@@ -123,6 +121,19 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
     public static string ToJson(IReadOnlyList<string> versions) =>
         JsonSerializer.Serialize(versions, VersionsJson.Default.IReadOnlyListString);
 
+    private PastRun? FindEntryOfSameRun(PastRun attempt)
+    {
+        if (Runs.LastOrDefault(run => run.ScheduledTime == attempt.ScheduledTime) is { } entry)
+            return entry;
+
+        // Earlier releases store no scheduled time. Their last entry is taken to be the current run, which an
+        // operator's retry of an earlier occurrence does not continue.
+        if (attempt.IsRetry)
+            return null;
+
+        return Runs is [.., { ScheduledTime: null } last] ? last : null;
+    }
+
     private Outcomes GetOutcomes(JobState state)
     {
         // A rollback returns to a version that has succeeded, whatever the plan says about a later one.
@@ -133,10 +144,11 @@ internal sealed record JobRecord(JobState? State, IReadOnlyList<PastRun> Runs, I
         var hasFailed = isDown || state.Plan?.FailedRuns > 0;
         // A scheduled start clears the last error.
         var failure = PastRun.LastFailureOf(Runs);
+        var latestError = state.LastError ?? failure?.Error ?? failure?.FirstError;
         return new()
         {
             IsDown = isDown,
-            Error = hasFailed ? state.LastError ?? failure?.Error ?? failure?.FirstError : null,
+            Error = hasFailed ? latestError : null,
             Crashes = state.Plan?.Crashes ?? 0,
             // Services and earlier releases store no verdict.
             StoredVerdict = state.Plan?.IsFailing ?? isDown,

@@ -208,22 +208,23 @@ public sealed record JobState
     /// </summary>
     internal static JobState? FromJson(string json)
     {
-        return UntrustedJson.Parse(json, JobStateJson.Default.JobState) is { } parsed
-            ? parsed with
-            {
-                Schedule = UntrustedText.Line(parsed.Schedule),
-                State = UntrustedText.Line(parsed.State),
-                LastNode = UntrustedText.Line(parsed.LastNode),
-                LastError = UntrustedText.Lines(parsed.LastError, MaxErrorLength),
-                DurationsMs = [.. parsed.DurationsMs.TakeLast(DurationsKept)],
-                LastRun = NullIfImplausible(parsed.LastRun),
-                LastSuccess = NullIfImplausible(parsed.LastSuccess),
-                NextRun = NullIfImplausible(parsed.NextRun),
-                Plan = parsed.Plan is { RunningRetry: { } retry } plan
-                    ? plan with { RunningRetry = retry.Sanitize() }
-                    : parsed.Plan,
-            }
-            : null;
+        if (UntrustedJson.Parse(json, JobStateJson.Default.JobState) is not { } parsed)
+            return null;
+
+        return parsed with
+        {
+            Schedule = UntrustedText.Line(parsed.Schedule),
+            State = UntrustedText.Line(parsed.State),
+            LastNode = UntrustedText.Line(parsed.LastNode),
+            LastError = UntrustedText.Lines(parsed.LastError, MaxErrorLength),
+            DurationsMs = [.. parsed.DurationsMs.TakeLast(DurationsKept)],
+            LastRun = NullIfImplausible(parsed.LastRun),
+            LastSuccess = NullIfImplausible(parsed.LastSuccess),
+            NextRun = NullIfImplausible(parsed.NextRun),
+            Plan = parsed.Plan is { RunningRetry: { } retry } plan
+                ? plan with { RunningRetry = retry.Sanitize() }
+                : parsed.Plan,
+        };
     }
 }
 

@@ -130,6 +130,7 @@ public sealed record PastRun
         Retries = Math.Clamp(failed.Retries, 0, int.MaxValue - 1) + 1,
         FirstStarted = failed.FirstStarted ?? failed.Started,
         FirstError = failed.FirstError ?? failed.Error,
+        // An attempt that ended without a result still shows where the previous one has thrown.
         Site = HasSucceeded || HasFailed ? Site : failed.Site,
     };
 
@@ -168,8 +169,10 @@ public sealed record PastRun
             Error = UntrustedText.Line(run.Error, MaxErrorLength),
             ErrorType = UntrustedText.Line(run.ErrorType, MaxErrorLength),
             Site = UntrustedText.IsName(run.Site) ? run.Site : null,
-            TraceId = run.TraceId is { Length: 32 } id && id.All(char.IsAsciiHexDigitLower) ? id : null,
+            TraceId = IsTraceId(run.TraceId) ? run.TraceId : null,
             FirstStarted = JobState.NullIfImplausible(run.FirstStarted),
             FirstError = UntrustedText.Line(run.FirstError, MaxErrorLength),
         });
+
+    private static bool IsTraceId(string? text) => text is { Length: 32 } && text.All(char.IsAsciiHexDigitLower);
 }

@@ -114,9 +114,17 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
     /// The state has one succeeded version, so the list is needed if there are more. After a crash, only the state may
     /// have an earlier version, which the success of the plan's version would overwrite.
     /// </summary>
-    private bool NeedsVersionList() => Record.Versions is [var only]
-        ? only != Plan.Version && !Record.Runs.Any(run => run.HasSucceeded && run.Version == only)
-        : Record.Versions.Count > 1;
+    private bool NeedsVersionList()
+    {
+        if (Record.Versions is not [var only])
+            return Record.Versions.Count > 1;
+
+        if (only == Plan.Version)
+            return false;
+
+        var historyShowsSuccess = Record.Runs.Any(run => run.HasSucceeded && run.Version == only);
+        return !historyShowsSuccess;
+    }
 
     private IReadOnlyList<UnfinishedRun>? FindUnacknowledgedChanges() =>
         ReferenceEquals(Dropped, Record.Unfinished) ? null : Record.Unfinished.FindChangesSince(Acknowledged);

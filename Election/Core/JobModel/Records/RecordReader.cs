@@ -77,15 +77,23 @@ internal static class RecordReader
     /// </summary>
     public static DateTimeOffset? GetDueSince(JobState state)
     {
-        var unsuccessful = state.LastRuns.Reverse().TakeWhile(run => !run.HasSucceeded);
-        var since = state.Plan is { } plan ? plan.DueSince
-            : state.Status is LeaderJobStatus.Failed or LeaderJobStatus.Running
-                ? JobState.NullIfImplausible(unsuccessful.LastOrDefault()?.Started) ?? state.LastRun
-            : null;
-        var isHidden = state.Status == LeaderJobStatus.Running &&
-            PastRun.LastAttemptOf(state.LastRuns) is { HasSucceeded: true } last && last.Started == state.LastRun;
-        return isHidden ? null : since;
+        if (HidesSuccess(state))
+            return null;
+
+        if (state.Plan is { } plan)
+            return plan.DueSince;
+
+        if (state.Status is not (LeaderJobStatus.Failed or LeaderJobStatus.Running))
+            return null;
+
+        var firstSinceSuccess = state.LastRuns.Reverse().TakeWhile(run => !run.HasSucceeded).LastOrDefault();
+        return JobState.NullIfImplausible(firstSinceSuccess?.Started) ?? state.LastRun;
     }
+
+    /// <summary>Whether the state says that an attempt is running which, by the history, has succeeded.</summary>
+    private static bool HidesSuccess(JobState state) =>
+        state.Status == LeaderJobStatus.Running &&
+        PastRun.LastAttemptOf(state.LastRuns) is { HasSucceeded: true } last && last.Started == state.LastRun;
 
     /// <summary>
     /// Returns a success that the runs show and the state lacks, because its write failed or, in an earlier release,
@@ -96,9 +104,13 @@ internal static class RecordReader
         if (PastRun.LastAttemptOf(record.Runs) is not { HasSucceeded: true } last || last.Term != state.LastTerm)
             return null;
 
-        var isStillRunning = state.Status == LeaderJobStatus.Running && last.Started == state.LastRun;
-        var lacksVersion = version is not null && last.Version == version && state.DoneVersion != version;
-        return isStillRunning || (lacksVersion && last.Started >= state.LastRun) ? last : null;
+        var isShownAsRunning = state.Status == LeaderJobStatus.Running && last.Started == state.LastRun;
+        if (isShownAsRunning)
+            return last;
+
+        var stateLacksVersion = version is not null && last.Version == version && state.DoneVersion != version;
+        var isLatestAttempt = last.Started >= state.LastRun;
+        return stateLacksVersion && isLatestAttempt ? last : null;
     }
 
     /// <summary>Uses the start time of a run that has no scheduled time, or whose entry was lost.</summary>
@@ -165,15 +177,7 @@ internal static class RecordReader
 
     private static SavedPlan ToPlan(JobRecord record, JobState state)
     {
-        // Earlier releases store one time: that of the next run, whatever its reason.
-        var isManual = state.Schedule == JobSchedule.Manual.ToString();
-        var plan = state.Plan ?? new()
-        {
-            Scheduled = isManual ? null : state.NextRun,
-            RepeatAt = isManual ? state.NextRun : null,
-            Failures = state.Status == LeaderJobStatus.Failed ? 1 : 0,
-            Crashes = state.Interrupted,
-        };
+        var plan = state.Plan ?? InferPlan(state);
         // A periodic job that another leader skipped may be able to run on this node.
         var isSkipped =
             record.IsSkipped && state.Schedule.StartsWith(JobSchedule.PeriodPrefix, StringComparison.Ordinal);
@@ -183,6 +187,20 @@ internal static class RecordReader
             DueSince = GetDueSince(state with { LastRuns = record.Runs }),
             Schedule = state.Schedule,
             StartedRequest = state.RunRequest,
+        };
+    }
+
+    /// <summary>Earlier releases store no plan, and one time: that of the next run, whatever its reason.</summary>
+    private static SavedPlan InferPlan(JobState state)
+    {
+        // A manual job is never scheduled, so its next run can only be another attempt.
+        var isManual = state.Schedule == JobSchedule.Manual.ToString();
+        return new()
+        {
+            Scheduled = isManual ? null : state.NextRun,
+            RepeatAt = isManual ? state.NextRun : null,
+            Failures = state.Status == LeaderJobStatus.Failed ? 1 : 0,
+            Crashes = state.Interrupted,
         };
     }
 }

@@ -45,8 +45,11 @@ internal sealed class RecordWriter(
             LogFailure(error, isFirst);
             var runsAgain = nextRunAt != long.MaxValue && !term.Stopping.IsCancellationRequested;
             var remaining = runsAgain ? term.Clock.Until(nextRunAt) : TimeSpan.MaxValue;
-            if (error is StaleTermException or ArgumentException || !Leadership.IsTrusted || remaining == TimeSpan.Zero)
+            var isRetryFutile = error is StaleTermException or ArgumentException || !Leadership.IsTrusted;
+            var isNextRunDue = remaining == TimeSpan.Zero;
+            if (isRetryFutile || isNextRunDue)
                 return;
+
             var period = term.Election.Times.RetryPeriod / 2;
             var pause = remaining < period ? remaining : period;
             await term.Election.Clock.PauseAsync(pause.ForTimer(), Leadership.Ended);

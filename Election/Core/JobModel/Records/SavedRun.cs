@@ -31,8 +31,12 @@ internal sealed record SavedRun(string Id, DateTimeOffset Time)
 internal sealed record RunningRetry(long Id, PastRun Attempt)
 {
     /// <summary>Returns null if the stored value is damaged.</summary>
-    public RunningRetry? Sanitize() =>
-        Id < JobCommands.MaxOrder && PastRun.Sanitize([Attempt]).FirstOrDefault() is { ScheduledTime: not null } attempt
-            ? this with { Attempt = attempt }
-            : null;
+    public RunningRetry? Sanitize()
+    {
+        if (Id >= JobCommands.MaxOrder)
+            return null;
+
+        var attempt = PastRun.Sanitize([Attempt]).FirstOrDefault();
+        return attempt is { ScheduledTime: not null } ? this with { Attempt = attempt } : null;
+    }
 }

@@ -9,8 +9,11 @@ internal sealed record Suspension(DateTimeOffset From, DateTimeOffset? Until, bo
     public bool HasEndedByEnabling => WasDisabled && Until is not null;
 
     /// <summary>Whether something that is due at a time has come due during the suspension.</summary>
-    public bool Contains(DateTimeOffset? time, DateTimeOffset now) =>
-        time > From && (Until is null ? time <= now : time < Until);
+    public bool Contains(DateTimeOffset? time, DateTimeOffset now)
+    {
+        var isBeforeEnd = Until is null ? time <= now : time < Until;
+        return time > From && isBeforeEnd;
+    }
 
     /// <summary>Whether its end drops an attempt that was due at a time. Enabling drops any past one.</summary>
     public bool Drops(DateTimeOffset? time) => time < Until && (WasDisabled || time > From);

@@ -52,7 +52,8 @@ internal sealed record UnfinishedList(long Term, IReadOnlyList<PastRun> Runs)
         if (ReferenceEquals(Runs, earlier.Runs))
             return null;
 
-        var (before, after) = (earlier.ListTimes(), ListTimes());
+        var before = earlier.ListTimes();
+        var after = ListTimes();
         var removed = before.ExceptBy(after.Select(run => run.Time), run => run.Time);
         List<UnfinishedRun> changes =
             [.. removed.Select(run => new UnfinishedRun(run.Time, PastRun.Done, 0)), .. after.Except(before)];

@@ -14,14 +14,16 @@ internal static class UnfinishedReader
             return stored;
 
         var times = RemoveSuccesses(changes.Aggregate(stored.ListTimes(), UnfinishedRun.Apply), history);
-        var origin = history.Count > 0 ? history[^1] : null;
-        return stored.With(times, history, new()
+        // An occurrence without recorded details takes them from the latest run, if there is one.
+        var latest = history.Count > 0 ? history[^1] : null;
+        var fallbackDetails = new PastRun
         {
-            Started = origin?.Started ?? changes.Select(change => change.Time).DefaultIfEmpty().Max(),
-            Node = origin?.Node ?? "",
-            Term = Math.Max(origin?.Term ?? 0, 1),
+            Started = latest?.Started ?? changes.Select(change => change.Time).DefaultIfEmpty().Max(),
+            Node = latest?.Node ?? "",
+            Term = Math.Max(latest?.Term ?? 0, 1),
             Outcome = PastRun.Missed,
-        });
+        };
+        return stored.With(times, history, fallbackDetails);
     }
 
     /// <summary>
@@ -32,8 +34,12 @@ internal static class UnfinishedReader
     {
         var list = record.Unfinished;
         var foreign = record.Runs.Where(run => run.ScheduledTime is null && run.Term > list.Term).ToList();
-        var isRelevant = list.Runs.Count > 0 || foreign.Exists(run => !run.HasSucceeded);
-        if (foreign.Count == 0 || !isRelevant || record.State?.Schedule != schedule.ToString())
+        var canChangeList = list.Runs.Count > 0 || foreign.Exists(run => !run.HasSucceeded);
+        if (foreign.Count == 0 || !canChangeList)
+            return list;
+
+        // Runs under another schedule cannot be attributed to the occurrences of this one.
+        if (record.State?.Schedule != schedule.ToString())
             return list;
 
         var current = record.State.Plan?.Current;
@@ -59,15 +65,27 @@ internal static class UnfinishedReader
     public static IReadOnlyList<PastRun> ForDisplay(JobRecord record)
     {
         IEnumerable<PastRun> runs = record.Unfinished.Runs;
-        if (record.State is { HasCronSchedule: true, Plan.Current: { IsScheduled: true } current } &&
-            record.Runs.LastOrDefault(run => run.ScheduledTime == current.Time) is { HasSucceeded: false } attempt)
-            runs = runs.Where(run => run.ScheduledTime != current.Time || run.Attempts >= attempt.Attempts)
+        if (FindUnsuccessfulCurrentAttempt(record) is { } attempt)
+        {
+            // The attempt replaces the entry of its occurrence only if that has fewer attempts.
+            runs = runs.Where(run => run.ScheduledTime != attempt.ScheduledTime || run.Attempts >= attempt.Attempts)
                 .Append(attempt);
+        }
 
         var kept = runs.DistinctBy(run => run.ScheduledTime)
             .OrderBy(run => run.Attempts > 0).ThenBy(run => run.ScheduledTime)
             .TakeLast(UnfinishedRun.Kept);
         return [.. kept.OrderBy(run => run.ScheduledTime).Select(run => AddDetails(run, record.Runs))];
+    }
+
+    /// <summary>Returns the last recorded attempt of a cron job's current occurrence, unless it succeeded.</summary>
+    private static PastRun? FindUnsuccessfulCurrentAttempt(JobRecord record)
+    {
+        if (record.State is not { HasCronSchedule: true, Plan.Current: { IsScheduled: true } current })
+            return null;
+
+        var attempt = record.Runs.LastOrDefault(run => run.ScheduledTime == current.Time);
+        return attempt is { HasSucceeded: false } ? attempt : null;
     }
 
     /// <summary>The history has the whole entry for as long as it keeps the run.</summary>
@@ -83,13 +101,15 @@ internal static class UnfinishedReader
         IReadOnlyList<UnfinishedRun> times, IReadOnlyList<PastRun> history) =>
         [.. times.Where(run => history.LastOrDefault(entry => entry.ScheduledTime == run.Time)?.HasSucceeded != true)];
 
+    /// <summary>Returns the occurrence for which an earlier release has started a run, or null if none fits.</summary>
     private static DateTimeOffset? Attribute(PastRun run, JobSchedule schedule, SavedRun? current)
     {
         if (JobState.NullIfImplausible(run.FirstStarted ?? run.Started) is not { } started)
             return null;
 
-        if (started >= current?.Time && !run.HasSucceeded)
-            return current.IsScheduled ? current.Time : null;
+        var isAttemptOfCurrentRun = started >= current?.Time && !run.HasSucceeded;
+        if (isAttemptOfCurrentRun)
+            return current!.IsScheduled ? current.Time : null;
 
         return schedule.NextAfter(started - MaxInterval) is { } first && first <= started
             ? schedule.LatestDue(first, started)
