@@ -50,10 +50,16 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
         Override.GracePeriod ?? JobDeadline.GetDefaultGracePeriod(Schedule, now);
 
     /// <summary>Returns the deadline while no leader has recorded the job, counted from when a node knew it.</summary>
-    public JobDeadline? GetFirstDeadline(DateTimeOffset since) =>
-        (Schedule.Expression is not null ? Schedule.NextAfter(since) : Schedule.IsManual ? null : since) is { } dueAt
-            ? new(dueAt, GetGracePeriod(since))
-            : null;
+    public JobDeadline? GetFirstDeadline(DateTimeOffset since)
+    {
+        var firstDue = Schedule switch
+        {
+            { IsCron: true } cron => cron.NextAfter(since),
+            { IsManual: true } => null,
+            _ => since,
+        };
+        return firstDue is { } dueAt ? new(dueAt, GetGracePeriod(since)) : null;
+    }
 
     /// <summary>Returns whether a missed run may be logged now. All partitions of a node share the limit.</summary>
     public bool TryReserveMissWarning()

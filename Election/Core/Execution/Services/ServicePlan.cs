@@ -50,10 +50,17 @@ internal sealed record ServicePlan(JobControlRecord Control, BackoffState Backof
 
     public ServicePlan WithoutBackoff() => new(Control, Backoff.WithoutFailures()) { StableAt = StableAt };
 
-    public ServicePlan OnTime(Moment now) =>
-        now.HasReached(StableAt) ? this with { StableAt = null, Backoff = Backoff with { Crashes = 0 } }
-        : now.HasReached(RestartAt ?? HeldUntil) ? this with { RestartAt = null, HeldUntil = null }
-        : this;
+    /// <summary>Forgets the crashes of a service that has become stable, or ends a delay that has elapsed.</summary>
+    public ServicePlan OnTime(Moment now)
+    {
+        if (now.HasReached(StableAt))
+            return this with { StableAt = null, Backoff = Backoff with { Crashes = 0 } };
+
+        if (now.HasReached(RestartAt ?? HeldUntil))
+            return this with { RestartAt = null, HeldUntil = null };
+
+        return this;
+    }
 
     public ServicePlan OnStarted(JobRetry policy, Moment now) =>
         this with { StableAt = Backoff.Crashes > 0 ? now.After(BackoffState.StableTime(policy)) : null };

@@ -118,8 +118,9 @@ internal sealed class CommandFeed(
         }
         catch (Exception exception)
         {
-            if (context.Health.Error is null && !cancellationToken.IsCancellationRequested &&
-                Interlocked.Increment(ref _failures) == FailuresBeforeWarning)
+            // The candidate reports an outage of the whole store, and a canceled read is not a failure.
+            var affectsOnlyCommands = context.Health.Error is null && !cancellationToken.IsCancellationRequested;
+            if (affectsOnlyCommands && Interlocked.Increment(ref _failures) == FailuresBeforeWarning)
             {
                 var reason = exception is StoreUnavailableException ? exception.Message : exception.GetType().Name;
                 ControlLog.CommandsUnreadable(context.Logger, context.Election, store.Election, reason);
@@ -133,7 +134,8 @@ internal sealed class CommandFeed(
     {
         // The rest of the retry period is left for the read, so that a command takes effect within one period.
         Interlocked.Exchange(ref _nextReadAt, context.Clock.After(context.Times.RetryPeriod * 0.75));
-        var (number, startedAt) = (Interlocked.Increment(ref _reads), jobClock.GetUtcNow());
+        var number = Interlocked.Increment(ref _reads);
+        var startedAt = jobClock.GetUtcNow();
         // Otherwise the store's client would start a trace for every poll.
         using var untraced = context.Telemetry.StartUntracedWait();
         var stored = await store.ReadAsync(cancellationToken);
@@ -151,11 +153,16 @@ internal sealed class CommandFeed(
             NotifyChanged();
     }
 
+    /// <summary>Writes the known commands that the last read lacked, unless such a write is in progress.</summary>
     private async Task WriteBackAsync(CancellationToken stopping)
     {
-        if (Volatile.Read(ref _lastRead.Commands) is not { } stored || FindMissing(stored).Count == 0 ||
-            Interlocked.Exchange(ref _isWriting, 1) == 1)
+        if (Volatile.Read(ref _lastRead.Commands) is not { } stored || FindMissing(stored).Count == 0)
             return;
+
+        var isAlreadyWriting = Interlocked.Exchange(ref _isWriting, 1) == 1;
+        if (isAlreadyWriting)
+            return;
+
         try
         {
             await store.WriteAsync((_, current) => FindMissing(current), stopping);

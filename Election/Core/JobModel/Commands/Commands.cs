@@ -60,10 +60,11 @@ internal sealed record RunRequest(long Id, string? Keys, bool IsClosed = false)
     {
         UnknownKeys => existed,
         null => key is null,
-        _ => key is not null && (Keys == AllKeys || Keys.Contains(Hash(key), StringComparison.Ordinal)),
+        AllKeys => key is not null,
+        _ => key is not null && Keys.Contains(Hash(key), StringComparison.Ordinal),
     };
 
-    public RunRequest Close() => new(Id, null, IsClosed: true);
+    public RunRequest Close() => new(Id, Keys: null, IsClosed: true);
 
     public static string Hash(string key) =>
         Base64Url.EncodeToString(SHA256.HashData(Encoding.UTF8.GetBytes(key)).AsSpan(0, HashBytes));

@@ -85,8 +85,14 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public RunRequest? RunRequestOf(string job)
     {
         var request = Read($"request/{job}", JobControlJson.Default.RunRequest);
-        request = request?.Id is > 0 and < MaxOrder ? request : null;
-        return RequestIdOf(job) is { } id && IsBehind(request?.Id, id) ? new(id, RunRequest.UnknownKeys) : request;
+        if (request?.Id is not (> 0 and < MaxOrder))
+            request = null;
+
+        // An earlier release stores only the ID of its request.
+        if (RequestIdOf(job) is { } id && IsBehind(request?.Id, id))
+            return new(id, RunRequest.UnknownKeys);
+
+        return request;
     }
 
     /// <summary>Returns the ID of the last run request as earlier releases read it, or null.</summary>
@@ -137,10 +143,16 @@ internal sealed class JobCommands(IReadOnlyDictionary<string, string> entries)
     public bool? IsPartitionedService(string name) =>
         entries.TryGetValue(PartitionedPrefix + name, out var kind) ? kind == ServiceKind : null;
 
-    private RequestQueue ReadQueue(string key) =>
-        Read(key, JobControlJson.Default.RequestQueue) is (var id, { } requests) && id < MaxOrder
-            ? new(id, [.. requests.Where(request => request?.Id <= id).Take(RequestQueue.MaxCount)])
-            : RequestQueue.None;
+    /// <summary>Returns an empty queue if the stored one is missing or damaged, and omits damaged requests.</summary>
+    private RequestQueue ReadQueue(string key)
+    {
+        var stored = Read(key, JobControlJson.Default.RequestQueue);
+        if (stored is not { Id: < MaxOrder, Requests: not null })
+            return RequestQueue.None;
+
+        var valid = stored.Requests.Where(request => request?.Id <= stored.Id);
+        return new(stored.Id, [.. valid.Take(RequestQueue.MaxCount)]);
+    }
 
     private T? Read<T>(string key, JsonTypeInfo<T> type)
         where T : class => Find(key) is { } json ? UntrustedJson.Parse(json, type) : null;

@@ -22,8 +22,10 @@ internal sealed class KnownCommands(WorkDefinition work)
 
     public bool IsRegistered { get; set; }
 
-    public (long Pause, long Request) Highest =>
-        (_pause?.Order ?? 0, Enumerable.Max([_request?.Id ?? 0, _keyRequests.Id, _retries.Id, _cancel?.Id ?? 0]));
+    /// <summary>The order of the latest pause or resume, and the highest ID of any other command, or zeros.</summary>
+    public (long Pause, long Request) Highest => (_pause?.Order ?? 0, HighestId);
+
+    private long HighestId => Enumerable.Max([_request?.Id ?? 0, _keyRequests.Id, _retries.Id, _cancel?.Id ?? 0]);
 
     /// <summary>Returns the commands for the leader or for one partition.</summary>
     /// <inheritdoc cref="RunRequest.AppliesTo"/>
@@ -60,15 +62,8 @@ internal sealed class KnownCommands(WorkDefinition work)
         if (stored.CancelOf(work.Name) is { } cancel && JobCommands.IsBehind(_cancel?.Id, cancel.Id))
             _cancel = cancel;
         _disabling = PauseCommand.Later(_disabling, stored.DisablingOf(work.Name));
-        var pause = PauseCommand.Later(_pause, stored.PauseOf(work.Name));
-        // The previous read showed a pause, so the resume came later, whatever the clock of its node said.
-        _pause = _pause is { IsPaused: true } && pause is { IsPaused: false } && pause.At < previousRead
-            ? pause with { At = previousRead, Sequence = pause.Order }
-            : pause;
-        var request = stored.RunRequestOf(work.Name);
-        (_isRequestLost, _isRequestNew) = (_request?.Id > (request?.Id ?? 0), previousRead != default);
-        if (!_isRequestLost && !(_request is { IsClosed: true } && _request.Id == request?.Id))
-            _request = request;
+        MergePause(stored.PauseOf(work.Name), previousRead);
+        MergeRequest(stored.RunRequestOf(work.Name), isFirstRead: previousRead == default);
         return before != (_pause, _request, _isRequestLost, _keyRequests, _retries, _cancel);
     }
 
@@ -78,8 +73,9 @@ internal sealed class KnownCommands(WorkDefinition work)
     /// </summary>
     public bool Remember(JobControlRecord applied, bool isLeader)
     {
-        if (isLeader && _request is { IsClosed: false } && applied.RunRequest >= _request.Id)
-            _request = _request.Close();
+        var hasServedOpenRequest = _request is { IsClosed: false } && applied.RunRequest >= _request.Id;
+        if (isLeader && hasServedOpenRequest)
+            _request = _request!.Close();
         if (applied.Pause is null || applied.Pause.Order <= _pause?.Order)
             return false;
         _pause = applied.Pause;
@@ -99,9 +95,7 @@ internal sealed class KnownCommands(WorkDefinition work)
             yield return JobCommands.ToKeyRequestsEntry(work.Name, _keyRequests with { Requests = [] });
         if (stored.RetriesOf(work.Name).Id < _retries.Id)
             yield return JobCommands.ToRetriesEntry(work.Name, _retries with { Requests = [] });
-        var request = _request is null ? null : stored.RunRequestOf(work.Name);
-        if (_request?.Id > (request?.Id ?? 0) ||
-            (_request is { IsClosed: true } && request is { IsClosed: false } && request.Id == _request.Id))
+        if (_request is not null && MustCloseInStore(_request, stored.RunRequestOf(work.Name)))
             yield return JobCommands.ToEntry(work.Name, _request.Close());
         if (_request is not null && JobCommands.IsBehind(stored.RequestIdOf(work.Name), _request.Id))
             yield return JobCommands.ToIdEntry(work.Name, _request);
@@ -114,11 +108,50 @@ internal sealed class KnownCommands(WorkDefinition work)
     {
         var previous = _logged;
         _logged = (_pause?.IsPaused == true, work.Override.IsDisabled, _request?.Id ?? 0);
-        if (_logged.Request != previous.Request && _request is { IsClosed: false } && _isRequestNew)
+        var hasAnotherOpenRequest = _logged.Request != previous.Request && _request is { IsClosed: false };
+        if (hasAnotherOpenRequest && _isRequestNew)
             yield return ControlLog.RunRequested;
-        if ((_logged.IsPaused, _logged.IsDisabled) != (previous.IsPaused, previous.IsDisabled))
-            yield return _logged.IsDisabled ? ControlLog.JobDisabled
-                : _logged.IsPaused ? ControlLog.JobPaused
-                : ControlLog.JobResumed;
+
+        if (_logged.IsPaused == previous.IsPaused && _logged.IsDisabled == previous.IsDisabled)
+            yield break;
+
+        yield return _logged switch
+        {
+            { IsDisabled: true } => ControlLog.JobDisabled,
+            { IsPaused: true } => ControlLog.JobPaused,
+            _ => ControlLog.JobResumed,
+        };
+    }
+
+    /// <summary>A request that was served, or that the store has lost, is closed so that no node repeats it.</summary>
+    private static bool MustCloseInStore(RunRequest known, RunRequest? stored)
+    {
+        var isLost = known.Id > (stored?.Id ?? 0);
+        if (isLost)
+            return true;
+
+        var isOpenInStore = stored is { IsClosed: false } && stored.Id == known.Id;
+        return known.IsClosed && isOpenInStore;
+    }
+
+    private void MergePause(PauseCommand? stored, DateTimeOffset previousRead)
+    {
+        var latest = PauseCommand.Later(_pause, stored);
+        var isResumed = _pause is { IsPaused: true } && latest is { IsPaused: false };
+        // The previous read showed a pause, so the resume came later, whatever the clock of its node said.
+        if (isResumed && latest!.At < previousRead)
+            latest = latest with { At = previousRead, Sequence = latest.Order };
+
+        _pause = latest;
+    }
+
+    /// <summary>Adopts the stored run request, unless it is older than the known one or would reopen it.</summary>
+    private void MergeRequest(RunRequest? stored, bool isFirstRead)
+    {
+        _isRequestLost = _request?.Id > (stored?.Id ?? 0);
+        _isRequestNew = !isFirstRead;
+        var isAlreadyClosed = _request is { IsClosed: true } && _request.Id == stored?.Id;
+        if (!_isRequestLost && !isAlreadyClosed)
+            _request = stored;
     }
 }

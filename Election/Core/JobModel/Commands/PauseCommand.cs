@@ -30,17 +30,29 @@ internal sealed record PauseCommand(bool IsPaused, DateTimeOffset At, long? Sequ
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? By { get; init => field = UntrustedText.Line(value, MaxUserLength); }
 
-    public static PauseCommand? Later(PauseCommand? known, PauseCommand? other) =>
-        known is null || other?.Order > known.Order || (other?.Order == known.Order && other.IsPaused != known.IsPaused)
-            ? other
-            : known;
+    /// <summary>
+    /// Returns the later command, or null if both are null. If a pause and a resume have the same order,
+    /// <paramref name="other"/> applies.
+    /// </summary>
+    public static PauseCommand? Later(PauseCommand? known, PauseCommand? other)
+    {
+        if (known is null || other is null)
+            return known ?? other;
+
+        var isNewer = other.Order > known.Order;
+        var winsTie = other.Order == known.Order && other.IsPaused != known.IsPaused;
+        return isNewer || winsTie ? other : known;
+    }
 
     /// <summary>Returns the next command. One that changes nothing keeps the last change's time and user.</summary>
     public static PauseCommand After(
-        PauseCommand? last, bool isPaused, DateTimeOffset now, long order, string? user = null) =>
-        last?.IsPaused == isPaused
-            ? last with { Sequence = order }
-            : new(isPaused, now, order) { Previous = last?.Limit(MaxEarlier), By = isPaused ? user : null };
+        PauseCommand? last, bool isPaused, DateTimeOffset now, long order, string? user = null)
+    {
+        if (last?.IsPaused == isPaused)
+            return last with { Sequence = order };
+
+        return new(isPaused, now, order) { Previous = last?.Limit(MaxEarlier), By = isPaused ? user : null };
+    }
 
     /// <summary>Returns the commands after a known one and before this one, oldest first.</summary>
     public IEnumerable<PauseCommand> ListBetween(PauseCommand? known)

@@ -35,7 +35,11 @@ internal static class RunIds
     public static string OfReport(string? run) => $"report-{run}";
 
     /// <summary>Returns the ID of the retry command in a run's ID, or 0 if the run was not started by one.</summary>
-    public static long ParseRetry(string? run) => run?.StartsWith(RetryPrefix, StringComparison.Ordinal) == true
-        ? JobCommands.ParseId(run[RetryPrefix.Length..]) ?? 0
-        : 0;
+    public static long ParseRetry(string? run)
+    {
+        if (run is null || !run.StartsWith(RetryPrefix, StringComparison.Ordinal))
+            return 0;
+
+        return JobCommands.ParseId(run[RetryPrefix.Length..]) ?? 0;
+    }
 }

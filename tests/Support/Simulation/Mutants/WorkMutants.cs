@@ -53,7 +53,7 @@ internal static class WorkMutants
         InSearch("the plan does not carry a change of the list", "a crash during a save loses a failed night",
             new Edit("Core/JobModel/Records/RecordDraft.cs", "= FindUnacknowledgedChanges() }", "= null }")),
         InSearch("a failed retry stays in the queue", "a retry is attempted without end",
-            new Edit(Events, "outcome != RunOutcome.Stopped || !repeatsInterruption", "!repeatsInterruption")),
+            new Edit(Events, "outcome == RunOutcome.Stopped && repeatsInterruption", "repeatsInterruption")),
         InSearch("another version forgets a cancel", "a canceled version starts after a handover to the old build",
             new Edit(Converter, "CanceledVersions = saved.CanceledVersions,", "CanceledVersions = null,")),
         new(
@@ -68,13 +68,13 @@ internal static class WorkMutants
             new Edit(Requests, "commands.Request > requests.Known", "commands.Request != requests.Known"),
             new Edit(Known, "_isRequestLost ? null : _request;", "_request;")),
         InHistories("a request covers every key", "a tenant that is added later runs an old request",
-            new Edit(Commands, "(Keys == AllKeys ||", "(Keys.Length > 0 ||")),
+            new Edit(Commands, "AllKeys => key is not null,", "{ Length: > 0 } => key is not null,")),
         InHistories("a request covers the keys of the plan", "a tenant that was just added is skipped",
             new Edit(
                 "Core/Coordination/JobDirectory.cs", "if (own is null ||", "if (own is null || own.Count == 0 ||")),
         new(
             new("an older pause command applies", "a restore resumes a paused job",
-                new Edit(Pause, "other?.Order > known.Order ||", "other is not null ||")),
+                new Edit(Pause, "isNewer = other.Order > known.Order;", "isNewer = true;")),
             TestClass.PauseOrderTests,
             "A_command_replaces_only_an_older_one"),
         InHistories("a pause does not hold the schedule", "a paused job keeps running",

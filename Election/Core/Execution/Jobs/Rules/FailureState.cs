@@ -40,8 +40,14 @@ internal sealed record FailureState
 
     /// <summary>One failure may be transient, so the next attempt of its run may last as long as the first.</summary>
     /// <param name="until">When an attempt that starts now has lasted that long, or null if there is no limit.</param>
-    public FailureState AfterRestart(DateTimeOffset? until) =>
-        FailedRuns == 1 && FirstAttemptUntil is null ? this with { FirstAttemptUntil = until ?? Unlimited } : this;
+    public FailureState AfterRestart(DateTimeOffset? until)
+    {
+        var followsFirstFailure = FailedRuns == 1 && FirstAttemptUntil is null;
+        if (!followsFirstFailure)
+            return this;
+
+        return this with { FirstAttemptUntil = until ?? Unlimited };
+    }
 
     public FailureState AfterFailure(TimeSpan duration, JobRetry policy) => this with
     {

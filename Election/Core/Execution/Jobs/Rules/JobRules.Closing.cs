@@ -20,10 +20,14 @@ internal static partial class JobRules
     }
 
     /// <summary>An occurrence that missed its window while a requested run was open is still the latest one.</summary>
-    private static JobRun? FindMissedAfter(JobPlan plan, JobRun run) =>
-        run.WasRequested && plan.Unfinished is [.., { Outcome: PastRun.Missed } latest] && latest.Time > run.Time
-            ? JobRun.Scheduled(latest.Time) with { State = RunState.Missed }
-            : null;
+    private static JobRun? FindMissedAfter(JobPlan plan, JobRun run)
+    {
+        if (!run.WasRequested || plan.Unfinished is not [.., var latest])
+            return null;
+
+        var wasMissedMeanwhile = latest.Outcome == PastRun.Missed && latest.Time > run.Time;
+        return wasMissedMeanwhile ? JobRun.Scheduled(latest.Time) with { State = RunState.Missed } : null;
+    }
 
     /// <summary>Closes the current run if it waits, unless a request demands that it is repeated.</summary>
     private static JobPlan CloseWaitingRun(JobPlan plan)
@@ -50,7 +54,10 @@ internal static partial class JobRules
     /// <summary>Moves the schedule position forward to a later occurrence, and closes those that it passes.</summary>
     private static JobPlan MissOccurrencesBefore(JobPlan plan, DateTimeOffset? end, Moment now)
     {
-        if (plan.Scheduled?.Wall is not { } first || end is null || first >= end)
+        if (plan.Scheduled?.Wall is not { } first || end is null)
+            return plan;
+
+        if (first >= end)
             return plan;
 
         plan = MoveSchedule(plan, end, now) with { Failures = plan.Failures.Expect(first) };
@@ -70,8 +77,12 @@ internal static partial class JobRules
         return plan;
     }
 
-    private static bool IsBehindOwnRun(JobPlan plan, DateTimeOffset time) =>
-        time > plan.BusySince && time <= plan.BusyUntil && plan.Schedule.NextAfter(time) - time < MinRecordedInterval;
+    /// <summary>Whether an occurrence of a frequent job came due while its last attempt was executing.</summary>
+    private static bool IsBehindOwnRun(JobPlan plan, DateTimeOffset time)
+    {
+        var wasJobBusy = time > plan.BusySince && time <= plan.BusyUntil;
+        return wasJobBusy && plan.Schedule.NextAfter(time) - time < MinRecordedInterval;
+    }
 
     /// <summary>No attempt starts later than the window after its occurrence, except on request.</summary>
     private static JobPlan EnforceStartWindow(JobPlan plan, Moment now)
@@ -79,9 +90,12 @@ internal static partial class JobRules
         if (plan.Schedule.StartWindow is null || plan.Control.IsSuspended)
             return plan;
 
-        if (plan.Current is { RepeatAt: { } repeatAt, WasRequested: false } run &&
-            IsPastWindow(plan, run.Time, now.HasReached(repeatAt) ? now.Wall : repeatAt.Wall))
-            plan = StayOverdue(CloseCurrent(plan, RunState.Missed), run.Time);
+        if (plan.Current is { RepeatAt: { } repeatAt, WasRequested: false } run)
+        {
+            var nextAttemptAt = now.HasReached(repeatAt) ? now.Wall : repeatAt.Wall;
+            if (IsPastWindow(plan, run.Time, nextAttemptAt))
+                plan = StayOverdue(CloseCurrent(plan, RunState.Missed), run.Time);
+        }
 
         if (plan.Scheduled?.Wall is not { } due || !IsPastWindow(plan, due, now.Wall))
             return plan;
@@ -103,7 +117,7 @@ internal static partial class JobRules
             return plan;
 
         plan = CloseCurrent(plan, RunState.Canceled);
-        return plan.Schedule.Version is null ? plan : plan with { Scheduled = null };
+        return plan.Schedule.IsRunOnce ? plan with { Scheduled = null } : plan;
     }
 
     /// <summary>Cancels the latest occurrence that was due for the caller. It had replaced the earlier ones.</summary>
@@ -120,8 +134,13 @@ internal static partial class JobRules
         return MoveSchedule(plan, plan.Schedule.FirstRunFrom(seen, lastSeen), now);
     }
 
-    private static bool IsOccurrence(JobPlan plan, JobRun run) =>
-        run.Cause == RunCause.Retry || (run.Cause == RunCause.Schedule && plan.Schedule.Expression is not null);
+    /// <summary>Whether the run is for a cron occurrence. An operator can retry only such runs.</summary>
+    private static bool IsOccurrence(JobPlan plan, JobRun run) => run.Cause switch
+    {
+        RunCause.Retry => true,
+        RunCause.Schedule => plan.Schedule.IsCron,
+        _ => false,
+    };
 
     private static JobPlan ListAsUnfinished(JobPlan plan, JobRun closed)
     {

@@ -19,7 +19,7 @@ internal static partial class JobRules
     private static JobPlan SetControl(JobPlan plan, JobControlRecord control, Moment now)
     {
         // A cron job does not wait for the resume, because what it has missed can be retried during a pause.
-        var isRecordedEarly = control.IsSuspended && plan.Schedule.Expression is not null;
+        var isRecordedEarly = control.IsSuspended && plan.Schedule.IsCron;
         var isResumed = control.ResumedAt != plan.Control.ResumedAt;
         plan = plan with { Control = control };
         return isResumed || isRecordedEarly ? ApplyLastSuspension(plan, now) : plan;
@@ -30,7 +30,7 @@ internal static partial class JobRules
         if (plan.Control.GetLastSuspension(now.Wall) is not { } suspension)
             return plan;
 
-        if (plan.Schedule.Version is null)
+        if (!plan.Schedule.IsRunOnce)
             return Suspend(plan, suspension, now);
 
         // A run-once job skips nothing, but was not overdue while it was suspended.
@@ -46,14 +46,21 @@ internal static partial class JobRules
         if (failures.DueSince < resumedAt)
             failures = failures with { DueSince = null };
 
-        return plan with { Failures = plan.Scheduled?.Wall < resumedAt ? failures.Expect(resumedAt) : failures };
+        var continuesEarlierRun = plan.Scheduled?.Wall < resumedAt;
+        if (continuesEarlierRun)
+            failures = failures.Expect(resumedAt);
+
+        return plan with { Failures = failures };
     }
 
     /// <summary>Returns when an occurrence closes a run that waits for a resume, or null if there is none.</summary>
     private static DueTime? NextReplacementInSuspension(JobPlan plan, Moment now)
     {
-        var isWaiting = plan.Current is { IsWaiting: true } || HasDueOccurrence(plan, now);
-        if (!plan.Control.IsSuspended || !isWaiting || plan.Schedule.Expression is null)
+        if (!plan.Control.IsSuspended || !plan.Schedule.IsCron)
+            return null;
+
+        var hasWaitingRun = plan.Current is { IsWaiting: true } || HasDueOccurrence(plan, now);
+        if (!hasWaitingRun)
             return null;
 
         return plan.Schedule.NextAfter(now.Wall) is { } next ? new DueTime(next) : null;
@@ -103,8 +110,8 @@ internal static partial class JobRules
     {
         var wasRequested = plan.Requests.Started > plan.Control.RunRequest ||
             plan.Current!.Id == RunIds.OfKeyRequest(plan.Requests.StartedForKey);
-        var isInterrupted = wasRequested && plan.Failures.Backoff.ExcessCrashes == 0;
-        return plan with { Requests = plan.Requests with { IsInterrupted = isInterrupted } };
+        var keepsCrashing = plan.Failures.Backoff.ExcessCrashes > 0;
+        return plan with { Requests = plan.Requests with { IsInterrupted = wasRequested && !keepsCrashing } };
     }
 
     /// <summary>Serves the waiting retries up to the first one that has something to run.</summary>
@@ -116,7 +123,8 @@ internal static partial class JobRules
         {
             if (FindRetriedRun(plan, retry, now) is { } run)
             {
-                if (commands.Cancel?.Covers(run.Id) != true)
+                var isCanceled = commands.Cancel?.Covers(run.Id) == true;
+                if (!isCanceled)
                     break;
 
                 plan = Close(plan, run with { Cause = RunCause.Retry, Version = null }, RunState.Canceled);
@@ -141,7 +149,8 @@ internal static partial class JobRules
     {
         // An interrupted retry that a later occurrence has replaced is repeated as the retry of an earlier one.
         var wasInterrupted = plan.Current?.State is RunState.WaitingAfterInterruption or RunState.Missed;
-        if (wasInterrupted && plan.Failures.Backoff.ExcessCrashes == 0)
+        var keepsCrashing = plan.Failures.Backoff.ExcessCrashes > 0;
+        if (wasInterrupted && !keepsCrashing)
             return plan;
 
         return plan with { Retries = plan.Retries.ServeThrough(RunIds.ParseRetry(plan.Current?.Id)) };

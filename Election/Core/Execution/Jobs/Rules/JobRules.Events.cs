@@ -7,19 +7,23 @@ internal static partial class JobRules
     public static JobPlan Update(JobPlan plan, Commands commands, Moment now) =>
         Update(plan, commands, plan.Scheduled, now);
 
+    /// <summary>
+    /// Decides what starts next: a request, then what is due by the schedule or the retry policy, then an operator's
+    /// retry. A pause holds back only what is due.
+    /// </summary>
     public static JobDecision Decide(JobPlan plan, Moment now)
     {
         if (plan.Requests.IsPending)
-            return new(RunReason.Request, null);
+            return new(RunReason.Request, WaitUntil: null);
 
         var due = plan.Control.IsSuspended ? null : NextAutomaticStart(plan, now);
         if (now.HasReached(due))
-            return new(now.HasReached(plan.Scheduled) ? RunReason.Schedule : RunReason.Repeat, null);
+            return new(now.HasReached(plan.Scheduled) ? RunReason.Schedule : RunReason.Repeat, WaitUntil: null);
 
         if (plan.Retries.Waiting.Count > 0)
-            return new(RunReason.Retry, null);
+            return new(RunReason.Retry, WaitUntil: null);
 
-        return new(null, due ?? NextReplacementInSuspension(plan, now));
+        return new(Run: null, WaitUntil: due ?? NextReplacementInSuspension(plan, now));
     }
 
     /// <summary>Starts an attempt, which is then <see cref="JobPlan.Running"/>.</summary>
@@ -29,7 +33,8 @@ internal static partial class JobRules
         plan = Replace(plan, now) with { BusySince = now.Wall };
         if (reason == RunReason.Retry && FindRetriedRun(plan, plan.Retries.Waiting[0], now) is { } retried)
         {
-            return retried.Cause == RunCause.Retry
+            var isEarlierOccurrence = retried.Cause == RunCause.Retry;
+            return isEarlierOccurrence
                 ? plan with { Retries = plan.Retries with { Running = retried.Started() } }
                 : StartCurrent(plan, retried, reason, now);
         }
@@ -45,7 +50,8 @@ internal static partial class JobRules
             plan = CloseWaitingRun(plan);
 
         // A request during a pause serves the latest occurrence, and so passes those before it.
-        if (plan.Control.IsSuspended && now.HasReached(plan.Scheduled) && plan.Schedule.Expression is not null)
+        var isDueWhileSuspended = plan.Control.IsSuspended && now.HasReached(plan.Scheduled);
+        if (isDueWhileSuspended && plan.Schedule.IsCron)
             plan = PassOverSuspended(plan, run.Time, now);
 
         // An attempt that is repeated or requested does not shift the schedule.
@@ -88,6 +94,10 @@ internal static partial class JobRules
         return MarkServed(plan);
     }
 
+    /// <summary>
+    /// Returns the earlier of the next attempt and the next scheduled run, or null if there is neither. The delay after
+    /// repeated crashes postpones both.
+    /// </summary>
     private static DueTime? NextAutomaticStart(JobPlan plan, Moment now)
     {
         if ((plan.Current?.RepeatAt ?? plan.Scheduled) is not { } due)
@@ -104,8 +114,13 @@ internal static partial class JobRules
         var failures = plan.Failures;
         var followsFailure = run.State is RunState.WaitingAfterFailure or RunState.Failed || run.Version is not null;
         var followsCrash = run.Attempts > 0 && failures.Backoff.Crashes > 0;
-        if ((followsFailure || followsCrash) && run.Cause == RunCause.Schedule)
-            failures = failures.AfterRestart(now.Wall + (plan.Scheduled?.Wall - run.Time));
+        var isRestart = followsFailure || followsCrash;
+        if (isRestart && run.Cause == RunCause.Schedule)
+        {
+            // The attempt may last one interval before the job is overdue. Without a next run, there is no limit.
+            var interval = plan.Scheduled?.Wall - run.Time;
+            failures = failures.AfterRestart(until: now.Wall + interval);
+        }
 
         var backoff = failures.Backoff;
         return plan with
@@ -146,7 +161,8 @@ internal static partial class JobRules
     {
         var run = plan.Retries.Running!;
         var retries = plan.Retries with { Running = null };
-        if (outcome != RunOutcome.Stopped || !repeatsInterruption)
+        var staysInQueue = outcome == RunOutcome.Stopped && repeatsInterruption;
+        if (!staysInQueue)
             retries = retries.ServeThrough(RunIds.ParseRetry(run.Id));
 
         var state = outcome switch

@@ -43,7 +43,7 @@ internal static partial class JobRules
         if (schedule with { StartWindow = plan.Schedule.StartWindow } == plan.Schedule)
             return plan with { Schedule = schedule };
 
-        plan = Reschedule(plan, schedule, hadOccurrences: plan.Schedule.Expression is not null, now);
+        plan = Reschedule(plan, schedule, hadOccurrences: plan.Schedule.IsCron, now);
         return Plan(plan, succeededVersions, now);
     }
 
@@ -88,11 +88,16 @@ internal static partial class JobRules
             plan = PassOverSuspended(plan, plan.Schedule.NextAfter(now.Wall), now);
 
         var catchUp = FindCatchUp(plan with { Schedule = schedule }, now);
-        if (hadOccurrences && HasDueOccurrence(plan, now) && plan.Scheduled!.Value.Wall != catchUp)
-            plan = CloseOccurrence(plan, plan.Scheduled.Value.Wall, RunState.Missed);
+        if (hadOccurrences && HasDueOccurrence(plan, now))
+        {
+            var due = plan.Scheduled!.Value.Wall;
+            var survivesEdit = due == catchUp;
+            if (!survivesEdit)
+                plan = CloseOccurrence(plan, due, RunState.Missed);
+        }
 
         // A run-once job cannot continue the run of a recurring one.
-        if (schedule.Version is not null && plan.Current is { Version: null })
+        if (schedule.IsRunOnce && plan.Current is { Version: null })
             plan = CloseWaitingRun(plan with { Requests = plan.Requests with { IsInterrupted = false } });
 
         var previous = plan.Schedule;
@@ -113,7 +118,10 @@ internal static partial class JobRules
     /// </summary>
     private static DateTimeOffset? FindCatchUp(JobPlan edited, Moment now)
     {
-        if (edited.Schedule.Expression is null || edited.Scheduled?.Wall is not { } due || due > now.Wall)
+        if (!edited.Schedule.IsCron || edited.Scheduled?.Wall is not { } due)
+            return null;
+
+        if (due > now.Wall)
             return null;
 
         var from = edited.LastRun is { } last && last < due ? last + ((due - last) / 2) : due.AddSeconds(-1);

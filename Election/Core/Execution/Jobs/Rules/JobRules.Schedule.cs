@@ -6,7 +6,7 @@ internal static partial class JobRules
     /// <summary>Whether a recurring job has an occurrence that is due, and did not come due in a suspension.</summary>
     private static bool HasDueOccurrence(JobPlan plan, Moment now)
     {
-        if (plan.Schedule.Version is not null || !now.HasReached(plan.Scheduled))
+        if (plan.Schedule.IsRunOnce || !now.HasReached(plan.Scheduled))
             return false;
 
         return !plan.Control.IsSuspended || plan.Scheduled!.Value.Wall <= plan.Control.SuspendedAt;
@@ -48,9 +48,10 @@ internal static partial class JobRules
     private static DueTime? NextAfterStart(JobPlan plan, Moment now)
     {
         if (plan.Schedule.Period is not { } period)
-            return plan.Schedule.Expression is not null && plan.Schedule.NextAfter(now.Wall) is { } next
-                ? new DueTime(next)
-                : null;
+        {
+            var next = plan.Schedule.IsCron ? plan.Schedule.NextAfter(now.Wall) : null;
+            return next is { } occurrence ? new DueTime(occurrence) : null;
+        }
 
         var lateness = -now.Until(plan.Scheduled!.Value);
         return now.After(lateness < period / 2 ? period - lateness : period);
@@ -65,8 +66,10 @@ internal static partial class JobRules
         if (plan.Schedule.NextAfter(now.Wall) is not { } next || next >= planned)
             return plan;
 
+        // After a small backward step of the clock, an occurrence that has already run must not run again.
+        var hasAlreadyRun = plan.LastRun >= next;
         var isSmallStep = plan.LastRun - now.Wall <= Moment.MaxClockSkew || plan.Schedule.NextAfter(next) == planned;
-        if (plan.LastRun >= next && isSmallStep)
+        if (hasAlreadyRun && isSmallStep)
             return plan;
 
         var dueSince = plan.Failures.DueSince > now.Wall ? now.Wall : plan.Failures.DueSince;

@@ -13,7 +13,7 @@ internal static partial class JobRules
     private static JobPlan Close(JobPlan plan, JobRun run, RunState outcome, int count = 1)
     {
         var closed = run with { State = outcome, RepeatAt = null };
-        plan = plan with { Closed = [.. plan.Closed, new(closed, run.State == RunState.Running, count)] };
+        plan = plan with { Closed = [.. plan.Closed, new(closed, WasRunning: run.State == RunState.Running, count)] };
         if (outcome == RunState.Done)
             return plan with { Unfinished = UnfinishedRun.Remove(plan.Unfinished, run.Time) };
 
@@ -74,9 +74,14 @@ internal static partial class JobRules
         foreach (var request in plan.Requests.Waiting.Where(request => cancel.Covers(request.Run.Id)))
             plan = CloseRequest(plan, request, RunState.Canceled);
 
-        if (HasDueOccurrence(plan, now) && seenPosition is { } seen && cancel.Covers(RunIds.OfDueTime(seen.Wall)))
-            plan = CancelDueOccurrences(plan, cancel.At ?? seen.Wall, now);
+        if (HasDueOccurrence(plan, now) && seenPosition is { } seen)
+        {
+            var cancelsDueRun = cancel.Covers(RunIds.OfDueTime(seen.Wall));
+            if (cancelsDueRun)
+                plan = CancelDueOccurrences(plan, cancel.At ?? seen.Wall, now);
+        }
 
+        // Canceling a run that has already ended dismisses the failure that the job's health reports.
         var endsReport = plan.Current is not { IsOpen: true } && cancel.Covers(RunIds.OfReport(plan.Current?.Id));
         return endsReport ? plan with { Failures = FailureState.None } : plan;
     }
@@ -87,13 +92,14 @@ internal static partial class JobRules
     /// </summary>
     private static JobRun? FindRetriedRun(JobPlan plan, RunRequest retry, Moment now)
     {
-        if (plan.Control.IsDisabled || plan.Schedule.Expression is null)
+        if (plan.Control.IsDisabled || !plan.Schedule.IsCron)
             return null;
 
         var id = RunIds.OfRetry(retry.Id);
         var isReplaced = plan.Current is not { IsOpen: true } && HasDueOccurrence(plan, now);
-        if (plan.Current is { Cause: RunCause.Schedule } latest && latest.Time == retry.At && !isReplaced)
-            return latest with { Id = id, WasRequested = true };
+        var retriesCurrentRun = plan.Current is { Cause: RunCause.Schedule } current && current.Time == retry.At;
+        if (retriesCurrentRun && !isReplaced)
+            return plan.Current! with { Id = id, WasRequested = true };
 
         return plan.Unfinished.FirstOrDefault(run => run.Time == retry.At) is { } listed
             ? new JobRun(id, listed.Time, RunCause.Retry) { Attempts = listed.Attempts }
@@ -106,7 +112,7 @@ internal static partial class JobRules
     /// </summary>
     private static JobRun FindNextRun(JobPlan plan, Moment now)
     {
-        if (plan.Schedule.Version is null && now.HasReached(plan.Scheduled))
+        if (!plan.Schedule.IsRunOnce && now.HasReached(plan.Scheduled))
             return JobRun.Scheduled(LatestDue(plan, now.Wall));
 
         if (plan.Current is { Cause: RunCause.Schedule } or { IsWaiting: true })

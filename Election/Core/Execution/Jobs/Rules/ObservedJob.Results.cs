@@ -15,10 +15,12 @@ internal sealed partial record ObservedJob
             return Record.Versions.Contains(version);
 
         var hasEverSucceeded = Record.State?.LastSuccess is not null || OwnRuns.Any(run => run.HasSucceeded);
+        if (!hasEverSucceeded || IsDown)
+            return false;
+
         // A cancel clears the count of failures, which the earliest releases do not store. It includes crashes.
         var isCleared = Plan.IsFailing is not null && Plan.FailedRuns <= Plan.Crashes;
-        var hasThrown = IsDown || (!isCleared && PastRun.LastFailureOf(Record.Runs) is not null);
-        return hasEverSucceeded && !hasThrown;
+        return isCleared || PastRun.LastFailureOf(Record.Runs) is null;
     }
 
     public bool HasFailedIn(long term) => OwnRuns.Any(run => run.HasFailed && run.Term == term);

@@ -30,15 +30,25 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
     private SavedPlan Plan { get; } = Record.State?.Plan ?? new SavedPlan();
 
     /// <summary>The latest run as the rules would load it, unless it is done.</summary>
-    private JobRun? Current =>
-        Plan.Current is { } run ? PlanConverter.Load(run, Plan, IsRunning, Record.State!.Interrupted > 0) : null;
+    private JobRun? Current => Plan.Current is { } run
+        ? PlanConverter.Load(run, Plan, IsRunning, wasInterrupted: Record.State!.Interrupted > 0)
+        : null;
 
     /// <summary>Whether the latest run is running, or starts again without a command.</summary>
-    private bool IsCurrentOpen =>
-        Current is { } run && (run.IsOpen || (run.ReopensInNextTerm && !Record.Versions.Contains(run.Version)));
+    private bool IsCurrentOpen => Current switch
+    {
+        { IsOpen: true } => true,
+        // A run-once job is attempted in each term until its version is among those that have succeeded.
+        { ReopensInNextTerm: true } run => !Record.Versions.Contains(run.Version),
+        _ => false,
+    };
 
     /// <summary>Whether the job has failed or lacks a success, which its health may report.</summary>
-    private bool HasFailure => IsDown || Plan.FailedRuns > 0 || (Plan.DueSince ?? Plan.HeldUntil) is not null;
+    private bool HasFailure => IsDown || Plan.FailedRuns > 0 || LacksSuccess || IsDelayedByCrashes;
+
+    private bool LacksSuccess => Plan.DueSince is not null;
+
+    private bool IsDelayedByCrashes => Plan.HeldUntil is not null;
 
     private long StartedRequest => Record.State?.RunRequest ?? 0;
 
@@ -66,7 +76,10 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
             return true;
 
         var isEnabled = !state.View.IsDisabled && state.Status != LeaderJobStatus.Removed;
-        return isEnabled && (job.HasFailure || job.FindQueuedVersion() is not null);
+        if (!isEnabled)
+            return false;
+
+        return job.HasFailure || job.FindQueuedVersion() is not null;
     }
 
     /// <summary>Returns the <see cref="RunIds"/> of all that is open or, if nothing is, of the failures.</summary>
@@ -98,12 +111,23 @@ internal sealed partial record ObservedJob(JobRecord Record, Commands Commands)
         if (!isUnrecorded || CameDueInPause(time))
             return false;
 
-        return schedule is null || (schedule.HasOccurrenceAt(time) && WillBeClosed(schedule, time, now));
+        // Without the schedule, the time cannot be ruled out. The job ignores a retry that has nothing to run.
+        if (schedule is null)
+            return true;
+
+        return schedule.HasOccurrenceAt(time) && WillBeClosed(schedule, time, now);
     }
 
     /// <summary>Whether the job or partition may still run a retry that is stored.</summary>
-    public bool Awaits(RunRequest retry, DateTimeOffset now) =>
-        retry.Id > Record.ServedRetry && (this with { IsAttended = false }).CanRetry(null, retry.At!.Value, now);
+    public bool Awaits(RunRequest retry, DateTimeOffset now)
+    {
+        if (retry.Id <= Record.ServedRetry)
+            return false;
+
+        // An attempt in progress may still fail, so it is treated as if its node were gone.
+        var unattended = this with { IsAttended = false };
+        return unattended.CanRetry(schedule: null, retry.At!.Value, now);
+    }
 
     /// <summary>Whether the rules close a due occurrence instead of starting it.</summary>
     private bool WillBeClosed(JobSchedule schedule, DateTimeOffset time, DateTimeOffset now)

@@ -114,9 +114,12 @@ internal static class PlanConverter
     private static SavedRun? Infer(JobHistory past, JobSchedule schedule, Moment now)
     {
         // Every release that stores its current run also stores whether the job is failing.
-        if (past is { Plan: { IsFailing: null, DueSince: { } since }, LastRun: { } last } && since <= last)
+        var isFromEarlierRelease = past.Plan.IsFailing is null;
+        var hasUnsuccessfulAttempt = past.Plan.DueSince <= past.LastRun;
+        if (isFromEarlierRelease && hasUnsuccessfulAttempt)
         {
-            var due = schedule.Expression is null ? last : schedule.LatestDue(since, last);
+            var last = past.LastRun!.Value;
+            var due = schedule.IsCron ? schedule.LatestDue(past.Plan.DueSince!.Value, last) : last;
             return new(RunIds.OfDueTime(due), due) { IsScheduled = true, Attempts = Math.Max(past.Plan.Failures, 1) };
         }
 
