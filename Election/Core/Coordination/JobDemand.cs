@@ -86,6 +86,7 @@ internal sealed class JobDemand(Candidate node, string job)
 
     private bool LacksJob(JobCatalog catalog) => catalog.Term == node.Work.LeaderTerm && !catalog.Jobs.ContainsKey(job);
 
+    /// <summary>Finds the current leader's run of the job, or of a run-once job that holds it back.</summary>
     private JobState? FindRun(IReadOnlyDictionary<string, string> entries) => Workload.Unpartitioned
         .Where(work => work.Schedule is { HoldsBackOtherWork: true })
         .Select(work => work.Name)
@@ -107,7 +108,8 @@ internal sealed class JobDemand(Candidate node, string job)
 
         var state = observed.Record.State;
         // The leader polls for requests once per retry period, so a request would only repeat an earlier run.
-        var isDue = state is null || state.NextRun <= Workload.Context!.Clock.GetUtcNow() + Context.Times.RetryPeriod;
-        return isDue || observed.HasWaitingRequest ? RunOutlook.Expected : RunOutlook.Idle;
+        var isDueBeforeNextPoll =
+            state is null || state.NextRun <= Workload.Context!.Clock.GetUtcNow() + Context.Times.RetryPeriod;
+        return isDueBeforeNextPoll || observed.HasWaitingRequest ? RunOutlook.Expected : RunOutlook.Idle;
     }
 }

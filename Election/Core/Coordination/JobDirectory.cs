@@ -29,7 +29,7 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
             return (await ReadMapAsync(job, cancellationToken)).Partitions.Select(partition => partition.Key);
         try
         {
-            return await KeySource.ListAsync(own, own.MaxKeys, context, null, cancellationToken);
+            return await KeySource.ListAsync(own, own.MaxKeys, context, onCalled: null, cancellationToken);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -103,11 +103,18 @@ internal sealed class JobDirectory(ElectionContext context, WorkloadController c
                 Job = work.Name,
                 Schedule = work.IsService ? JobState.ServiceSchedule : JobSchedule.Manual.ToString(),
                 IsPaused = commands.PauseOf(work.Name)?.IsPaused == true,
-                Status = commands.DisablingOf(work.Name) is { IsPaused: true } &&
-                    FindOwn(work.Name) is null or { Work.Override.IsDisabled: true }
-                        ? LeaderJobStatus.Disabled
-                        : LeaderJobStatus.Waiting,
+                Status = IsDisabledEverywhere(work.Name, commands) ? LeaderJobStatus.Disabled : LeaderJobStatus.Waiting,
             });
+    }
+
+    private bool IsDisabledEverywhere(string job, JobCommands commands)
+    {
+        var isStoredAsDisabled = commands.DisablingOf(job) is { IsPaused: true };
+        if (!isStoredAsDisabled)
+            return false;
+
+        // If this node has the work enabled, the stored flag is outdated.
+        return FindOwn(job) is null or { Work.Override.IsDisabled: true };
     }
 
     private async Task<List<(PartitionState Partition, JobState? State)>> ReadPartitionsAsync(

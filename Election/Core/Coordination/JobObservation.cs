@@ -41,6 +41,9 @@ internal sealed record JobObservation(RunOutlook Outlook, ObservedJob Job, TimeS
         if (!isServed && LastRequest < request)
             return null;
 
-        return isServed && Job.IsDown ? PastRun.Failed : Job.FindOutcome(request, earlier?.Job);
+        if (isServed && Job.IsDown)
+            return PastRun.Failed;
+
+        return Job.FindOutcome(request, earlier?.Job);
     }
 }

@@ -16,6 +16,9 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
 
     private DateTimeOffset Now => (StoreCapabilities.Of(context.Store).JobClock ?? context.Clock).GetUtcNow();
 
+    private bool HasLeaderJobNamedLikeMigrations =>
+        Workload.Migrator is null && Workload.Find(MigrationJob.JobName) is not null;
+
     /// <summary>Returns whether the job was paused before. The user's name, if any, is stored with a pause.</summary>
     public async Task<bool> SetPausedAsync(string job, bool isPaused, string? user, CancellationToken cancellationToken)
     {
@@ -30,12 +33,14 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             job,
             (_, commands) =>
             {
-                var (stored, now) = (commands.PauseOf(job), Now);
+                var stored = commands.PauseOf(job);
+                var now = Now;
                 var order = Math.Max(now.UtcTicks, Math.Max(stored?.Order ?? 0, HighestOf(job).Pause) + 1);
                 // Resuming a job that is not paused must not skip a run that is due. The command is still written,
                 // because the leader may remember a pause that the store has lost.
                 var isPauseLost = state.IsPaused && stored is not { IsPaused: true };
-                var last = isPauseLost ? null : stored ?? new PauseCommand(false, default);
+                var known = stored ?? new PauseCommand(IsPaused: false, At: default);
+                var last = isPauseLost ? null : known;
                 return [JobCommands.ToEntry(job, PauseCommand.After(last, isPaused, now, order, user))];
             },
             cancellationToken);
@@ -56,7 +61,7 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
 
         var (state, isPartitioned) = await Jobs.FindAsync(job, cancellationToken);
         // Migrations run under their own lease on any node, so the leader takes no request for them.
-        if (job == MigrationJob.JobName && (Workload.Migrator is not null || Workload.Find(job) is null))
+        if (job == MigrationJob.JobName && !HasLeaderJobNamedLikeMigrations)
             throw new InvalidOperationException(
                 $"This node cannot run the migrations of election '{context.Election}', because it is an observer, " +
                 "is on standby or does not have them. Send the command to another node.");
@@ -66,17 +71,12 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
         if (state.IsPaused && isService)
             throw new InvalidOperationException(
                 $"The service '{job}' of election '{context.Election}' is paused. Resume it instead.");
-        // The stored state also says running while the service starts, which may be about to fail.
-        var hasStarted = Workload.Leader is { IsPlanned: true } leader
-            ? leader.Find(job)?.Current?.IsRunning == true
-            : state.LastTerm == controller.LeaderTerm;
-        if (isService && state.Status == LeaderJobStatus.Running && hasStarted)
+        if (isService && IsServiceRunning(state))
             throw new InvalidOperationException(
                 $"The service '{job}' of election '{context.Election}' is already running. " +
                 "To restart it, pause and resume it.");
-        var keys = !isPartitioned ? null
-            : isService || Jobs.FindOwn(job) is { Count: > 0 } ? RunRequest.AllKeys
-            : RunRequest.Describe(await Jobs.ListKeysAsync(job, cancellationToken));
+
+        var keys = isPartitioned ? await DescribeKeysAsync(job, isService, cancellationToken) : null;
         // The request keeps its ID if its writes are repeated, because the first of them may have been served.
         RunRequest? request = null;
         await WriteAsync(
@@ -85,7 +85,9 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             (term, commands) =>
             {
                 var stored = commands.RunRequestOf(job)?.Id ?? 0;
-                request = request?.Id == stored ? request : new(NextId(job, term, stored), keys) { At = time ?? Now };
+                if (request is null || request.Id != stored)
+                    request = new(NextId(job, term, stored), keys) { At = time ?? Now };
+
                 return [JobCommands.ToEntry(job, request), JobCommands.ToIdEntry(job, request)];
             },
             cancellationToken);
@@ -109,7 +111,7 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
                 return [];
 
             id = NextId(job, term, unlessAfter ?? id);
-            var request = new RunRequest(id, null) { At = Now };
+            var request = new RunRequest(id, Keys: null) { At = Now };
             return [JobCommands.ToEntry(job, request), JobCommands.ToIdEntry(job, request)];
         }
     }
@@ -208,7 +210,7 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             if (stored.Requests.Contains(request))
                 return [];
 
-            request = new(NextId(job, term, stored.Id), null) { At = scheduledTime };
+            request = new(NextId(job, term, stored.Id), Keys: null) { At = scheduledTime };
             List<RunRequest> open = [.. stored.Requests.Except(served).Where(r => r.At != scheduledTime), request];
             return open.Count <= RequestQueue.MaxCount
                 ? [JobCommands.ToRetriesEntry(job, new(request.Id, open))]
@@ -216,6 +218,29 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
                     $"{RequestQueue.MaxCount} retries of the job '{job}' have not ended yet, which is the limit. " +
                     "Try again later.");
         }
+    }
+
+    private bool IsServiceRunning(JobState stored)
+    {
+        if (stored.Status != LeaderJobStatus.Running)
+            return false;
+
+        // The stored state also says running while the service starts, which may be about to fail. Only the leader can
+        // see the difference.
+        if (Workload.Leader is { IsPlanned: true } leader)
+            return leader.Find(stored.Job)?.Current?.IsRunning == true;
+
+        return stored.LastTerm == controller.LeaderTerm;
+    }
+
+    /// <summary>Returns the text by which a run request names the partitions that it applies to.</summary>
+    private async Task<string> DescribeKeysAsync(string job, bool isService, CancellationToken cancellationToken)
+    {
+        var hasFixedCount = Jobs.FindOwn(job) is { Count: > 0 };
+        if (isService || hasFixedCount)
+            return RunRequest.AllKeys;
+
+        return RunRequest.Describe(await Jobs.ListKeysAsync(job, cancellationToken));
     }
 
     /// <summary>Returns the job's cron schedule, or null if only the store knows of one.</summary>
@@ -227,7 +252,10 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
             return stored.TrueForAll(state => state.Schedule == cron.ToString()) ? cron : null;
 
         var isUnknown = own is null && stored.Count == 0;
-        return isUnknown || stored.Exists(state => state.HasCronSchedule) ? null : throw new ArgumentException(
+        if (isUnknown || stored.Exists(state => state.HasCronSchedule))
+            return null;
+
+        throw new ArgumentException(
             $"'{job}' of election '{context.Election}' has no cron schedule, so it has no occurrence to retry. " +
             $"Use {nameof(ILeaderElection.RunJobAsync)} instead.",
             nameof(job));

@@ -42,7 +42,8 @@ internal static class JobStateReader
         }
 
         // A read makes quorum peers create a Raft group, which an election without work does not need.
-        var commands = states.Count + initial.Count == 0 && StoreCapabilities.Of(ledger).LedgerReadsNeedLeader
+        var hasNoWork = states.Count + initial.Count == 0;
+        var commands = hasNoWork && StoreCapabilities.Of(ledger).LedgerReadsNeedLeader
             ? JobCommands.None
             : await JobCommands.ReadOrNoneAsync(ledger, election, cancellationToken);
         // Migrations run when a replica starts, which waits for them.
@@ -66,6 +67,7 @@ internal static class JobStateReader
     /// <summary>The catalog and a job's other records have a slash in their keys, which no job's name has.</summary>
     private static bool IsStateKey(string key) => !key.Contains('/', StringComparison.Ordinal);
 
+    /// <summary>Adds the later of the pause or resume that a leader has applied and the one that is stored.</summary>
     private static JobState WithControl(JobState state, JobControlRecord applied, JobCommands commands)
     {
         var stored = commands.PauseOf(state.Job);

@@ -50,9 +50,15 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     /// <summary>The maximum time that a leader needs to learn of a handover request from the heartbeats.</summary>
     private TimeSpan HandoverTime => Context.Times.LeaseDuration * 3;
 
+    private TimeSpan PollInterval =>
+        Context.Times.RetryPeriod < MaxPollInterval ? Context.Times.RetryPeriod : MaxPollInterval;
+
+    /// <summary>Whether this node leads only for the awaited job: by a handover, or before its host starts.</summary>
     private bool HoldsBackOtherWork => _handoverRequest is not null || !work.Admission.AllAdmitted.IsCompleted;
 
     private bool ShouldYield => HoldsBackOtherWork && _yielding.IsCompleted && node.Loop.HasOtherCandidate;
+
+    private bool IsRunningRequiredJob => runner.Slots.Any(slot => slot.IsBusy && _required.Contains(slot.Definition));
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -60,10 +66,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         try
         {
             while (!await HasSucceededAsync(ended.Token))
-                await Task.Delay(
-                    Context.Times.RetryPeriod < MaxPollInterval ? Context.Times.RetryPeriod : MaxPollInterval,
-                    Clock,
-                    cancellationToken);
+                await Task.Delay(PollInterval, Clock, cancellationToken);
         }
         finally
         {
@@ -102,13 +105,25 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         }
 
         await StopStandingAsideAsync();
-        _log.Report(
-            Context.Node.IsPassive
-                ? $"this node is {(Context.Node.IsObserver ? "an observer" : "on standby")}, " +
-                  $"so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}"
-            : node.Leadership is { } leadership ? ActAsLeader(leadership, entries, record, cancellationToken)
-            : ActAsFollower(entries, record));
+        var reason = ActInCurrentRole(entries, record, cancellationToken);
+        _log.Report(reason);
         return false;
+    }
+
+    /// <summary>Requests or yields the leadership if the job needs that. Returns the reason for waiting.</summary>
+    private string ActInCurrentRole(
+        IReadOnlyDictionary<string, string> entries, JobRecord record, CancellationToken cancellationToken)
+    {
+        if (Context.Node.IsPassive)
+        {
+            var role = Context.Node.IsObserver ? "an observer" : "on standby";
+            return $"this node is {role}, so a leader with the same job must run it; {WaitLog.StatusOf(record.State)}";
+        }
+
+        if (node.Leadership is { } leadership)
+            return ActAsLeader(leadership, entries, record, cancellationToken);
+
+        return ActAsFollower(entries, record);
     }
 
     /// <exception cref="InvalidOperationException">The job was skipped.</exception>
@@ -154,7 +169,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     {
         _log.Report(obstacle);
         // A pause lets a run finish, and a request runs a paused job.
-        if (node.IsLeader && runner.Slots.Any(slot => slot.IsBusy && _required.Contains(slot.Definition)))
+        if (node.IsLeader && IsRunningRequiredJob)
             return;
 
         if (node.IsLeader && ShouldYield)
@@ -186,7 +201,8 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     {
         var failed = _required.Select(required => required.Name).FirstOrDefault(name =>
             new ObservedJob(RecordReader.Read(entries, name), default).HasFailedIn(leadership.Token));
-        if ((failed is not null || IsDueMuchLater(record)) && ShouldYield)
+        var cannotSucceedSoon = failed is not null || IsDueMuchLater(record);
+        if (cannotSucceedSoon && ShouldYield)
         {
             WithdrawRequest();
             var backoff = new JobRetry { InitialDelay = HandoverTime, MaxDelay = HandoverTime * 30 }
@@ -198,9 +214,8 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
                 cancellationToken);
         }
 
-        return failed is not null && failed != job.Name
-            ? $"job '{failed}', which runs before it, failed"
-            : Describe(record);
+        var hasEarlierJobFailed = failed is not null && failed != job.Name;
+        return hasEarlierJobFailed ? $"job '{failed}', which runs before it, failed" : Describe(record);
     }
 
     /// <summary>
@@ -238,7 +253,10 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
             return null;
 
         // A release that writes no catalog serves no requests either.
-        return _request is null && record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
+        if (_request is not null)
+            return false;
+
+        return record.Runs.Any(run => run.Term == leader.Term && run.Version == Schedule.Version);
     }
 
     /// <summary>
@@ -247,10 +265,13 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     /// </summary>
     private bool IsDueMuchLater(JobRecord record) => NextRun(record) - work.Clock.GetUtcNow() > HandoverTime;
 
+    /// <summary>Returns when the schedule next runs the job, or null if the job waits for no known time.</summary>
     private DateTimeOffset? NextRun(JobRecord record)
     {
         var isRunning = record.State?.Status == LeaderJobStatus.Running;
-        if (_request is not null || Schedule.Version is not null || isRunning)
+        var isRunOnce = Schedule.Version is not null;
+        var isDueNow = _request is not null || isRunOnce;
+        if (isDueNow || isRunning)
             return null;
 
         if (record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString())

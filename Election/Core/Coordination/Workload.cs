@@ -17,8 +17,7 @@ internal sealed record Workload(
     public JobMonitor? Monitor { get; init; }
 
     /// <summary>The migrations, followed by the leader's jobs and services.</summary>
-    public IReadOnlyList<WorkSlot> Slots { get; } =
-        Migrator is null ? Leader?.Slots ?? [] : [Migrator.Slot, .. Leader?.Slots ?? []];
+    public IReadOnlyList<WorkSlot> Slots { get; } = ListSlots(Migrator, Leader);
 
     public IEnumerable<WorkDefinition> Unpartitioned => Slots.Select(slot => slot.Definition);
 
@@ -31,4 +30,10 @@ internal sealed record Workload(
 
     /// <summary>Finds work that is not partitioned.</summary>
     public WorkDefinition? Find(string name) => Unpartitioned.FirstOrDefault(definition => definition.Name == name);
+
+    private static IReadOnlyList<WorkSlot> ListSlots(Migrator? migrator, WorkRunner? leader)
+    {
+        var leaderSlots = leader?.Slots ?? [];
+        return migrator is null ? leaderSlots : [migrator.Slot, .. leaderSlots];
+    }
 }

@@ -137,7 +137,8 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
 
     Func<Leadership, Task> ICandidateWorkload.Gate(Func<Leadership, Task> work)
     {
-        if (Migrator is null && Admission is not { AllAdmitted.IsCompleted: false })
+        var mayHaveToWait = Migrator is not null || Admission is { AllAdmitted.IsCompleted: false };
+        if (!mayHaveToWait)
             return work;
         return async held =>
         {
@@ -165,11 +166,17 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
         Task.WhenAll(
             Workload.Partitions?.StopAsync() ?? Task.CompletedTask, Migrator?.StopAsync() ?? Task.CompletedTask);
 
-    string ICandidateWorkload.DescribeRunningWork() =>
-        candidate.Context.Node.Purpose == CandidatePurpose.Partition ? "the work of this partition"
-        : Workload.Leader?.Slots.Where(slot => slot.IsBusy).ToList() is { Count: > 0 } running
-            ? string.Join(", ", running.Select(slot => $"'{slot.Definition.Name}'"))
-            : $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
+    string ICandidateWorkload.DescribeRunningWork()
+    {
+        if (candidate.Context.Node.Purpose == CandidatePurpose.Partition)
+            return "the work of this partition";
+
+        var running = Workload.Leader?.Slots.Where(slot => slot.IsBusy).ToList();
+        if (running is { Count: > 0 })
+            return string.Join(", ", running.Select(slot => $"'{slot.Definition.Name}'"));
+
+        return $"a {nameof(ElectionOptions.WhileLeading)} function, or a {nameof(Leadership)} that was not disposed";
+    }
 
     private async Task WaitAsync(WorkDefinition run, long? request, CancellationToken cancellationToken)
     {

@@ -54,14 +54,13 @@ internal sealed class JobMonitor(
     {
         if (Slots.Count == 0 || candidate.Lifetime.Stopping.IsCancellationRequested)
             return Task.CompletedTask;
-        var (clock, maxAge) = (context.Main.Clock, context.Main.Times.LeaseDuration / 2);
+
+        var clock = context.Main.Clock;
         var inputs = new Inputs(CurrentTerm, Slots.Sum(w => (long)w.RecordedRuns), context.Commands.Changed);
         lock (_gate)
         {
             var now = context.Clock.GetUtcNow();
-            var isFresh = _attempt is var (timestamp, time, known) && known == inputs &&
-                clock.GetElapsedTime(timestamp) < maxAge && (now - time).Duration() < maxAge;
-            if (!isFresh && _reading.IsCompleted)
+            if (!IsLastAttemptFresh(inputs, now) && _reading.IsCompleted)
             {
                 _attempt = (clock.GetTimestamp(), now, inputs);
                 _reading = DetachedTask.Start(() => context.Main.Threads.Start(() => ReadAsync(now)));
@@ -75,13 +74,25 @@ internal sealed class JobMonitor(
 
     public List<JobStanding> GetStandings() => [.. _facts.Collect(_last).Select(WorkHealth.Assess)];
 
+    private bool IsLastAttemptFresh(Inputs inputs, DateTimeOffset now)
+    {
+        if (_attempt is not { } attempt || attempt.Inputs != inputs)
+            return false;
+
+        // The clock of the jobs can jump in either direction, so the age is measured on both clocks.
+        var maxAge = context.Main.Times.LeaseDuration / 2;
+        return context.Main.Clock.GetElapsedTime(attempt.Timestamp) < maxAge &&
+            (now - attempt.Time).Duration() < maxAge;
+    }
+
     private async Task ReadAsync(DateTimeOffset startedAt)
     {
         using var untraced = Untraced.Start("monitor");
         using var limit = new CancellationTokenSource(RequestTimeout.Max, context.Main.Clock);
         try
         {
-            var (term, timestamp) = (CurrentTerm, context.Clock.GetTimestamp());
+            var term = CurrentTerm;
+            var timestamp = context.Clock.GetTimestamp();
             var stored = await JobStateReader
                 .ReadAsync(candidate.Store, candidate.Election, Workload.InitialStates, limit.Token)
                 .AbandonOn(limit.Token);

@@ -25,14 +25,31 @@ internal sealed class LostStates(ElectionContext context, WorkloadController con
 
         foreach (var (slot, state) in recorded)
         {
-            if (slot.Current is not ScheduledJob { InterruptedRun: { } run, Term.Leadership.Token: var term } job ||
-                (reading!.Term ?? 0) <= term || _continued.GetValueOrDefault(job.Name) == job)
+            if (slot.Current is not ScheduledJob { InterruptedRun: { } run } job)
                 continue;
-            // A run-once job without a record is due anyway.
-            if (state.View.FirstTerm > term && job.Plan.Schedule.Version is null &&
-                state is { LastRun: null, Status: LeaderJobStatus.Waiting })
+
+            var interruptedTerm = job.Term.Leadership.Token;
+            var hasLaterLeader = (reading!.Term ?? 0) > interruptedTerm;
+            var isHandled = _continued.GetValueOrDefault(job.Name) == job;
+            if (!hasLaterLeader || isHandled)
+                continue;
+
+            if (NeedsRunRequest(job, state, interruptedTerm))
                 await controller.Operator.RunAsync(job.Name, run.Time, stopping);
             _continued[job.Name] = job;
         }
+    }
+
+    /// <summary>Whether the later leader will not repeat the interrupted run unless it is requested.</summary>
+    private static bool NeedsRunRequest(ScheduledJob job, JobState stored, long interruptedTerm)
+    {
+        var wasRecordRecreated = stored.View.FirstTerm > interruptedTerm;
+        if (!wasRecordRecreated)
+            return false;
+
+        // A run-once job without a record is due anyway.
+        var isRunOnce = job.Plan.Schedule.Version is not null;
+        var awaitsFirstRun = stored is { LastRun: null, Status: LeaderJobStatus.Waiting };
+        return !isRunOnce && awaitsFirstRun;
     }
 }

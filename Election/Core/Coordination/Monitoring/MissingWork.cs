@@ -6,12 +6,16 @@ namespace AspireElection.Jobs;
 internal sealed class MissingWork(Candidate node, WorkloadController controller, TimeProvider clock)
 {
     private readonly long _startedAt = clock.GetTimestamp();
+
+    /// <summary>For each job or service, the timestamp at which it was last known not to be missing.</summary>
     private readonly ConcurrentDictionary<string, long> _coveredAt = new();
 
     /// <summary>Returns for how long the work had been missing at the last read, or null if it is not.</summary>
     public TimeSpan? GetTime(WorkDefinition work, WorkReading? reading)
     {
-        if (!node.IsLeader && !node.Context.Node.IsPassive && !work.Override.IsDisabled && node.Leader is { } leader)
+        var isCampaigningFollower = !node.IsLeader && !node.Context.Node.IsPassive;
+        var expectsLeaderToRunIt = isCampaigningFollower && !work.Override.IsDisabled;
+        if (expectsLeaderToRunIt && node.Leader is { } leader)
         {
             // The time continues across terms, because the next leader may be of the same project as the last.
             if (reading?.Term != leader.Term)
@@ -27,20 +31,35 @@ internal sealed class MissingWork(Candidate node, WorkloadController controller,
     public string Explain(WorkReading reading)
     {
         var own = controller.Workload.All.Select(work => work.Name);
-        var hasWork = reading.Catalog is { Jobs.Count: > 0 } || reading.Stored.Commands.Partitioned.Except(own).Any();
+        var otherProjectHasWork = reading.Catalog is { Jobs.Count: > 0 } ||
+            reading.Stored.Commands.Partitioned.Except(own).Any();
+        var ending = otherProjectHasWork
+            ? "."
+            : $", or set {nameof(ElectionOptions.Observer)} in a project without work or migrations.";
         return $"The build of the leader, {node.Leader?.NodeId}, does not have this work. That is harmless during a " +
-            "rollout. Otherwise two projects share this election: use one election name per project" +
-            (hasWork ? "." : $", or set {nameof(ElectionOptions.Observer)} in a project without work or migrations.");
+            "rollout. Otherwise two projects share this election: use one election name per project" + ending;
     }
 
     private static bool IsMissing(WorkDefinition work, WorkReading reading)
     {
-        var (state, version) = (reading.Find(work.Name)!, work.Schedule?.Version);
-        if (state.IsPaused || state.View.SucceededVersions.Contains(version))
+        var state = reading.Find(work.Name)!;
+        var runOnceVersion = work.Schedule?.Version;
+        var hasNothingToRun = state.IsPaused || state.View.SucceededVersions.Contains(runOnceVersion);
+        if (hasNothingToRun)
             return false;
+
+        // The catalog lists the work that the leader's build has.
+        if (reading.Catalog is { } catalog)
+            return !catalog.Contains(work.Name, runOnceVersion);
+
         // A leader writes no catalog if the election has never had a job, and neither do early releases.
-        return reading.Catalog is { } catalog ? !catalog.Contains(work.Name, version)
-            : work.IsService ? state.LastTerm != reading.Term
-            : state.View.FirstTerm is null || state.Status == LeaderJobStatus.Removed;
+        if (work.IsService)
+        {
+            var hasLeaderStartedIt = state.LastTerm == reading.Term;
+            return !hasLeaderStartedIt;
+        }
+
+        var hasRecord = state.View.FirstTerm is not null;
+        return !hasRecord || state.Status == LeaderJobStatus.Removed;
     }
 }

@@ -75,26 +75,33 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
     }
 
     /// <summary>Only the leader reports that a service fails, but a follower also sees that it runs nowhere.</summary>
-    private LeaseFacts OfLeaderService(WorkSlot slot, Leadership? leadership, WorkReading? reading)
+    private LeaseFacts OfLeaderService(WorkSlot slot, Leadership? leadership, WorkReading? reading) =>
+        leadership is null ? OfServiceAsFollower(slot, reading) : OfServiceAsLeader(slot, leadership, reading);
+
+    private LeaseFacts OfServiceAsLeader(WorkSlot slot, Leadership leadership, WorkReading? reading)
     {
-        if (leadership is not null)
+        var service = slot.FindWorkOf(leadership) as SupervisedService;
+        var wait = service is null ? leadership.Age : service.WaitingFor;
+        // The time for which the service was paused is not a delay.
+        var sinceResume = context.Clock.GetUtcNow() - reading?.Find(slot.Definition.Name)?.View.ResumedAt;
+        if (sinceResume < wait)
+            wait = sinceResume;
+
+        return new()
         {
-            var service = slot.FindWorkOf(leadership) as SupervisedService;
-            var wait = service is null ? leadership.Age : service.WaitingFor;
-            var sinceResume = context.Clock.GetUtcNow() - reading?.Find(slot.Definition.Name)?.View.ResumedAt;
-            if (sinceResume < wait)
-                wait = sinceResume;
+            IsOwn = true,
+            Waiting = wait is { } duration ? new(duration, ExplainWait(slot, leadership)) : null,
+            Outcomes = service?.Outcomes ?? Outcomes.None,
+        };
+    }
 
-            return new()
-            {
-                IsOwn = true,
-                Waiting = wait is { } duration ? new(duration, ExplainWait(slot, leadership)) : null,
-                Outcomes = service?.Outcomes ?? Outcomes.None,
-            };
-        }
+    private LeaseFacts OfServiceAsFollower(WorkSlot slot, WorkReading? reading)
+    {
+        var isReadingCurrent = reading is { IsOutdated: false } && reading.Term == node.Leader?.Term;
+        if (!isReadingCurrent || node.Leader is not { } leader)
+            return new();
 
-        var leader = reading is { IsOutdated: false } && reading.Term == node.Leader?.Term ? node.Leader : null;
-        if (leader is null || reading!.Find(slot.Definition.Name) is not { IsSuspended: false } state)
+        if (reading!.Find(slot.Definition.Name) is not { IsSuspended: false } state)
             return new();
 
         return new() { Waiting = StoredFacts.Of(state, leader, reading.At).Leases[0].Waiting };
@@ -122,7 +129,8 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
     /// <summary>A canceled job has no problem itself, but later run-once jobs wait for its success.</summary>
     private ScheduledJob? FindCanceledPredecessor(ScheduledJob job)
     {
-        if (job.Plan is not { Schedule.Version: not null, HasWork: true } || job.IsRunning)
+        var isPendingRunOnceJob = job.Plan is { Schedule.Version: not null, HasWork: true };
+        if (!isPendingRunOnceJob || job.IsRunning)
             return null;
 
         return Workload.Leader!.Slots.TakeWhile(slot => slot != job.Slot)
@@ -145,12 +153,15 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         _ => null,
     };
 
+    /// <summary>Returns by when the job must succeed, or null if no success is expected.</summary>
     private Expectation? FindExpectation(JobDefinition job, JobState state, WorkReading reading)
     {
         var term = controller.LeaderTerm;
+        var hasNoRecord = state.View.IsInitial;
+        var leaderLacksJob = hasNoRecord && term is not null;
         // A node that does not campaign expects nothing of a leader that lacks the job.
-        var isExcused = state.IsPaused || (state.View.IsInitial && term is not null && context.Main.Node.IsPassive);
-        var deadline = state.View.IsInitial ? job.GetFirstDeadline(_startedAt) : state.View.Deadline;
+        var isExcused = state.IsPaused || (leaderLacksJob && context.Main.Node.IsPassive);
+        var deadline = hasNoRecord ? job.GetFirstDeadline(_startedAt) : state.View.Deadline;
         if (isExcused || deadline is null)
             return null;
 
@@ -158,8 +169,11 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             deadline = deadline with { GracePeriod = grace };
 
         // A job may have succeeded since the read, so its state says nothing about a later time while a node leads.
-        var isCurrent = term is not null && !reading.IsOutdated && context.Main.Health.Error is null;
-        return isCurrent ? new(deadline, reading.At, reading.Term) : new(deadline, context.Clock.GetUtcNow(), term);
+        var mayHaveSucceededSince = term is not null && !reading.IsOutdated && context.Main.Health.Error is null;
+        if (mayHaveSucceededSince)
+            return new(deadline, Now: reading.At, reading.Term);
+
+        return new(deadline, Now: context.Clock.GetUtcNow(), term);
     }
 
     /// <summary>Each owner knows its partitions, and reading all of them would take a request for each.</summary>
@@ -171,16 +185,19 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         {
             IsSuspended = partitions.Service.IsPaused || work.Override.IsDisabled,
             WaitingRuns = (work as JobDefinition)?.RunLimit?.CountWaiting() ?? 0,
-            Placement = work.Override.IsDisabled ? new() : new()
-            {
-                IsStoreUnavailable =
-                    !partitions.IsCurrent && context.Main.Health is { Error: not null, IsStarved: false },
-                AcquireError = partitions.Error,
-                PlanProblems = partitions.Map?.Problems ?? [],
-                HasKeyError = partitions.Map?.HasKeyError == true,
-            },
+            Placement = work.Override.IsDisabled ? new() : OfPlacement(partitions),
         };
     }
+
+    /// <summary>Collects the reasons for which partitions may lack an owner.</summary>
+    private PlacementFacts OfPlacement(PartitionNode partitions) => new()
+    {
+        // Requests that fail because this node's thread pool is starved say nothing about the store.
+        IsStoreUnavailable = !partitions.IsCurrent && context.Main.Health is { Error: not null, IsStarved: false },
+        AcquireError = partitions.Error,
+        PlanProblems = partitions.Map?.Problems ?? [],
+        HasKeyError = partitions.Map?.HasKeyError == true,
+    };
 
     private static LeaseFacts OfPartition(PartitionLease lease, DateTimeOffset now)
     {
@@ -199,13 +216,15 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         };
     }
 
+    /// <summary>Returns for how long an owned partition has waited for its service to start, or null.</summary>
     private static Delay? FindPartitionWait(PartitionLease lease, SupervisedService? service)
     {
         if (service is not null)
             return service.WaitingFor is { } waited ? new(waited, SlowStart) : null;
 
-        return lease.Candidate.Leadership is { } held && !lease.IsLeaving
-            ? new(held.Age, "its state or its keys cannot be read")
-            : null;
+        if (lease.Candidate.Leadership is not { } held || lease.IsLeaving)
+            return null;
+
+        return new(held.Age, "its state or its keys cannot be read");
     }
 }

@@ -31,6 +31,8 @@ internal sealed class ProblemReporter(ElectionContext context, JobCommandStore s
 
     private CandidateId Self => context.Node.Id;
 
+    private bool IsRefreshDue => _stored is { Count: > 0 } && context.Clock.GetTimestamp() >= _refreshAt;
+
     public static IEnumerable<ProblemReport> Read(JobCommands commands) =>
         (UntrustedJson.Parse(commands.Find(Key) ?? "[]", ProblemsJson.Default.ProblemReportArray) ?? [])
         .Where(report => report is { Text: not null } && UntrustedText.IsName(report.Job))
@@ -41,16 +43,17 @@ internal sealed class ProblemReporter(ElectionContext context, JobCommandStore s
     {
         var problems = standings
             .SelectMany(job => job.Problems.Where(p => !p.IsInStore).Select(p => (job.Job, p.Reason, p.Text))).ToList();
-        var clock = context.Clock;
         var kinds = problems.ConvertAll(problem => (problem.Job, problem.Reason));
-        if (_stored?.SequenceEqual(kinds) == true && (kinds.Count == 0 || clock.GetTimestamp() < _refreshAt))
+        var isUnchanged = _stored?.SequenceEqual(kinds) == true;
+        if (isUnchanged && !IsRefreshDue)
             return;
 
         var own = problems.Take(MaxReports / 2).Select(problem => new ProblemReport(
             Self.NodeId, Self.Incarnation, problem.Job, UntrustedText.Line(problem.Text, MaxTextLength)));
         _stored = null;
         await store.WriteAsync((_, commands) => [(Key, Merge(own, commands))], stopping);
-        (_stored, _refreshAt) = (kinds, clock.After(RefreshInterval));
+        _stored = kinds;
+        _refreshAt = context.Clock.After(RefreshInterval);
     }
 
     /// <summary>The newest reports come first, so those of nodes that have ended are the ones to drop out.</summary>

@@ -14,7 +14,7 @@ internal static class StoredFacts
         var kind = KindOf(state);
         var lease = new LeaseFacts
         {
-            Waiting = kind == WorkKind.Service && leader is not null ? FindServiceWait(state, leader, now) : null,
+            Waiting = kind == WorkKind.Service ? FindServiceWait(state, leader, now) : null,
             Outcomes = state.View.Outcomes,
             Expectation = state.View.Deadline is { } deadline ? new(deadline, now, leader?.Term) : null,
             LastSuccess = state.LastSuccess,
@@ -48,8 +48,11 @@ internal static class StoredFacts
     }
 
     /// <summary>Returns for how long a service that the leader has should have been running, or null.</summary>
-    private static Delay? FindServiceWait(JobState state, Leader leader, DateTimeOffset now)
+    private static Delay? FindServiceWait(JobState state, Leader? leader, DateTimeOffset now)
     {
+        if (leader is null)
+            return null;
+
         // The catalog's time approximates the start of the term, because Leader.Since has another clock.
         if (state.View.Listed is not { At: { } listedAt } listed || listed.Term != leader.Term)
             return null;

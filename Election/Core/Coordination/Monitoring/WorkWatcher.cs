@@ -20,7 +20,11 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
     private readonly Dictionary<string, HashSet<string?>> _unhealthy = [];
     private readonly ProblemReporter _reporter = new(node.Context, controller.Operator.Store);
     private readonly LostStates _lostStates = new(node.Context, controller);
+
+    /// <summary>Whether the last check found a problem or had no current states, so that a follower polls.</summary>
     private bool _needsReads;
+
+    /// <summary>The term of the read before the latest. If it is the current term, that has been read twice.</summary>
     private long? _confirmedTerm;
 
     private ElectionContext Context => node.Context;
@@ -40,7 +44,7 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
             }
             catch (Exception exception)
             {
-                if (!stopping.IsCancellationRequested && IsLogDue("", null))
+                if (!stopping.IsCancellationRequested && IsLogDue(job: "", reason: null))
                     JobLog.CheckFailed(Context.Logger, Context.Election, exception);
             }
         }
@@ -51,28 +55,48 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
         // The candidate reports an outage, which explains everything else.
         if (Context.Health.Error is not null)
             return;
-        // A follower without a problem reads twice per term: the first read may precede the leader's catalog.
+
         var term = controller.LeaderTerm;
-        var (last, isWanted) = (monitor.Last, _needsReads || node.IsLeader || term is null || term != _confirmedTerm);
-        if (last?.Term != term || (isReadDue && isWanted))
+        var last = monitor.Last;
+        if (ShouldRead(last, term, isReadDue))
         {
             await monitor.RefreshAsync();
-            _confirmedTerm = ReferenceEquals(last, monitor.Last) ? _confirmedTerm : last?.Term;
+            var hasNewReading = !ReferenceEquals(last, monitor.Last);
+            if (hasNewReading)
+                _confirmedTerm = last?.Term;
         }
 
-        var (reading, standings) = (monitor.Last, monitor.GetStandings());
-        if (reading is { IsOutdated: true } || (reading is not null && reading.Term != controller.LeaderTerm))
+        var reading = monitor.Last;
+        var standings = monitor.GetStandings();
+        if (reading is not null && IsStale(reading))
         {
             _needsReads = true;
             return;
         }
 
         standings.ForEach(Log);
-        _needsReads = WarnAboutMissingWork(reading) || standings.Exists(job => job.Problems.Count > 0);
+        var leaderLacksWork = WarnAboutMissingWork(reading);
+        _needsReads = leaderLacksWork || standings.Exists(job => job.Problems.Count > 0);
         using var untraced = Untraced.Start("monitor");
         await _lostStates.CheckAsync(reading, stopping);
         await _reporter.ReportAsync(standings, stopping);
     }
+
+    private bool ShouldRead(WorkReading? last, long? term, bool isReadDue)
+    {
+        var hasLeaderChanged = last?.Term != term;
+        if (hasLeaderChanged)
+            return true;
+
+        // A follower without a problem reads twice per term: the first read may precede the leader's catalog.
+        var isHealthyFollower = !_needsReads && !node.IsLeader;
+        var hasReadTermTwice = term is not null && term == _confirmedTerm;
+        var canStopPolling = isHealthyFollower && hasReadTermTwice;
+        return isReadDue && !canStopPolling;
+    }
+
+    /// <summary>Whether a later read has failed, or the leader has changed since.</summary>
+    private bool IsStale(WorkReading reading) => reading.IsOutdated || reading.Term != controller.LeaderTerm;
 
     private void Log(JobStanding standing)
     {
@@ -103,7 +127,7 @@ internal sealed class WorkWatcher(Candidate node, WorkloadController controller,
             .Select(slot => (slot.Definition.Name, Time: monitor.Missing.GetTime(slot.Definition, reading))).ToList();
         var names = string.Join(", ", times
             .Where(job => job.Time >= MissingWarningTime && job.Time < WorkDefinition.RolloutTime)
-            .Where(job => IsLogDue(job.Name, null))
+            .Where(job => IsLogDue(job.Name, reason: null))
             .Select(job => $"'{job.Name}'"));
         if (names.Length > 0)
             JobLog.LeaderLacksWork(Context.Logger, Context.Election, names, monitor.Missing.Explain(reading!));
