@@ -4,6 +4,10 @@ namespace AspireElection.Partitions;
 /// Computes the next assignments from the previous ones and the nodes' reports. It has no other input, and its result
 /// is a fixed point while the reports stay the same.
 /// </summary>
+/// <remarks>
+/// A slot is a partition's position in the plan. Its owner is the node that is meant to have its lease, its holder is
+/// the node that reports having it, and its successor waits in the queue. A moving slot is to go to its successor.
+/// </remarks>
 internal sealed class Balancer
 {
     private readonly PartitionPlan _plan;
@@ -13,7 +17,8 @@ internal sealed class Balancer
 
     private Balancer(PartitionPlan plan, IReadOnlyList<PartitionMember> members, int rotation, FailureAdvice failures)
     {
-        (_plan, _members) = (plan, members);
+        _plan = plan;
+        _members = members;
         var overtaken = FindOvertaken();
         var available = members.Where(m => m.Report.IsAvailable && !overtaken.Contains(m.Id)).ToList();
         var first = available.Count == 0 ? 0 : rotation % available.Count;
@@ -58,9 +63,13 @@ internal sealed class Balancer
         HashSet<CandidateId> overtaken = [];
         for (var slot = 0; slot < _plan.Keys.Count; slot++)
         {
-            if (_plan.Keys[slot] is null || _plan.Assignments[slot].IsMoving ||
-                _members.HolderOf(slot) is not { } holder)
+            // During a planned move, both nodes may report the partition.
+            if (_plan.Keys[slot] is null || _plan.Assignments[slot].IsMoving)
                 continue;
+
+            if (_members.HolderOf(slot) is not { } holder)
+                continue;
+
             foreach (var member in _members)
             {
                 if (member.Report.StateOf(slot).IsHeld() && member.Id != holder.Id)
@@ -84,26 +93,32 @@ internal sealed class Balancer
                 continue;
             var planned = _plan.Assignments[index];
             // A move is complete only when both nodes have reported it. Otherwise the giver would look overtaken.
-            var holder = planned.IsMoving && Find(planned.Owner) is { } giver && giver.Report.StateOf(index).IsHeld()
-                ? giver
-                : Find(_members.HolderOf(index)?.Id);
+            var plannedOwner = Find(planned.Owner);
+            var isStillGiving = planned.IsMoving && plannedOwner?.Report.StateOf(index).IsHeld() == true;
+            var holder = isStillGiving ? plannedOwner : Find(_members.HolderOf(index)?.Id);
             var successor = Find(planned.Successor);
-            var owner = holder ?? Find(planned.Owner) ?? successor;
+            var owner = holder ?? plannedOwner ?? successor;
+            var canStillMove = successor is not null && owner?.Id == planned.Owner;
             _slots.Add(new Slot(index, IsHeld: holder is not null)
             {
                 Owner = owner,
                 Successor = successor == owner ? null : successor,
-                IsMoving = planned.IsMoving && successor is not null && owner?.Id == planned.Owner,
+                IsMoving = planned.IsMoving && canStillMove,
             });
         }
 
         // What a node holds counts toward its maximum before what it is only planned to get.
         foreach (var slot in _slots.OrderBy(slot => slot.IsMoving || !slot.IsHeld))
         {
-            slot.IsMoving &= slot.Successor?.HasRoom == true;
-            if (slot is { IsMoving: false, IsHeld: false, Owner.HasRoom: false })
-                (slot.Owner, slot.Successor) = (null, null);
-            (slot.IsMoving ? slot.Successor : slot.Owner)?.Load += 1;
+            if (slot.Successor is not { HasRoom: true })
+                slot.IsMoving = false;
+
+            var isPlannedForFullNode = slot is { IsMoving: false, IsHeld: false, Owner.HasRoom: false };
+            if (isPlannedForFullNode)
+                slot.Reassign(owner: null);
+
+            var eventualOwner = slot.IsMoving ? slot.Successor : slot.Owner;
+            eventualOwner?.Load += 1;
         }
 
         Node? Find(CandidateId? id) => id is null ? null : nodes.GetValueOrDefault(id.Value);
@@ -128,11 +143,13 @@ internal sealed class Balancer
         var maxLoad = 2 * Math.Ceiling((double)_slots.Count / _nodes.Count);
         foreach (var slot in _slots.Where(s => s is { IsHeld: true, IsMoving: false } && offered.Contains(s.Index)))
         {
-            if (_nodes.Where(node => node != slot.Owner && node is { HasRoom: true, IsAvoided: false })
-                .MinBy(node => node.Load) is not { } to || to.Load >= maxLoad)
+            var to = _nodes.Where(node => node != slot.Owner && node.AcceptsMoves).MinBy(node => node.Load);
+            if (to is null || to.Load >= maxLoad)
                 continue;
-            (slot.Successor, slot.IsMoving) = (to, true);
-            (slot.Owner!.Load, to.Load) = (slot.Owner.Load - 1, to.Load + 1);
+
+            slot.MoveTo(to);
+            slot.Owner!.Load--;
+            to.Load++;
         }
     }
 
@@ -143,26 +160,16 @@ internal sealed class Balancer
     private void EvenOut(Func<CandidateId, bool> isSettled)
     {
         var settled = _nodes.FindAll(node => isSettled(node.Id));
-        var movable = _slots
-            .Where(slot => !slot.IsMoving && (slot.IsHeld || slot.Owner?.Report.StateOf(slot.Index) == SlotState.None))
-            .ToLookup(slot => slot.Owner!);
-        var left = settled.ToDictionary(node => node, node => movable[node].Count());
-        OrderedDictionary<(Node From, Node To), int> transfers = [];
-        while (settled.Where(node => left[node] > 0).Reverse().MaxBy(node => node.Load) is { } from &&
-            settled.Where(node => node is { HasRoom: true, IsAvoided: false }).MinBy(node => node.Load) is { } to &&
-            from.Load - to.Load > 1)
-        {
-            (left[from], from.Load, to.Load) = (left[from] - 1, from.Load - 1, to.Load + 1);
-            transfers[(from, to)] = transfers.GetValueOrDefault((from, to)) + 1;
-        }
-
-        foreach (var ((from, to), count) in transfers)
+        var movable = _slots.Where(slot => slot.IsMovable).ToLookup(slot => slot.Owner!);
+        foreach (var ((from, to), count) in PlanTransfers(settled, movable))
         {
             // A node that has yet to hand over partitions may have no room to start others.
             var isGiving = _slots.Exists(slot => slot.IsMoving && slot.Owner == to);
             // A failing partition must not return to the node that it has just left. A move waits for a running job,
             // and a successor that is in the queue saves a step.
-            var chosen = movable[from].Where(slot => !slot.IsMoving && slot.Owner == from && (slot.IsHeld || !isGiving))
+            var chosen = movable[from]
+                .Where(slot => !slot.IsMoving && slot.Owner == from)
+                .Where(slot => slot.IsHeld || !isGiving)
                 .OrderBy(slot => slot.IsHeld)
                 .ThenBy(slot => from.Report.StateOf(slot.Index).HasFailed())
                 .ThenBy(slot => from.Report.StateOf(slot.Index) == SlotState.Running)
@@ -170,8 +177,34 @@ internal sealed class Balancer
                 .ThenByDescending(slot => slot.Index)
                 .Take(count);
             foreach (var slot in chosen.ToList())
-                (slot.Owner, slot.Successor, slot.IsMoving) = slot.IsHeld ? (from, to, true) : (to, null, false);
+            {
+                if (slot.IsHeld)
+                    slot.MoveTo(to);
+                else
+                    slot.Reassign(to);
+            }
         }
+    }
+
+    /// <summary>Returns how many partitions each node gives to each other node, and updates their loads.</summary>
+    private static OrderedDictionary<(Node From, Node To), int> PlanTransfers(
+        List<Node> nodes, ILookup<Node, Slot> movable)
+    {
+        var leftToGive = nodes.ToDictionary(node => node, node => movable[node].Count());
+        OrderedDictionary<(Node From, Node To), int> transfers = [];
+        while (nodes.Where(node => leftToGive[node] > 0).Reverse().MaxBy(node => node.Load) is { } fullest)
+        {
+            var emptiest = nodes.Where(node => node.AcceptsMoves).MinBy(node => node.Load);
+            if (emptiest is null || fullest.Load - emptiest.Load <= 1)
+                break;
+
+            leftToGive[fullest]--;
+            fullest.Load--;
+            emptiest.Load++;
+            transfers[(fullest, emptiest)] = transfers.GetValueOrDefault((fullest, emptiest)) + 1;
+        }
+
+        return transfers;
     }
 
     /// <summary>
@@ -180,9 +213,7 @@ internal sealed class Balancer
     /// </summary>
     private void ChooseSuccessors()
     {
-        // A successor could outrun an owner that has yet to acquire the lease.
-        var covered = _slots.Where(slot => !slot.IsMoving).ToLookup(slot =>
-            slot.IsHeld || slot.Owner?.Report.StateOf(slot.Index) == SlotState.Blocked ? slot.Owner : null);
+        var covered = _slots.Where(slot => !slot.IsMoving).ToLookup(slot => slot.NeedsSuccessor ? slot.Owner : null);
         foreach (var slot in covered[null])
             slot.Successor = null;
         foreach (var (position, owner) in _nodes.Index())
@@ -192,7 +223,9 @@ internal sealed class Balancer
             List<Slot> open = [];
             foreach (var slot in covered[owner])
             {
-                if (slot.Successor is { } current && others.IndexOf(current) is >= 0 and var at && shares[at] > 0)
+                var at = slot.Successor is { } current ? others.IndexOf(current) : -1;
+                var keepsSuccessor = at >= 0 && shares[at] > 0;
+                if (keepsSuccessor)
                     shares[at]--;
                 else
                     open.Add(slot);
@@ -227,6 +260,7 @@ internal sealed class Balancer
 
     private sealed class Node(PartitionMember member, bool isAvoided)
     {
+        /// <summary>Whether most of the node's partitions fail, or have recently failed.</summary>
         public bool IsAvoided => isAvoided;
 
         public CandidateId Id => member.Id;
@@ -237,6 +271,8 @@ internal sealed class Balancer
         public int Load { get; set; }
 
         public bool HasRoom => Load < Report.MaxPerNode;
+
+        public bool AcceptsMoves => HasRoom && !IsAvoided;
     }
 
     private sealed record Slot(int Index, bool IsHeld)
@@ -246,5 +282,27 @@ internal sealed class Balancer
         public Node? Successor { get; set; }
 
         public bool IsMoving { get; set; }
+
+        /// <summary>False during a move, and while the owner campaigns for a lease that it does not hold yet.</summary>
+        public bool IsMovable => !IsMoving && (IsHeld || OwnerState == SlotState.None);
+
+        /// <summary>False while the owner is about to acquire the lease, because a successor could outrun it.</summary>
+        public bool NeedsSuccessor => IsHeld || OwnerState == SlotState.Blocked;
+
+        private SlotState? OwnerState => Owner?.Report.StateOf(Index);
+
+        /// <summary>Plans a handover. The owner keeps the partition until the successor is in the queue.</summary>
+        public void MoveTo(Node successor)
+        {
+            Successor = successor;
+            IsMoving = true;
+        }
+
+        /// <summary>Changes the owner of a partition that no node holds, which needs no handover.</summary>
+        public void Reassign(Node? owner)
+        {
+            Owner = owner;
+            Successor = null;
+        }
     }
 }

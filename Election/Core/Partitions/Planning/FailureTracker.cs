@@ -43,7 +43,11 @@ internal sealed class FailureTracker(TimeProvider clock, TimeSpan leaseDuration)
                 _mostlyFailing.Add(member.Id);
             for (var slot = 0; slot < Math.Min(states.Length, plan.Keys.Count); slot++)
             {
-                if (states[slot] == SlotState.Failed && plan.Keys[slot] is { } key && IsDue(key, member.Id, now))
+                if (states[slot] != SlotState.Failed || plan.Keys[slot] is not { } key)
+                    continue;
+
+                var isDueToMove = RecordFailure(key, member.Id, now);
+                if (isDueToMove)
                     offered.Add(slot);
             }
         }
@@ -54,7 +58,10 @@ internal sealed class FailureTracker(TimeProvider clock, TimeSpan leaseDuration)
             _nodes.Remove(node.Key);
         var avoided = _nodes.Where(node => now < node.Value.Until).Select(node => node.Key).Concat(_mostlyFailing);
         var advice = new FailureAdvice(offered, avoided.ToHashSet());
-        return _advice = advice.IsSameAs(_advice) ? _advice : advice;
+        if (!advice.IsSameAs(_advice))
+            _advice = advice;
+
+        return _advice;
     }
 
     /// <summary>Counts the offers for which a new plan has found another node.</summary>
@@ -62,26 +69,37 @@ internal sealed class FailureTracker(TimeProvider clock, TimeSpan leaseDuration)
     {
         foreach (var slot in _advice.Offered.Where(slot => slot < Math.Min(previous.Keys.Count, next.Keys.Count)))
         {
-            if (next.Assignments[slot] is not { IsMoving: true, Owner: { } owner } ||
-                previous.Assignments[slot].IsMoving || next.Keys[slot] is not { } name ||
-                !_keys.TryGetValue(name, out var key))
+            var planned = next.Assignments[slot];
+            var startsMoving = planned.IsMoving && !previous.Assignments[slot].IsMoving;
+            if (!startsMoving || planned.Owner is not { } owner)
                 continue;
+
+            if (next.Keys[slot] is not { } name || !_keys.TryGetValue(name, out var key))
+                continue;
+
             _keys[name] = key with { Moves = key.Moves + 1, Since = clock.GetTimestamp() };
             if (!_mostlyFailing.Contains(owner))
                 continue;
             // The partitions that a node loses while it is avoided count once, however many they are.
             var (losses, until) = _nodes.GetValueOrDefault(owner, (0, long.MinValue));
-            losses += clock.GetTimestamp() < until ? 0 : 1;
+            var isAlreadyAvoided = clock.GetTimestamp() < until;
+            if (!isAlreadyAvoided)
+                losses++;
+
             _nodes[owner] = (losses, clock.After(_delays.GetDelay(1 + (losses * DoublingsPerLoss))));
         }
     }
 
-    /// <summary>A partition also keeps failing if it runs for less than a lease duration between failures.</summary>
-    private bool IsDue(string name, CandidateId owner, long now)
+    /// <summary>
+    /// Returns whether the partition has kept failing on this owner for long enough to try another node. It also keeps
+    /// failing if it runs for less than a lease duration between failures.
+    /// </summary>
+    private bool RecordFailure(string name, CandidateId owner, long now)
     {
         var key = _keys.GetValueOrDefault(name);
         var continues = key.Owner == owner && clock.GetElapsedTime(key.SeenAt) < leaseDuration;
-        key = _keys[name] = new(owner, continues ? key.Since : now, now, key.Moves);
+        key = new(owner, Since: continues ? key.Since : now, SeenAt: now, key.Moves);
+        _keys[name] = key;
         return clock.GetElapsedTime(key.Since) >= _delays.GetDelay(key.Moves + 1);
     }
 

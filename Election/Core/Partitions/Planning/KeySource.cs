@@ -79,7 +79,7 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
                 var keys = await ListAsync(
                     service.Definition, service.KeyLimit, Context, started => call = started, stopping);
                 Volatile.Write(ref _succeededAt, Context.Clock.GetTimestamp());
-                Publish(new KeyList(keys, null), null);
+                Publish(new KeyList(keys, Error: null), exception: null);
             }
             catch (Exception exception) when (!stopping.IsCancellationRequested)
             {
@@ -99,7 +99,10 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     private void Publish(KeyList list, Exception? exception)
     {
         var previous = _latest;
-        if (list.Keys is { } keys ? previous?.Keys?.SetEquals(keys) == true : previous?.Error == list.Error)
+        var isUnchanged = list.Keys is { } keys
+            ? previous?.Keys?.SetEquals(keys) == true
+            : previous?.Error == list.Error;
+        if (isUnchanged)
             return;
         _latest = list;
         onChanged();
@@ -110,7 +113,9 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
     /// <summary>Stops at the first key past a limit, so that an endless sequence is refused too.</summary>
     private static HashSet<string> Validate(IEnumerable<string?>? listed, int max)
     {
-        var (keys, totalLength, count) = (new HashSet<string>(StringComparer.Ordinal), 0, 0);
+        var keys = new HashSet<string>(StringComparer.Ordinal);
+        var totalLength = 0;
+        var count = 0;
         foreach (var key in listed ?? throw Refuse($"it returned null instead of a list"))
         {
             if (key is null)
@@ -119,8 +124,11 @@ internal sealed class KeySource(PartitionService service, Action onChanged)
                 throw Refuse($"it listed a key of {key.Length} characters; allowed: at most {MaxKeyLength}");
             if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(key)) != key)
                 throw Refuse($"it listed a key with half of a surrogate pair, which cannot be stored as text");
-            totalLength += keys.Add(key) ? JsonEncodedText.Encode(key).EncodedUtf8Bytes.Length : 0;
-            if (keys.Count > max || ++count > MaxListed)
+            if (keys.Add(key))
+                totalLength += JsonEncodedText.Encode(key).EncodedUtf8Bytes.Length;
+
+            count++;
+            if (keys.Count > max || count > MaxListed)
                 throw Refuse($"it listed more keys than the {max} that fit in this store; use a fixed count instead");
             if (totalLength > MaxTotalLength)
                 throw Refuse($"its keys exceed {MaxTotalLength / 1024} KiB as JSON; use shorter keys, such as IDs");

@@ -4,6 +4,10 @@ using AspireElection.Timing;
 namespace AspireElection.Partitions;
 
 /// <summary>Keeps the plan up to date during one term of the planning election. The node's loop calls it.</summary>
+/// <remarks>
+/// The ledger is intact if its last read found a valid plan. A plan is recovering for a lease duration after the store
+/// has lost its data, because a former owner may still trust its lease. A fixed count of partitions has no key source.
+/// </remarks>
 internal sealed class Planner(
     PartitionService service, Leadership leadership, PlanLedger ledger, Roster roster, KeySource? keys)
 {
@@ -39,14 +43,16 @@ internal sealed class Planner(
     {
         var settled = FindSettled();
         var listed = keys?.Latest;
-        var isRecovering = !(_recoveringSince is { } since && Clock.GetElapsedTime(since) > Times.LeaseDuration);
+        var hasRecovered = _recoveringSince is { } since && Clock.GetElapsedTime(since) > Times.LeaseDuration;
+        var isRecovering = !hasRecovered;
         _advice = ledger.Plan is { } current ? _failures.Update(current, roster.Responsive) : FailureAdvice.None;
         var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, isRecovering, _advice);
         if (inputs != _plannedFor || !ledger.IsIntact)
         {
             // Only a change is worth a read. It must follow one, because the member list of a store that has just lost
             // its data looks as if all other nodes had left.
-            if (ledger.ReadAt < _startedAt || !ledger.IsIntact || Plan(settled, listed, isRecovering) is not null)
+            var knowsStoredPlan = ledger.ReadAt >= _startedAt && ledger.IsIntact;
+            if (!knowsStoredPlan || Plan(settled, listed, isRecovering) is not null)
             {
                 await ledger.ReadAsync(cancellationToken);
                 if (!MayWrite(listed))
@@ -72,23 +78,48 @@ internal sealed class Planner(
     private HashSet<CandidateId> FindSettled()
     {
         if (Clock.GetElapsedTime(roster.ChangedAt) >= Times.SettlingTime)
+        {
             _unsettledSince = null;
-        else if (Clock.GetElapsedTime(_unsettledSince ??= roster.ChangedAt) < Times.MaxSettlingTime)
-            return [];
+        }
+        else
+        {
+            // Nodes that keep coming and going must not prevent balancing among the others forever.
+            _unsettledSince ??= roster.ChangedAt;
+            if (Clock.GetElapsedTime(_unsettledSince.Value) < Times.MaxSettlingTime)
+                return [];
+        }
+
         return [.. roster.Responsive.Select(m => m.Id).Where(id => roster.AvailableFor(id) >= Times.SettlingTime)];
     }
 
     private bool MayWrite(KeyList? listed)
     {
-        if (ledger.HasNewerFormat || (ledger.Plan is { } plan && plan.Count != service.Definition.Count))
+        var hasOtherPartitionCount = ledger.Plan is { } plan && plan.Count != service.Definition.Count;
+        if (ledger.HasNewerFormat || hasOtherPartitionCount)
             return false;
+
+        var awaitsKeySource = keys is not null && listed is null;
+        if (!ledger.IsIntact)
+        {
+            _missingSince ??= Clock.GetTimestamp();
+            var hasFirstPlanDelayPassed = DueAt == long.MaxValue;
+            return hasFirstPlanDelayPassed && !awaitsKeySource;
+        }
+
         // While no node ran the partitions, no node followed the keys either, so the stored ones may be outdated.
-        if (ledger.IsIntact && keys is not null && listed is null &&
-            !roster.Responsive.Any(member => member.Report.States.Any(state => state.IsHeld())))
+        if (awaitsKeySource && !IsAnyPartitionHeld())
             return false;
-        _missingSince = ledger.IsIntact ? null : _missingSince ?? Clock.GetTimestamp();
-        return ledger.IsIntact || (DueAt == long.MaxValue && (keys is null || listed is not null));
+
+        _missingSince = null;
+        return true;
     }
+
+    private bool IsAnyPartitionHeld() =>
+        roster.Responsive.Any(member => member.Report.States.Any(state => state.IsHeld()));
+
+    /// <summary>Distinguishes a plan that the store has lost from one that has never been written.</summary>
+    private bool HasAnyNodeSeenPlan() =>
+        ledger.Plan is not null || roster.Responsive.Any(member => member.Report.PlanVersion > 0);
 
     /// <summary>Returns null if the stored plan needs no change.</summary>
     private (PartitionPlan Plan, List<PartitionMove> Moves)? Plan(
@@ -99,18 +130,20 @@ internal sealed class Planner(
         var assignments =
             Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation, _advice);
         var moves = _history.Find(keyed, Clock.GetUtcNow());
+        var continuesRecovery = stored.IsRecovering && isStillRecovering;
         var next = keyed with
         {
             Assignments = assignments,
             Moves = MoveHistory.Append(stored.Moves, moves),
             KeyError = listed is null ? stored.KeyError : listed.Error,
-            IsRecovering = ledger.IsIntact
-                ? stored.IsRecovering && isStillRecovering
-                : ledger.Plan is not null || roster.Responsive.Any(member => member.Report.PlanVersion > 0),
+            IsRecovering = ledger.IsIntact ? continuesRecovery : HasAnyNodeSeenPlan(),
         };
-        var isSame = ledger.IsIntact && ReferenceEquals(keyed, stored) && moves.Count == 0 &&
-            assignments.SequenceEqual(stored.Assignments) &&
-            (next.KeyError, next.IsRecovering) == (stored.KeyError, stored.IsRecovering);
+        if (!ledger.IsIntact)
+            return (next, moves);
+
+        var hasSameKeys = ReferenceEquals(keyed, stored) && next.KeyError == stored.KeyError;
+        var hasSamePlacement = moves.Count == 0 && assignments.SequenceEqual(stored.Assignments);
+        var isSame = hasSameKeys && hasSamePlacement && next.IsRecovering == stored.IsRecovering;
         return isSame ? null : (next, moves);
     }
 

@@ -18,10 +18,11 @@ internal sealed class PlanningRole
 
     public PlanningRole(PartitionService service, PlanLedger ledger, Roster roster, Action wake)
     {
-        (_service, _wake) = (service, wake);
+        _service = service;
+        _wake = wake;
         if (StoreCapabilities.Of(service.Context.Store).PlansPartitions)
             return;
-        _candidate = service.CreateCandidate(null);
+        _candidate = service.CreateCandidate(key: null);
         _candidate.AddWork(leadership =>
         {
             var keys = service.Definition.ListKeys is null ? null : new KeySource(service, MakeDue);
