@@ -44,17 +44,35 @@ internal sealed class Departure(PartitionService service, Action wake)
     /// <param name="roster">The other nodes, or null if their reports could not be read.</param>
     public void Check(PartitionPlan? plan, Roster? roster)
     {
-        if (plan is null || roster is null || !HasNewcomer(roster) || AreSuccessorsReady(plan, roster))
+        if (!ShouldWait(plan, roster))
             _ready.TrySetResult();
         _checked.TrySetResult();
+    }
+
+    private bool ShouldWait(PartitionPlan? plan, Roster? roster)
+    {
+        if (plan is null || roster is null)
+            return false;
+
+        return HasNewcomer(roster) && !AreSuccessorsReady(plan, roster);
     }
 
     private bool HasNewcomer(Roster roster) => roster.Responsive.Any(member =>
         member.Id != service.Self && member.Report.IsAvailable && roster.AvailableFor(member.Id) < NewcomerPeriod);
 
     /// <summary>The planner may not have seen the new node yet, so this computes the plan that it will write.</summary>
-    private bool AreSuccessorsReady(PartitionPlan plan, Roster roster) =>
-        Balancer.Balance(plan, roster.Responsive, static _ => false, service.Definition.Rotation).Index().All(slot =>
-            slot.Item.Owner != service.Self || slot.Item.Successor is not { } successor ||
-            roster.Responsive.HasOnlyWaiter(slot.Index, successor, service.Self));
+    private bool AreSuccessorsReady(PartitionPlan plan, Roster roster)
+    {
+        var next = Balancer.Balance(plan, roster.Responsive, isSettled: static _ => false, service.Definition.Rotation);
+        foreach (var (slot, planned) in next.Index())
+        {
+            if (planned.Owner != service.Self || planned.Successor is not { } successor)
+                continue;
+
+            if (!roster.Responsive.HasOnlyWaiter(slot, waiter: successor, owner: service.Self))
+                return false;
+        }
+
+        return true;
+    }
 }

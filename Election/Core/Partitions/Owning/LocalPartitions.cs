@@ -90,21 +90,22 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
             if (!ReferenceEquals(plan.Keys, _index.Keys))
                 _index = KeyIndex.Of(plan);
             var hasRoom = Volatile.Read(ref _admitted) < service.MaxPerNode;
-            var (needsRead, handovers) = (false, _leases.Values.Count(lease => lease.IsHandingOver));
+            var needsRead = false;
+            var handovers = _leases.Values.Count(lease => lease.IsHandingOver);
             foreach (var lease in _leases.Values)
             {
                 if (lease.IsFinished)
                     _leases.Remove(lease.Key);
                 else if (!isAvailable || !IsNeeded(lease, plan, roster, hasRoom))
                     _ = lease.CloseAsync(LossReason.Resigned);
-                else if (lease.IsLeaving ||
-                    (lease.PrepareMove(IsReadyToMove(lease, plan, roster)) && ++handovers <= WaveSize))
+                else if (lease.IsLeaving || TryJoinWave(lease, plan, roster, ref handovers))
                     lease.HandOver();
                 else
                     needsRead |= lease.Campaign(intactAt);
             }
 
-            if (isAvailable && hasRoom && roster is not null)
+            var acceptsMore = isAvailable && hasRoom;
+            if (acceptsMore && roster is not null)
                 OpenLeases(plan);
             return needsRead;
         }
@@ -121,7 +122,8 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         lock (_gate)
         {
             _isStopped = true;
-            (all, held) = ([.. _leases.Values], [.. _leases.Values.Where(lease => lease.IsHeld)]);
+            all = [.. _leases.Values];
+            held = [.. _leases.Values.Where(lease => lease.IsHeld)];
         }
 
         // The first handover runs alone, because it compiles the code that all of them need.
@@ -162,8 +164,9 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     public PartitionContext? TryAdmit(string key, Leadership leadership)
     {
         var index = _index.Positions;
-        if (Interlocked.Increment(ref _admitted) <= service.MaxPerNode && service.IsEnabled && !_isStopped &&
-            index.TryGetValue(key, out var position))
+        var hasRoom = Interlocked.Increment(ref _admitted) <= service.MaxPerNode;
+        var acceptsPartition = hasRoom && service.IsEnabled && !_isStopped;
+        if (acceptsPartition && index.TryGetValue(key, out var position))
             return new PartitionContext(key, position.Index, index.Count, leadership, service.Context.Store);
         Interlocked.Decrement(ref _admitted);
         return null;
@@ -186,8 +189,12 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         var starting = _leases.Values.Count(lease => lease.IsStarting);
         for (var slot = 0; slot < plan.Keys.Count && starting < MaxStarting; slot++)
         {
-            if (!NamesThisNode(plan.Assignments[slot]) || plan.Keys[slot] is not { } key || _leases.ContainsKey(key))
+            if (!NamesThisNode(plan.Assignments[slot]))
                 continue;
+
+            if (plan.Keys[slot] is not { } key || _leases.ContainsKey(key))
+                continue;
+
             _leases[key] = new PartitionLease(service, this, key);
             starting++;
         }
@@ -196,6 +203,7 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
     private bool NamesThisNode(Assignment planned) =>
         planned.Owner == service.Self || planned.Successor == service.Self;
 
+    /// <summary>Whether this node is to keep the partition, or its place in the queue for it.</summary>
     private bool IsNeeded(PartitionLease lease, PartitionPlan plan, Roster? roster, bool hasRoom)
     {
         // A plan that was re-created while the key source fails does not know the keys.
@@ -203,21 +211,47 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
             return plan.KeyError is not null && lease.IsHeld;
         if (lease.IsHeld)
             return true;
+        if (!hasRoom)
+            return false;
+
         var planned = plan.Assignments[position.Slot];
-        if (!hasRoom || NamesThisNode(planned))
-            return hasRoom;
+        if (NamesThisNode(planned))
+            return true;
+
+        var replacement = planned.Successor ?? planned.Owner;
+        if (replacement is null)
+            return false;
+
         // A former successor stays in the queue until its replacement has joined it.
-        return (planned.Successor ?? planned.Owner) is { } replacement &&
-            roster?.Find(replacement)?.Report.StateOf(position.Slot) is null or SlotState.None or SlotState.Blocked;
+        var replacementState = roster?.Find(replacement)?.Report.StateOf(position.Slot);
+        return replacementState is null or SlotState.None or SlotState.Blocked;
+    }
+
+    /// <summary>Prepares a planned move. Returns whether it can take place, and fits into the current wave.</summary>
+    private bool TryJoinWave(PartitionLease lease, PartitionPlan plan, Roster? roster, ref int handovers)
+    {
+        var isReady = IsReadyToMove(lease, plan, roster);
+        if (!lease.PrepareMove(isReady))
+            return false;
+
+        handovers++;
+        return handovers <= WaveSize;
     }
 
     /// <summary>With any other node in the queue, the partition could go there and would have to move again.</summary>
     private bool IsReadyToMove(PartitionLease lease, PartitionPlan plan, Roster? roster)
     {
-        if (!lease.IsHeld || !_index.Positions.TryGetValue(lease.Key, out var position) ||
-            plan.Assignments[position.Slot] is not { IsMoving: true } planned || planned.Owner != service.Self ||
-            roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
+        if (!lease.IsHeld || !_index.Positions.TryGetValue(lease.Key, out var position))
             return false;
+
+        var planned = plan.Assignments[position.Slot];
+        var movesFromThisNode = planned.IsMoving && planned.Owner == service.Self;
+        if (!movesFromThisNode)
+            return false;
+
+        if (roster?.Find(planned.Successor) is not { Report.IsAvailable: true } successor)
+            return false;
+
         return roster.Responsive.HasOnlyWaiter(position.Slot, successor.Id, service.Self);
     }
 

@@ -35,14 +35,20 @@ internal sealed class PartitionLease
     private long? _seenFreeAt;
     private (long StartedAt, long YieldsUntil) _handover;
     private volatile bool _isNew = true;
+
+    /// <summary>The latest term that was allowed to run the partition's work.</summary>
     private volatile Leadership? _admitted;
+
+    /// <summary>The latest term that was not allowed to run the work, or whose work has ended.</summary>
     private volatile Leadership? _unused;
     private volatile Exception? _error;
     private volatile ActiveWork? _superseded;
 
     public PartitionLease(PartitionService service, LocalPartitions local, string key)
     {
-        (_service, _local, Key) = (service, local, key);
+        _service = service;
+        _local = local;
+        Key = key;
         _openedAt = Clock.GetTimestamp();
         Candidate = service.CreateCandidate(key);
         var context = service.Work with { Election = Candidate.Context, Ledger = Candidate.Context.Store };
@@ -55,7 +61,12 @@ internal sealed class PartitionLease
             },
             OnServiceChanged = local.OnChanged,
         };
-        Slot.RunRecorded += (_, _) => (Slot.IsYielding ? local.OnChanged : null)?.Invoke();
+        Slot.RunRecorded += (_, _) =>
+        {
+            // A planned move has been waiting for this run to end.
+            if (Slot.IsYielding)
+                local.OnChanged();
+        };
         Candidate.Context.OnLeaseChanged = local.OnChanged;
         Candidate.Context.OnCampaignEnded = error => _error = error;
         Candidate.Context.Backup = service.Context.Backup;
@@ -73,7 +84,14 @@ internal sealed class PartitionLease
     public WorkSlot Slot => Runner.Slots[0];
 
     /// <summary>The work of the last term, unless another node is known to have taken over since.</summary>
-    public ActiveWork? LatestWork => Slot.Current is var work && work != _superseded ? work : null;
+    public ActiveWork? LatestWork
+    {
+        get
+        {
+            var work = Slot.Current;
+            return work == _superseded ? null : work;
+        }
+    }
 
     public LeaseIntent Intent { get; private set; }
 
@@ -86,9 +104,20 @@ internal sealed class PartitionLease
     /// Whether a new lease is still being read, created or prepared for its work. One that waits for its turn, fails
     /// or takes longer than a lease duration must not hold up the others.
     /// </summary>
-    public bool IsStarting =>
-        _isNew && Clock.GetElapsedTime(_openedAt) < _service.Times.LeaseDuration && Intent != LeaseIntent.Close &&
-        Error is null && (IsHeld || Observer is { OtherLeader: null, Last: not { Released: true } });
+    public bool IsStarting
+    {
+        get
+        {
+            var isRecent = _isNew && Clock.GetElapsedTime(_openedAt) < _service.Times.LeaseDuration;
+            if (!isRecent)
+                return false;
+
+            if (Intent == LeaseIntent.Close || Error is not null)
+                return false;
+
+            return IsHeld || !WaitsForItsTurn;
+        }
+    }
 
     /// <summary>Whether the term is to end, because it is being handed over or runs no work.</summary>
     public bool IsLeaving => Candidate.Leadership is { } held && (held == _unused || held.StopReason is not null);
@@ -98,18 +127,46 @@ internal sealed class PartitionLease
         Clock.GetElapsedTime(_handover.StartedAt) < _service.Times.FastTick;
 
     /// <summary>Why this node cannot take the partition, or null.</summary>
-    public string? Error =>
-        IsOverrunning ? $"the work of partition '{UntrustedText.Line(Key)}' ignores its cancellation token"
-        : Intent == LeaseIntent.Close ? null
-        : Observer.Last is null ? Candidate.StoreError
-        : _error is { } error && Intent == LeaseIntent.Campaign && !IsQueued ? Candidate.Context.Health.Describe(error)
-        : null;
+    public string? Error
+    {
+        get
+        {
+            if (IsOverrunning)
+                return $"the work of partition '{UntrustedText.Line(Key)}' ignores its cancellation token";
 
-    public SlotState State =>
-        Candidate.Leadership is { } held ? (held == _admitted ? WorkState : SlotState.Waiting)
-        : Error is not null ? SlotState.Blocked
-        : _suspension is not null || IsClosed ? SlotState.None
-        : SlotState.Waiting;
+            if (Intent == LeaseIntent.Close)
+                return null;
+
+            var hasReadLease = Observer.Last is not null;
+            if (!hasReadLease)
+                return Candidate.StoreError;
+
+            if (_error is not { } campaignError)
+                return null;
+
+            var isStillFailing = Intent == LeaseIntent.Campaign && !IsQueued;
+            return isStillFailing ? Candidate.Context.Health.Describe(campaignError) : null;
+        }
+    }
+
+    /// <summary>What this node reports about the partition to the other nodes.</summary>
+    public SlotState State
+    {
+        get
+        {
+            if (Candidate.Leadership is { } held)
+                return held == _admitted ? WorkState : SlotState.Waiting;
+
+            if (Error is not null)
+                return SlotState.Blocked;
+
+            var isCampaigning = _suspension is null && !IsClosed;
+            return isCampaigning ? SlotState.Waiting : SlotState.None;
+        }
+    }
+
+    /// <summary>Whether another node holds the lease, or its last holder has released it.</summary>
+    private bool WaitsForItsTurn => Observer.OtherLeader is not null || Observer.Last is { Released: true };
 
     private bool IsClosed => Intent == LeaseIntent.Close && _closing.IsCompleted;
 
@@ -118,13 +175,18 @@ internal sealed class PartitionLease
         get
         {
             var isIdle = !Runner.IsPlanned && !Slot.IsBusy;
-            if (isIdle || Slot.Current is not { } work || (!work.IsRunning && _service.IsPaused))
+            if (isIdle || Slot.Current is not { } work)
+                return SlotState.Owned;
+
+            var isStoppedByPause = !work.IsRunning && _service.IsPaused;
+            if (isStoppedByPause)
                 return SlotState.Owned;
 
             if (!WorkHealth.HasPartitionFailed(work.Outcomes))
                 return work.IsRunning ? SlotState.Running : SlotState.Owned;
 
-            return work is ScheduledJob { Error: null } ? SlotState.FailedEarlier : SlotState.Failed;
+            var failedInEarlierTerm = work is ScheduledJob { Error: null };
+            return failedInEarlierTerm ? SlotState.FailedEarlier : SlotState.Failed;
         }
     }
 
@@ -143,7 +205,10 @@ internal sealed class PartitionLease
     /// Starts to campaign once that is safe. A lease that is free without a release may have been lost by the store
     /// while its owner still trusts it, so the plan's ledger must show afterwards that the store has lost nothing.
     /// </summary>
-    /// <param name="intactAt">A time at which the store had lost no lease that can still be trusted.</param>
+    /// <param name="intactAt">
+    /// A time at which the store had lost no lease that can still be trusted, or <see cref="long.MinValue"/> if no such
+    /// time is known.
+    /// </param>
     /// <returns>True if the campaign waits for a later <paramref name="intactAt"/>.</returns>
     public bool Campaign(long intactAt)
     {
@@ -151,14 +216,22 @@ internal sealed class PartitionLease
             _superseded = Slot.Current;
         if (IsOverrunning && Intent == LeaseIntent.Campaign)
             SetIntent(LeaseIntent.Observe);
-        if (Intent is LeaseIntent.Campaign or LeaseIntent.Close || IsOverrunning || Observer.Last is not { } sighting)
+
+        var wantsToCampaign = Intent is LeaseIntent.Observe or LeaseIntent.HandOver;
+        if (!wantsToCampaign || IsOverrunning)
             return false;
+
+        // The lease has to be read first.
+        if (Observer.Last is not { } sighting)
+            return false;
+
         if (Intent == LeaseIntent.HandOver)
         {
-            if (Observer.OtherLeader is null && Clock.GetTimestamp() < _handover.YieldsUntil)
+            var awaitsSuccessor = Observer.OtherLeader is null && Clock.GetTimestamp() < _handover.YieldsUntil;
+            if (awaitsSuccessor)
                 return false;
         }
-        else if (Observer.HighestTerm == 0 && !sighting.Released && intactAt <= (_seenFreeAt ??= Clock.GetTimestamp()))
+        else if (MayStoreHaveLostLease(sighting.Released, intactAt))
         {
             // After a loss of data, this wait is long.
             if (intactAt == long.MinValue)
@@ -178,7 +251,11 @@ internal sealed class PartitionLease
     {
         if (Slot.Definition is ServiceDefinition)
             return isReady && Runner.IsPlanned && !Slot.Current!.IsSuspect;
-        if (Slot.SetYielding(isReady) && !isReady && IsHeld)
+
+        var hasChanged = Slot.SetYielding(isReady);
+        var isMoveCalledOff = hasChanged && !isReady;
+        // The notification wakes the job's scheduler, which may start runs again.
+        if (isMoveCalledOff && IsHeld)
             _service.Work.Commands.NotifyChanged();
         return isReady && !Slot.IsBusy;
     }
@@ -187,10 +264,12 @@ internal sealed class PartitionLease
     {
         if (Intent == LeaseIntent.Close)
             return;
+
+        if (Intent != LeaseIntent.HandOver)
+            _handover.StartedAt = Clock.GetTimestamp();
+
         // Each tick of the drain extends the wait, so that it is counted from the release.
-        _handover = (
-            Intent == LeaseIntent.HandOver ? _handover.StartedAt : Clock.GetTimestamp(),
-            Clock.After(_service.Times.ReportTimeout));
+        _handover.YieldsUntil = Clock.After(_service.Times.ReportTimeout);
         SetIntent(LeaseIntent.HandOver);
         Candidate.Context.Node.LeaderLoop?.Resign(LossReason.Resigned);
     }
@@ -211,6 +290,17 @@ internal sealed class PartitionLease
         });
     }
 
+    /// <summary>Whether the lease shows no trace of an owner, and the store has not been found intact since.</summary>
+    private bool MayStoreHaveLostLease(bool wasReleased, long intactAt)
+    {
+        var hasSeenOwner = Observer.HighestTerm != 0;
+        if (hasSeenOwner || wasReleased)
+            return false;
+
+        _seenFreeAt ??= Clock.GetTimestamp();
+        return intactAt <= _seenFreeAt;
+    }
+
     private void SetIntent(LeaseIntent intent)
     {
         Intent = intent;
@@ -224,7 +314,9 @@ internal sealed class PartitionLease
     {
         // The previous owner may have released the lease because the key was removed.
         await _local.ConfirmKeysAsync(leadership.Stopping);
-        if (Slot.IsBusy || leadership.StopReason is not null || _local.TryAdmit(Key, leadership) is not { } partition)
+        var canStartWork = !Slot.IsBusy && leadership.StopReason is null;
+        var partition = canStartWork ? _local.TryAdmit(Key, leadership) : null;
+        if (partition is null)
         {
             _unused = leadership;
             _local.OnChanged();
@@ -236,7 +328,8 @@ internal sealed class PartitionLease
             Slot.SetYielding(false);
             _admitted = leadership;
             _local.OnChanged();
-            var (context, key) = (_service.Context, UntrustedText.Line(Key));
+            var context = _service.Context;
+            var key = UntrustedText.Line(Key);
             PartitionLog.Acquired(context.Logger, context.Election, _service.Name, key, leadership.Token);
             await Runner.RunAsync(partition);
         }

@@ -16,7 +16,7 @@ internal static class PartitionMutants
             "After_a_wipe_no_node_acquires_a_partition_that_its_owner_still_trusts",
             Checkers.AtMostOneOwner,
             new("no hold-off after a wipe", "a node acquires a lease that a disconnected owner still trusts",
-                new Edit(PartitionLease, "else if (Observer.HighestTerm == 0 &&", "else if (false &&"))),
+                new Edit(PartitionLease, "if (MayStoreHaveLostLease(", "if (false && MayStoreHaveLostLease("))),
         InMoveTests(
             "A_join_moves_only_the_share_of_the_new_node",
             Checkers.FewestMoves,
