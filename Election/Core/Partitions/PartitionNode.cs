@@ -73,11 +73,20 @@ internal sealed class PartitionNode
 
     private CommandFeed Commands => Service.Work.Commands;
 
-    public string? Refusal =>
-        _ledger.HasNewerFormat ? "a later release has written the plan in a new format. Update this node"
-        : _ledger.Plan is { Count: var stored } && stored != Service.Definition.Count
-            ? MapBuilder.DescribeMismatch(Service.Definition.Count, stored)
-            : null;
+    /// <summary>Why this node cannot follow the stored plan, or null.</summary>
+    public string? Refusal
+    {
+        get
+        {
+            if (_ledger.HasNewerFormat)
+                return "a later release has written the plan in a new format. Update this node";
+
+            if (_ledger.Plan is { } stored && stored.Count != Service.Definition.Count)
+                return MapBuilder.DescribeMismatch(Service.Definition.Count, stored.Count);
+
+            return null;
+        }
+    }
 
     /// <summary>Whether this node accepts partitions.</summary>
     private bool IsAvailable => !_isLeaving && Commands.HasRead && Service.IsEnabled && Refusal is null;

@@ -52,12 +52,16 @@ internal static class MapBuilder
     {
         var count = plan.Count > 0 ? plan.Count : plan.Keys.Count(key => key is not null);
         var room = members.Sum(member => (long)member.Report.MaxPerNode);
-        return room >= count ? null
-            : room == 0 ? "No node is available to run the partitions."
-            : string.Create(
-                CultureInfo.InvariantCulture,
-                $"{count - room} of {count} partitions do not run, because every node has reached " +
-                $"{nameof(PartitionOptions.MaxPerNode)}. Add a node, or raise the limit.");
+        if (room >= count)
+            return null;
+
+        if (room == 0)
+            return "No node is available to run the partitions.";
+
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{count - room} of {count} partitions do not run, because every node has reached " +
+            $"{nameof(PartitionOptions.MaxPerNode)}. Add a node, or raise the limit.");
     }
 
     private static string DescribeCount(int count) =>

@@ -29,26 +29,31 @@ internal sealed record NodeReport(
     public SlotState StateOf(int slot) => slot < States.Length ? States[slot] : SlotState.None;
 
     /// <summary>Returns null if the text is not a report of a known format.</summary>
-    public static NodeReport? Parse(string? text) =>
-        text?.Split('|', 7) is [Format, var version, var count, var max, var timeout, var runs, var address] &&
-        long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var planVersion) &&
-        ParseNumber(count) is { } partitions && ParseNumber(max) is { } maxPerNode &&
-        ParseNumber(timeout) is { } milliseconds && ParseStates(runs) is { } states
-            ? new(
-                planVersion,
-                partitions,
-                maxPerNode,
-                TimeSpan.FromMilliseconds(milliseconds),
-                states,
-                address.Length == 0 ? null : address)
-            : null;
+    public static NodeReport? Parse(string? text)
+    {
+        if (text?.Split('|', 7) is not [Format, var version, var count, var max, var timeout, var runs, var address])
+            return null;
+
+        if (!long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out var planVersion))
+            return null;
+
+        if (ParseNumber(count) is not { } partitions || ParseNumber(max) is not { } maxPerNode)
+            return null;
+
+        if (ParseNumber(timeout) is not { } milliseconds || ParseStates(runs) is not { } states)
+            return null;
+
+        var url = address.Length == 0 ? null : address;
+        return new(planVersion, partitions, maxPerNode, TimeSpan.FromMilliseconds(milliseconds), states, url);
+    }
 
     public string ToText()
     {
-        // Every release cuts a report off after one character per slot.
-        var runs = FormatStates(States) is { Length: <= PartitionElections.MaxPartitions } exact
-            ? exact
-            : FormatStates([.. States.Select(state => state == SlotState.FailedEarlier ? SlotState.Owned : state)]);
+        var runs = FormatStates(States);
+        // Every release cuts a report off after one character per slot. Only an earlier term's failure can take more.
+        if (runs.Length > PartitionElections.MaxPartitions)
+            runs = FormatStates([.. States.Select(each => each == SlotState.FailedEarlier ? SlotState.Owned : each)]);
+
         var timeout = (int)Math.Ceiling(Timeout.TotalMilliseconds);
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -81,17 +86,24 @@ internal sealed record NodeReport(
         List<SlotState> states = [];
         while (!runs.IsEmpty)
         {
-            var digits = runs[1..].IndexOfAnyExceptInRange('0', '9') is >= 0 and var next ? next : runs.Length - 1;
+            var nextRun = runs[1..].IndexOfAnyExceptInRange('0', '9');
+            var digits = nextRun >= 0 ? nextRun : runs.Length - 1;
             var length = digits == 0 ? 1 : ParseNumber(runs.Slice(1, digits));
             if (length is null || length > PartitionElections.MaxPartitions - states.Count)
                 return null;
-            var state = runs is [(char)SlotState.Failed, '0', ..] ? SlotState.FailedEarlier
-                : char.IsAscii(runs[0]) && Enum.IsDefined((SlotState)runs[0]) ? (SlotState)runs[0]
-                : SlotState.None;
-            states.AddRange(Enumerable.Repeat(state, length.Value));
+            states.AddRange(Enumerable.Repeat(ParseFirstState(runs), length.Value));
             runs = runs[(1 + digits)..];
         }
 
         return [.. states];
+    }
+
+    private static SlotState ParseFirstState(ReadOnlySpan<char> runs)
+    {
+        if (runs is [(char)SlotState.Failed, '0', ..])
+            return SlotState.FailedEarlier;
+
+        var isKnown = char.IsAscii(runs[0]) && Enum.IsDefined((SlotState)runs[0]);
+        return isKnown ? (SlotState)runs[0] : SlotState.None;
     }
 }

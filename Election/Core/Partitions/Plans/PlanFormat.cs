@@ -33,8 +33,14 @@ internal static class PlanFormat
             plan.KeyError);
         return JsonSerializer.Serialize(stored, PlanJson.Default.StoredPlan);
 
-        int IndexOf(CandidateId? node) =>
-            node is not { } id ? NoNode : nodes.TryAdd(id, nodes.Count) ? nodes.Count - 1 : nodes[id];
+        int IndexOf(CandidateId? node)
+        {
+            if (node is not { } id)
+                return NoNode;
+
+            nodes.TryAdd(id, nodes.Count);
+            return nodes[id];
+        }
     }
 
     /// <summary>Whether a later release wrote the plan, in which case it must not be replaced as damaged.</summary>
