@@ -11,10 +11,10 @@ namespace AspireElection.Workers.Jobs;
 internal sealed partial class SqliteSchema(DbDataSource database, ILogger<SqliteSchema> logger)
 {
     /// <summary>
-    /// Stands in for the three released files, and records them as applied. It also accepts a database that has the
+    /// Replaces the three released files, and records them as applied. It also accepts a database that has the
     /// products without that record.
     /// </summary>
-    private const string StandIn = """
+    private const string BuiltInScript = """
         CREATE TABLE IF NOT EXISTS products (
             id INTEGER PRIMARY KEY,
             name TEXT NOT NULL UNIQUE,
@@ -41,7 +41,7 @@ internal sealed partial class SqliteSchema(DbDataSource database, ILogger<Sqlite
         command.CommandText = "SELECT name FROM sqlite_master WHERE name = 'applied_files'";
         if (await command.ExecuteScalarAsync(cancellationToken) is null)
         {
-            command.CommandText = StandIn;
+            command.CommandText = BuiltInScript;
             await command.ExecuteNonQueryAsync(cancellationToken);
         }
 

@@ -16,7 +16,7 @@ public sealed class FindingsTests
     }
 
     [Fact]
-    public void A_table_names_the_commits_of_its_own_figures()
+    public void A_table_names_the_commits_on_which_it_was_measured()
     {
         var merged = s_fullRun.With(CreateRun("bbbbbbb", ("cache", 25)), ["cache"]);
 
