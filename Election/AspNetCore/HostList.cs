@@ -46,11 +46,12 @@ internal sealed class HostList
     }
 
     /// <param name="host">The host as it appears in a URL, so an IPv6 address is in brackets.</param>
-    public bool Contains(string host) => ParseAddress(host) is { } address
-        ? _ranges.Any(r => r.Contains(address))
-        : _names.Any(n => n.StartsWith('*')
-            ? host.EndsWith(n[1..], StringComparison.OrdinalIgnoreCase)
-            : host.Equals(n, StringComparison.OrdinalIgnoreCase));
+    public bool Contains(string host)
+    {
+        if (ParseAddress(host) is { } address)
+            return _ranges.Any(range => range.Contains(address));
+        return _names.Any(pattern => MatchesName(host, pattern));
+    }
 
     public static bool IsLoopback(string host) =>
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase) ||
@@ -62,12 +63,19 @@ internal sealed class HostList
     /// <summary>
     /// Parses a host as an IP address, converting an IPv4-mapped IPv6 address to IPv4. Returns null for a host name.
     /// </summary>
-    public static IPAddress? ParseAddress(string host) =>
-        Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6 &&
-            IPAddress.TryParse(host, out var address)
-            ? address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address
-            : null;
+    public static IPAddress? ParseAddress(string host)
+    {
+        if (Uri.CheckHostName(host) is not (UriHostNameType.IPv4 or UriHostNameType.IPv6))
+            return null;
+        if (!IPAddress.TryParse(host, out var address))
+            return null;
+        return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+    }
 
     /// <summary>Returns the text that the host list was parsed from.</summary>
     public override string ToString() => _text;
+
+    private static bool MatchesName(string host, string pattern) => pattern.StartsWith('*')
+        ? host.EndsWith(pattern[1..], StringComparison.OrdinalIgnoreCase)
+        : host.Equals(pattern, StringComparison.OrdinalIgnoreCase);
 }

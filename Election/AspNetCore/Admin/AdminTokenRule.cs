@@ -13,11 +13,18 @@ internal static class AdminTokenRule
     /// <param name="isSentInHeader">
     /// Whether the admin token is sent in an HTTP header, which drops leading and trailing whitespace.
     /// </param>
-    public static string? Validate(string setting, string token, bool isSentInHeader) =>
-        token.Length < MinLength ? $"{setting} has {token.Length} characters; allowed: at least {MinLength}"
-        : token.Any(c => c is < ' ' or > '~')
-            ? $"{setting} contains a character that is not printable ASCII; allowed: letters, digits, " +
-              "punctuation and spaces"
-        : isSentInHeader && token != token.Trim() ? $"{setting} has leading or trailing whitespace; remove it"
-        : null;
+    public static string? Validate(string setting, string token, bool isSentInHeader)
+    {
+        if (token.Length < MinLength)
+            return $"{setting} has {token.Length} characters; allowed: at least {MinLength}";
+        if (token.Any(c => c is < ' ' or > '~'))
+        {
+            return $"{setting} contains a character that is not printable ASCII; allowed: letters, digits, " +
+                "punctuation and spaces";
+        }
+
+        if (isSentInHeader && token != token.Trim())
+            return $"{setting} has leading or trailing whitespace; remove it";
+        return null;
+    }
 }

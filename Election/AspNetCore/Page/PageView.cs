@@ -57,15 +57,21 @@ public sealed record PageView(TimelineRange Range, DateTimeOffset? At = null, st
     private PageView WithError(string error) =>
         this with { Error = $"Invalid query parameter: {error}. Showing the live view instead." };
 
-    private static DateTimeOffset? ParseTime(string text) => DateTimeOffset.TryParseExact(
+    private static DateTimeOffset? ParseTime(string text)
+    {
         // Query string decoding turns the plus sign of a UTC offset into a space.
-        text.Length > 16 && text[^6] == ' ' ? $"{text[..^6]}+{text[^5..]}" : text,
-        TimeFormats,
-        CultureInfo.InvariantCulture,
-        DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal,
-        out var at)
-        ? at
-        : null;
+        var hasLostPlusSign = text.Length > 16 && text[^6] == ' ';
+        if (hasLostPlusSign)
+            text = $"{text[..^6]}+{text[^5..]}";
+
+        var isValid = DateTimeOffset.TryParseExact(
+            text,
+            TimeFormats,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal,
+            out var at);
+        return isValid ? at : null;
+    }
 
     private static string Truncate(string? text) =>
         text is { Length: > MaxEchoLength } ? text[..MaxEchoLength] + "…" : text ?? "";

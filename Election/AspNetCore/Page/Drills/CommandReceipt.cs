@@ -11,10 +11,17 @@ internal sealed record CommandReceipt(string Election, DrillKind Kind, string? J
 {
     private const string KindField = "accepted";
 
-    public string Text =>
-        Job is null ? $"The leader of {Election} accepted the request to resign."
-        : Kind == DrillKind.RunPartition ? $"The request to run one partition of {Job} was accepted."
-        : $"The request to {Kind.JobCommand} {Job} was accepted.";
+    public string Text
+    {
+        get
+        {
+            if (Job is null)
+                return $"The leader of {Election} accepted the request to resign.";
+            if (Kind == DrillKind.RunPartition)
+                return $"The request to run one partition of {Job} was accepted.";
+            return $"The request to {Kind.JobCommand} {Job} was accepted.";
+        }
+    }
 
     /// <summary>
     /// Reads the receipt from the query string, or returns null if there is none. Only known names are accepted, so

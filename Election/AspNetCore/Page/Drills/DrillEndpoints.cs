@@ -164,13 +164,18 @@ internal static class DrillEndpoints
         return IsFromScript(http) ? Results.Text(receipt.Text) : new SeeOther(link);
     }
 
-    private static async Task<CommandResult> ResignAsync(DrillSubmission submission, ElectionPage page) =>
-        await page.Get<DrillRunner>().RunAsync(submission) is not { } started
-            ? new(StatusCodes.Status429TooManyRequests, TooManyTests)
-            : page.Get<DrillList>().All.FirstOrDefault(d => d.Number == started.Number)
-                is { State: DrillState.Refused, Note: { } reason }
-                ? new(StatusCodes.Status409Conflict, reason)
-                : new(StatusCodes.Status202Accepted, "resigning");
+    private static async Task<CommandResult> ResignAsync(DrillSubmission submission, ElectionPage page)
+    {
+        var started = await page.Get<DrillRunner>().RunAsync(submission);
+        if (started is null)
+            return new(StatusCodes.Status429TooManyRequests, TooManyTests);
+
+        // The runner returns the test as it started, and records a refusal only in the list.
+        var current = page.Get<DrillList>().All.FirstOrDefault(d => d.Number == started.Number);
+        if (current is { State: DrillState.Refused, Note: { } reason })
+            return new(StatusCodes.Status409Conflict, reason);
+        return new(StatusCodes.Status202Accepted, "resigning");
+    }
 
     /// <summary>Whether the page's script submitted the form. It uses fetch and needs no redirect.</summary>
     private static bool IsFromScript(HttpContext http) => http.Request.Headers.ContainsKey(KeyHeader);

@@ -26,11 +26,7 @@ internal sealed class DrillRunner(
     {
         var snapshot = monitors.SnapshotOf(submission.Election);
         var leader = snapshot.Leader;
-        var target = submission.Node is { } id
-            ? snapshot.Members.FirstOrDefault(m => m.Id == id) is { } member
-                ? (id, member.Address)
-                : ((CandidateId, string?)?)null
-            : leader is null ? null : (new CandidateId(leader.NodeId, leader.Incarnation), leader.Address);
+        var target = FindTarget(submission, snapshot);
         var previous = leader ?? snapshot.Vacancy?.PreviousLeader;
         if (list.TryAdd(new DrillRun
         {
@@ -41,7 +37,7 @@ internal sealed class DrillRunner(
             Job = submission.Job,
             PartitionKey = submission.PartitionKey,
             ScheduledTime = submission.ScheduledTime,
-            Node = target?.Item1.NodeId,
+            Node = target?.Id.NodeId,
             PreviousTerm = previous?.Term ?? 0,
             PreviousLeader = leader?.NodeId,
         }) is not { } drill)
@@ -67,6 +63,23 @@ internal sealed class DrillRunner(
                 leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation),
                 snapshot.LeaseDuration);
         return drill;
+    }
+
+    /// <summary>
+    /// Returns the selected member, or the leader if none is selected. Returns null if that member has left or there is
+    /// no leader.
+    /// </summary>
+    private static Target? FindTarget(DrillSubmission submission, MonitorSnapshot snapshot)
+    {
+        if (submission.Node is { } selected)
+        {
+            var member = snapshot.Members.FirstOrDefault(m => m.Id == selected);
+            return member is null ? null : new Target(selected, member.Address);
+        }
+
+        if (snapshot.Leader is not { } leader)
+            return null;
+        return new Target(new CandidateId(leader.NodeId, leader.Incarnation), leader.Address);
     }
 
     /// <summary>
@@ -197,4 +210,6 @@ internal sealed class DrillRunner(
 
     private void MarkRejected(DrillRun drill, string reason) =>
         list.Replace(drill with { State = DrillState.Refused, Note = reason });
+
+    private readonly record struct Target(CandidateId Id, string? Address);
 }

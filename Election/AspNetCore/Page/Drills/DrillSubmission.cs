@@ -32,8 +32,18 @@ internal sealed record DrillSubmission(
     /// <summary>The time to retry, as the admin API takes it, or null for another command.</summary>
     public string? ScheduledTime { get; init; }
 
-    private string? Subject =>
-        Job is null ? null : Kind.Name + (PartitionKey is null ? Job : IdOf(Job, PartitionKey)) + ScheduledTime;
+    /// <summary>Distinguishes the job commands that share a form's nonce. Null if this is not a job command.</summary>
+    private string? Subject
+    {
+        get
+        {
+            if (Job is null)
+                return null;
+
+            var target = PartitionKey is null ? Job : IdOf(Job, PartitionKey);
+            return Kind.Name + target + ScheduledTime;
+        }
+    }
 
     /// <summary>Identifies an unfinished run in a form.</summary>
     public static string IdOf(string job, DateTimeOffset scheduledTime) => $"{job}/{DisplayFormat.Iso(scheduledTime)}";

@@ -34,8 +34,12 @@ internal sealed class LeaderRecorder(string election, IReadOnlyList<Uri> baseUrl
         {
             var before = _periods.Where(r => r.Key.Term <= term).Select(r => r.Value.LastRequestAt).ToList();
             var after = _periods.Where(r => r.Key.Term > term).Select(r => r.Value.FirstResponseAt).ToList();
-            return before.Count == 0 || after.Count == 0 ? null
-                : after.Min() > before.Max() ? clock.GetElapsedTime(before.Max(), after.Min()) : TimeSpan.Zero;
+            if (before.Count == 0 || after.Count == 0)
+                return null;
+
+            var gapStart = before.Max();
+            var gapEnd = after.Min();
+            return gapEnd > gapStart ? clock.GetElapsedTime(gapStart, gapEnd) : TimeSpan.Zero;
         }
     }
 

@@ -36,19 +36,24 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
             return new(Condition.Empty, $"No workers have joined {name} yet.", $"○ no workers · {name}", null);
         if (snapshot.Leader is not { } leader)
             return Leaderless(snapshot, now);
+
         var overdue = -snapshot.LeaseRemaining(clock);
-        return overdue > ExpiryGrace ? Expired(snapshot, leader, now - overdue, now)
-            : snapshot.UnresponsiveSince(leader) is { } unresponsive
-                ? Unresponsive(snapshot, leader, unresponsive + snapshot.LeaseDuration, now - overdue, now)
-            : snapshot.IsRenewalOverdue(clock)
-            ? Suspect(
+        if (overdue > ExpiryGrace)
+            return Expired(snapshot, leader, now - overdue, now);
+        if (snapshot.UnresponsiveSince(leader) is { } unresponsiveSince)
+            return Unresponsive(snapshot, leader, unresponsiveSince + snapshot.LeaseDuration, now - overdue, now);
+        if (snapshot.IsRenewalOverdue(clock))
+        {
+            return Suspect(
                 snapshot,
                 leader,
                 "has missed a renewal",
                 "Unless it renews, failover occurs within",
                 now - overdue,
-                now)
-            : HasLeader(snapshot, leader, now);
+                now);
+        }
+
+        return HasLeader(snapshot, leader, now);
     }
 
     /// <summary>Returns the overall status of several elections, which is that of the worst one.</summary>
@@ -81,22 +86,23 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         MonitorSnapshot snapshot,
         Leader leader,
         DateTimeOffset latestExpiry,
-        DateTimeOffset until,
-        DateTimeOffset now) =>
-        now < latestExpiry + ExpiryGrace
-            ? Suspect(
-                snapshot,
-                leader,
-                "is not responding",
-                "Failover occurs within",
-                until < latestExpiry ? until : latestExpiry,
-                now)
-            : new(
+        DateTimeOffset reportedExpiry,
+        DateTimeOffset now)
+    {
+        var hasRenewedSinceProbe = now >= latestExpiry + ExpiryGrace;
+        if (hasRenewedSinceProbe)
+        {
+            return new(
                 Condition.Warning,
                 $"{leader.NodeId}, the leader of {snapshot.Election}, " +
                 "is renewing its lease but not responding to this page.",
                 $"▲ {leader.NodeId} is not responding · {snapshot.Election}",
                 leader.Since);
+        }
+
+        var failoverBy = reportedExpiry < latestExpiry ? reportedExpiry : latestExpiry;
+        return Suspect(snapshot, leader, "is not responding", "Failover occurs within", failoverBy, now);
+    }
 
     private static StatusSummary Suspect(
         MonitorSnapshot snapshot,
@@ -156,13 +162,20 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
     {
         var vacancy = snapshot.Vacancy!;
         var since = $"{(vacancy.IsLowerBound ? "at least " : "")}{DisplayFormat.Time(vacancy.Since, now)} UTC";
-        var reason = snapshot.HasNoLiveNodes(now) ? ": no workers are running."
-            : snapshot.AreAllCandidatesOnStandby(now) ? ": all candidates are on standby."
-            : vacancy.PreviousLeader is not { } last ? "."
-            : vacancy.Released ? $": {last.NodeId} released the lease."
-            : $": {last.NodeId} lost the lease.";
-        return new(Condition.Leaderless, $"{snapshot.Election} has had no leader since {since}{reason}",
+        var reason = LeaderlessReason(snapshot, vacancy, now);
+        var ending = reason is null ? "." : $": {reason}.";
+        return new(Condition.Leaderless, $"{snapshot.Election} has had no leader since {since}{ending}",
             $"✖ no leader · {snapshot.Election}", vacancy.Since);
+    }
+
+    /// <summary>Returns why the election has no leader, or null if the reason is unknown.</summary>
+    private static string? LeaderlessReason(MonitorSnapshot snapshot, Vacancy vacancy, DateTimeOffset now)
+    {
+        if (snapshot.HasNoLiveNodes(now))
+            return "no workers are running";
+        if (snapshot.AreAllCandidatesOnStandby(now))
+            return "all candidates are on standby";
+        return vacancy.Cause;
     }
 
     private static StatusSummary Unreachable(MonitorSnapshot snapshot, StoreOutage outage, DateTimeOffset now)

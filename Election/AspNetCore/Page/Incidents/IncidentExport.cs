@@ -43,8 +43,12 @@ internal static class IncidentExport
     }
 
     /// <summary>Parses the term in the query string. Returns -1 if it is absent and null if it is invalid.</summary>
-    private static long? ParseTerm(string? text) => string.IsNullOrEmpty(text) ? -1
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var term) ? term : null;
+    private static long? ParseTerm(string? text)
+    {
+        if (string.IsNullOrEmpty(text))
+            return -1;
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var term) ? term : null;
+    }
 
     private static IResult PlainText(string text, int status) =>
         Results.Text(text, "text/plain; charset=utf-8", statusCode: status);

@@ -31,14 +31,21 @@ internal static class IncidentReport
     private static string GapLine(PlacedTransition placed)
     {
         var transition = placed.Transition;
-        var length = !TransitionText.IsFailover(transition) ? "No previous leader is known"
-            : TransitionText.Gap(placed) is { } gap ? $"No leader for **{gap}**"
-            : "The leaderless time is unknown";
+        var length = DescribeGap(placed);
         var steps = transition.Steps.Take(12)
             .Select(s => $"{Markdown.Escape(s.Name)} {DisplayFormat.Number(Math.Round(s.Ms, 1))} ms")
             .ToList();
         var phases = steps.Count == 0 ? "" : $"; phases measured by the new leader: {string.Join(", ", steps)}";
         return $"{length}; reason: {Markdown.Escape(transition.Reason)}{phases}.";
+    }
+
+    private static string DescribeGap(PlacedTransition placed)
+    {
+        if (!TransitionText.IsFailover(placed.Transition))
+            return "No previous leader is known";
+
+        var gap = TransitionText.Gap(placed);
+        return gap is null ? "The leaderless time is unknown" : $"No leader for **{gap}**";
     }
 
     private static string CurrentStateLine(MonitorSnapshot snapshot, LeadershipTimeline timeline, DateTimeOffset now)

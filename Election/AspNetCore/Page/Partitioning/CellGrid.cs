@@ -9,7 +9,12 @@ namespace AspireElection.Dashboard.Partitioning;
 /// </summary>
 internal sealed class CellGrid(int count)
 {
-    public int Columns { get; } = count <= 512 ? 32 : count <= 2048 ? 64 : 128;
+    public int Columns { get; } = count switch
+    {
+        <= 512 => 32,
+        <= 2048 => 64,
+        _ => 128,
+    };
 
     public int Rows => (count + Columns - 1) / Columns;
 

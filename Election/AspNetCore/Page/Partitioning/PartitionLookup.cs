@@ -82,8 +82,12 @@ internal static class PartitionLookup
         var failure = state.LastRuns.LastOrDefault(run => run.HasFailed);
         var (text, failedAt) =
             state.LastError is null ? (failure?.Error, failure?.Started) : (state.LastError, state.LastRun);
-        var error = text is null ? ""
-            : $"\nLast error{(failedAt is null ? "" : $", {Time(failedAt)}")}: {JobText.Message(text)}";
+        var error = (text, failedAt) switch
+        {
+            (null, _) => "",
+            (_, null) => $"\nLast error: {JobText.Message(text)}",
+            _ => $"\nLast error, {Time(failedAt)}: {JobText.Message(text)}",
+        };
         if (state.LastRuns is [.., { Outcome: PastRun.Canceled or PastRun.Missed } last])
             error += $"\nLast run: {last.Outcome}, {Time(last.Started)}";
         return state.Schedule == JobState.ServiceSchedule

@@ -45,9 +45,12 @@ internal static class PartitionText
                 : "unassigned";
         }
 
-        var state = partition.Status == PartitionStatus.Owned
-            ? $"owned by {Node(map, owner)}, {(map.IsPaused ? "paused" : "not running")}"
-            : $"{Status(partition.Status)} on {Node(map, owner)}";
+        var state = partition.Status switch
+        {
+            PartitionStatus.Owned when map.IsPaused => $"owned by {Node(map, owner)}, paused",
+            PartitionStatus.Owned => $"owned by {Node(map, owner)}, not running",
+            _ => $"{Status(partition.Status)} on {Node(map, owner)}",
+        };
         return partition.IsMoving && successor is not null ? $"{state}, moving to {successor}" : state;
     }
 

@@ -32,8 +32,8 @@ internal static class LaneLabels
     public static LabelFit Inside(LaneBox box, string label)
     {
         var needed = label.Length * CharacterWidth + Padding;
-        return box.Width / 100 * NarrowWidth >= needed ? LabelFit.Always
-            : box.Width / 100 * WideWidth >= needed ? LabelFit.Wide : LabelFit.None;
+        var share = box.Width / 100;
+        return FitOf(fitsNarrow: share * NarrowWidth >= needed, fitsWide: share * WideWidth >= needed);
     }
 
     /// <summary>
@@ -48,18 +48,23 @@ internal static class LaneLabels
         var narrow = Fitting(row, NarrowWidth, []);
         // Every label that is shown on a phone is also shown on a wide screen.
         var wide = Fitting(row, WideWidth, narrow);
-        return
-        [
-            .. row.Select((r, i) =>
-                (
-                    r.Box,
-                    r.Label,
-                    narrow.Contains(i) ? LabelFit.Always : wide.Contains(i) ? LabelFit.Wide : LabelFit.None)),
-        ];
+        return [.. row.Select((r, i) => (r.Box, r.Label, FitOf(narrow.Contains(i), wide.Contains(i))))];
     }
 
     /// <summary>Returns the SVG text anchor that keeps a label at the given position inside the timeline.</summary>
-    public static string Anchor(double position) => position < 8 ? "start" : position > 92 ? "end" : "middle";
+    public static string Anchor(double position) => position switch
+    {
+        < 8 => "start",
+        > 92 => "end",
+        _ => "middle",
+    };
+
+    private static LabelFit FitOf(bool fitsNarrow, bool fitsWide)
+    {
+        if (fitsNarrow)
+            return LabelFit.Always;
+        return fitsWide ? LabelFit.Wide : LabelFit.None;
+    }
 
     private static List<int> Fitting(List<(LaneBox Box, string Label)> row, double width, List<int> first)
     {

@@ -112,8 +112,7 @@ public sealed class LeadershipTimeline
             builder.MarkUnknown("the election page did not observe the end of the term");
         builder.StartSegment(new TimelineSegment(SegmentKind.Leaderless, since, knownUntil)
         {
-            Reason = vacancy.PreviousLeader is not { } before ? ""
-                : vacancy.Released ? $"{before.NodeId} released the lease" : $"{before.NodeId} lost the lease",
+            Reason = vacancy.Cause ?? "",
         });
     }
 

@@ -58,13 +58,20 @@ public sealed record PlacedTransition(Transition Transition, DateTimeOffset At, 
                 // Clamp an out-of-order timestamp between the previous in-order leader change and the next leader
                 // change.
                 var earlier = next > 0 ? timestamps[consistent[next - 1]] : DateTimeOffset.MinValue;
-                later = timestamps[i] > later ? later : timestamps[i] < earlier ? earlier : timestamps[i];
+                later = Clamp(timestamps[i], earlier, later);
             }
 
             placed[i] = new PlacedTransition(history[i], later, GapOf(history[i]));
         }
 
         return placed;
+    }
+
+    private static DateTimeOffset Clamp(DateTimeOffset time, DateTimeOffset earliest, DateTimeOffset latest)
+    {
+        if (time > latest)
+            return latest;
+        return time < earliest ? earliest : time;
     }
 
     /// <summary>

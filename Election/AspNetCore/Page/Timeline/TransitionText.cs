@@ -23,10 +23,16 @@ public static class TransitionText
     /// Formats the leaderless time as <c>7.3 s</c>, as <c>at least 7.3 s</c>, or as <c>up to 2.0 s</c> if the lower
     /// bound is close to zero. Returns null if the time is unknown.
     /// </summary>
-    public static string? Gap(PlacedTransition placed) => placed.Gap is not { } gap ? null
-        : !placed.IsAtLeast ? ShortDuration(gap)
-        : gap >= Second || placed.MaxGap is not { } max ? $"at least {ShortDuration(gap)}"
-        : $"up to {ShortDuration(max)}";
+    public static string? Gap(PlacedTransition placed)
+    {
+        if (placed.Gap is not { } gap)
+            return null;
+        if (!placed.IsAtLeast)
+            return ShortDuration(gap);
+        if (gap < Second && placed.MaxGap is { } max)
+            return $"up to {ShortDuration(max)}";
+        return $"at least {ShortDuration(gap)}";
+    }
 
     /// <summary>Describes how the previous term ended, for example <c>node-1 resigned</c>.</summary>
     public static string DescribeEnding(Transition transition)

@@ -296,7 +296,11 @@ internal sealed class ElectionMonitor(
         if (Snapshot.Leader is null)
             return MaxUpdateInterval;
         var left = Snapshot.LeaseRemaining(clock);
-        return left <= TimeSpan.Zero ? GracePeriod : left > MaxUpdateInterval ? MaxUpdateInterval : left + GracePeriod;
+        if (left <= TimeSpan.Zero)
+            return GracePeriod;
+        if (left > MaxUpdateInterval)
+            return MaxUpdateInterval;
+        return left + GracePeriod;
     }
 
     private void Apply(Func<MonitorSnapshot, MonitorSnapshot> change, ref string? error, ref bool hasRead)

@@ -23,9 +23,7 @@ internal static class LeaseSnapshotExtensions
             LeaseEndsAt = observation.EndsAt,
             LeaseDuration = sameTerm && before.LeaseDuration > left ? before.LeaseDuration : left,
             RenewedAt = sameTerm && before.LeaseEndsAt == observation.EndsAt ? before.RenewedAt : clock.GetTimestamp(),
-            RenewalInterval = !sameTerm ? default
-                : before.LeaseEndsAt == observation.EndsAt ? before.RenewalInterval
-                : Max(before.RenewalInterval, TimeSinceRenewal(before, clock)),
+            RenewalInterval = sameTerm ? LongestRenewalInterval(before, observation, clock) : TimeSpan.Zero,
         };
     }
 
@@ -37,6 +35,12 @@ internal static class LeaseSnapshotExtensions
     /// <summary>The remaining lease time, which is negative after the lease has expired.</summary>
     public static TimeSpan LeaseRemaining(this MonitorSnapshot snapshot, TimeProvider clock) =>
         TimeUntil(snapshot.LeaseEndsAt, clock);
+
+    private static TimeSpan LongestRenewalInterval(MonitorSnapshot before, Sighting observation, TimeProvider clock)
+    {
+        var wasRenewed = before.LeaseEndsAt != observation.EndsAt;
+        return wasRenewed ? Max(before.RenewalInterval, TimeSinceRenewal(before, clock)) : before.RenewalInterval;
+    }
 
     /// <summary>
     /// The time since the last renewal, capped at half the lease duration. A healthy leader renews within that time, so

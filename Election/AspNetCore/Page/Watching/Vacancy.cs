@@ -11,4 +11,13 @@ namespace AspireElection.Dashboard.Watching;
 /// <param name="PreviousLeader">The previous leader, if the election page observed one.</param>
 /// <param name="Released">Whether the previous leader released the lease instead of letting it expire.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Vacancy(DateTimeOffset Since, bool IsLowerBound, Leader? PreviousLeader, bool Released);
+public sealed record Vacancy(DateTimeOffset Since, bool IsLowerBound, Leader? PreviousLeader, bool Released)
+{
+    /// <summary>Why the lease is free, for display, or null if the election page observed no previous leader.</summary>
+    internal string? Cause => PreviousLeader switch
+    {
+        null => null,
+        { } previous when Released => $"{previous.NodeId} released the lease",
+        { } previous => $"{previous.NodeId} lost the lease",
+    };
+}
