@@ -1,5 +1,6 @@
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
+using AspireElection.History;
 using AspireElection.Jobs;
 
 namespace AspireElection.Dashboard.Formatting;
@@ -34,15 +35,6 @@ internal static class HealthSummary
         if (timeline.Transitions.LastOrDefault(t => TransitionText.IsFailover(t.Transition)) is not { } last)
             return "no failovers recorded";
         var length = TransitionText.Gap(last) ?? "of unknown duration";
-        return $"last failover {length}, " + last.Transition.Reason switch
-        {
-            _ when TransitionText.IsGraceful(last.Transition) => "graceful",
-            "expired" => $"after {last.Transition.PreviousNode ?? "the leader"} {last.Transition.EndingDescription}",
-            "died" => $"after the process of {last.Transition.PreviousNode ?? "the leader"} exited",
-            "disconnected" => $"after the connection of {last.Transition.PreviousNode ?? "the leader"} closed",
-            "lost" or "unknown" when last.Transition.FollowsOutage => "after a store outage",
-            "lost" => $"after {last.Transition.PreviousNode ?? "the leader"} lost the lease",
-            _ => "reason unknown",
-        };
+        return $"last failover {length}, {TermEndText.Summarize(last.Transition)}";
     }
 }

@@ -11,8 +11,7 @@ public static class TransitionText
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether the previous leader handed over deliberately instead of failing.</summary>
-    public static bool IsGraceful(Transition transition) =>
-        transition.Reason is "resigned" or "preempted" or "stopped" or "released";
+    public static bool IsGraceful(Transition transition) => transition.IsHandover;
 
     /// <summary>
     /// Whether the new leader replaced an earlier one, which the first leader of an election does not.
@@ -35,25 +34,7 @@ public static class TransitionText
     }
 
     /// <summary>Describes how the previous term ended, for example <c>node-1 resigned</c>.</summary>
-    public static string DescribeEnding(Transition transition)
-    {
-        var previous = transition.PreviousNode ?? "an unknown leader";
-        return transition.Reason switch
-        {
-            "first" => "no earlier leader is recorded",
-            "resigned" => $"{previous} resigned",
-            "released" => $"{previous} released the lease",
-            "preempted" => $"{previous} yielded to a higher-priority candidate",
-            "stopped" => $"{previous} shut down and handed over",
-            "expired" => $"{previous} {transition.EndingDescription}",
-            "died" => $"the process of {previous} exited",
-            "disconnected" => $"the connection of {previous} closed",
-            "lost" or "unknown" when transition.FollowsOutage => $"{previous} {transition.EndingDescription}",
-            "lost" => $"{previous} lost the lease",
-            _ when transition.PreviousNode is null => "the previous leader is unknown",
-            _ => $"the term of {previous} ended for an unknown reason",
-        };
-    }
+    public static string DescribeEnding(Transition transition) => TermEndText.Describe(transition);
 
     /// <summary>Describes a leader change, for example <c>node-1 resigned; node-2 took over after 12 ms</c>.</summary>
     public static string Describe(PlacedTransition placed)

@@ -88,7 +88,7 @@ internal sealed class TermRecorder(
         // without a leader is measured from the end of the session.
         var (ending, gap) = leadership.Succession.SinceSessionEnded is { Ticks: > 0 } since
             ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
-            : (transition.EndingDescription, transition.GapDescription);
+            : (TermEndText.ForLog(transition), transition.GapDescription);
         // The ledger has no incarnations, so only a leader that this node has observed can be labeled.
         var before = leadership.Succession.Previous is { } observed && observed.Term == transition.PreviousTerm
             ? labels?.Of(observed)

@@ -81,15 +81,9 @@ public sealed record Transition
     [JsonIgnore]
     internal bool IsUnplanned => PreviousNode is not null && Reason is ("died" or "expired" or "lost" or "unknown");
 
-    /// <summary>Describes what happened to the previous leader, if its term ended without a handover.</summary>
+    /// <summary>Whether the previous leader handed over deliberately instead of failing.</summary>
     [JsonIgnore]
-    internal string EndingDescription => Reason switch
-    {
-        "died" => "exited",
-        _ when FollowsOutage => "lost its lease during a store outage",
-        "lost" => "lost its lease",
-        _ => "stopped renewing its lease",
-    };
+    internal bool IsHandover => Reason is "resigned" or "preempted" or "stopped" or "released";
 
     /// <summary>Describes the time without a leader, for the log.</summary>
     [JsonIgnore]
