@@ -16,12 +16,6 @@ internal sealed class ElectionMonitor(
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxUpdateInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>
-    /// How long the first reads may time out before that is an outage. They include connecting and JIT compilation,
-    /// which take many seconds in a process with little CPU.
-    /// </summary>
-    private static readonly TimeSpan StartupAllowance = TimeSpan.FromSeconds(15);
-
     /// <summary>The largest plausible amount by which the store's clock can be ahead of this process's clock.</summary>
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromDays(1);
 
@@ -40,7 +34,7 @@ internal sealed class ElectionMonitor(
     private static readonly TimeSpan[] HistoryDelays =
         [.. new[] { 0.1, 0.2, 0.2, 0.2, 0.2, 0.3, 1, 4, 15 }.Select(TimeSpan.FromSeconds)];
 
-    private readonly DateTimeOffset _startedAt = clock.GetUtcNow();
+    private readonly OutageDetector _outages = new(kind, clock);
     private readonly Lock _gate = new();
     private readonly TimedReader _reads = new(ReadTimeout);
     private readonly TimedReader _historyReads = new(ReadTimeout);
@@ -49,12 +43,7 @@ internal sealed class ElectionMonitor(
     private TaskCompletionSource _nextListRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MonitorSnapshot _snapshot = new(election, kind);
     private volatile Task _catchingUp = Task.CompletedTask;
-    private volatile bool _hasTimedOut;
-    private bool _leaseRead;
-    private bool _listsRead;
     private bool _historyRead;
-    private string? _leaseError;
-    private string? _listError;
 
     public MonitorSnapshot Snapshot => _catchingUp.IsCompleted
         ? Volatile.Read(ref _snapshot)
@@ -67,6 +56,9 @@ internal sealed class ElectionMonitor(
     public Task NextListRead => Volatile.Read(ref _nextListRead).Task;
 
     public PartitionMonitor Partitions { get; } = new(election, clock, viewers);
+
+    private bool HasReadLeaseAndLists =>
+        _outages.HasEverSucceeded(StoreRead.Lease) && _outages.HasEverSucceeded(StoreRead.Lists);
 
     public Task RunAsync(IElectionStore store, CancellationToken stopping) => Task.WhenAll(
         ObserveAsync(store, stopping),
@@ -122,10 +114,7 @@ internal sealed class ElectionMonitor(
                 {
                     hasObserved = true;
                     var leader = Snapshot.Leader?.Term;
-                    Apply(
-                        p => p.With(new StoreTime(store, clock).FromStore(observation), clock),
-                        ref _leaseError,
-                        ref _leaseRead);
+                    Apply(StoreRead.Lease, p => p.With(new StoreTime(store, clock).FromStore(observation), clock));
                     if (Snapshot.Leader?.Term != leader)
                         _leaderChanged.Raise();
                     timeout.CancelAfter(TimeUntilOverdue());
@@ -137,7 +126,7 @@ internal sealed class ElectionMonitor(
             }
             catch (Exception exception)
             {
-                RecordError(exception, ref _leaseError, _leaseRead);
+                RecordError(StoreRead.Lease, exception);
             }
 
             await DelayAsync(GracePeriod, stopping);
@@ -165,21 +154,20 @@ internal sealed class ElectionMonitor(
                     [.. members.Select(m => m.LastHeartbeat > latest ? m with { LastHeartbeat = default } : m)]);
                 var reports = ProblemReporter.Read(work.Commands).ToList();
                 Apply(
-                    p => p with { Members = members, Jobs = work.Jobs, Reports = reports, HasLists = true },
-                    ref _listError,
-                    ref _listsRead);
+                    StoreRead.Lists,
+                    p => p with { Members = members, Jobs = work.Jobs, Reports = reports, HasLists = true });
             }
             catch (Exception exception)
             {
                 if (!stopping.IsCancellationRequested)
-                    RecordError(exception, ref _listError, _listsRead);
+                    RecordError(StoreRead.Lists, exception);
             }
 
             read.SetResult();
             try
             {
                 // A failed read is repeated promptly even without viewers, or the outage would outlast its cause.
-                if (_listsRead && _listError is null)
+                if (_outages.HasLastAttemptSucceeded(StoreRead.Lists))
                     await viewers.DelayAsync(ReadInterval, stopping);
                 else
                     await DelayAsync(ReadInterval, stopping);
@@ -215,8 +203,8 @@ internal sealed class ElectionMonitor(
             }
             catch (Exception exception)
             {
-                if (!stopping.IsCancellationRequested && (_historyRead || !IsSlowStart(exception)))
-                    ApplyHistory(p => p with { HistoryError = StoreOutage.Describe(kind, exception) });
+                if (!stopping.IsCancellationRequested)
+                    RecordHistoryError(exception);
                 reads = 0;
             }
 
@@ -245,7 +233,7 @@ internal sealed class ElectionMonitor(
         {
             _historyRead = true;
             var before = _snapshot;
-            var after = change(before) with { IsComplete = _leaseRead && _listsRead };
+            var after = change(before) with { IsComplete = HasReadLeaseAndLists };
             isUrgent = IsUrgent(before, after) || after.HistoryError != before.HistoryError ||
                 !AreSame(before.History, after.History);
             Volatile.Write(ref _snapshot, after);
@@ -303,26 +291,24 @@ internal sealed class ElectionMonitor(
         return left + GracePeriod;
     }
 
-    private void Apply(Func<MonitorSnapshot, MonitorSnapshot> change, ref string? error, ref bool hasRead)
+    private void Apply(StoreRead read, Func<MonitorSnapshot, MonitorSnapshot> change)
     {
         bool isUrgent;
         lock (_gate)
         {
-            error = null;
-            hasRead = true;
             var now = clock.GetUtcNow();
             var before = _snapshot;
-            var isAvailable = _leaseError is null && _listError is null;
+            var outage = _outages.RecordSuccess(read, before);
             var after = change(before) with
             {
-                IsComplete = _leaseRead && _listsRead && _historyRead,
+                IsComplete = HasReadLeaseAndLists && _historyRead,
                 LastResponseAt = now,
-                Outage = isAvailable ? null : before.Outage,
+                Outage = outage,
             };
             // A leader that campaigned before it listened has no address in its lease.
             if (after.Leader is { Address: null } leader && after.Members.FirstOrDefault(after.IsLedBy) is { } member)
                 after = after with { Leader = leader with { Address = member.Address } };
-            if (before.Outage is not null && isAvailable)
+            if (before.Outage is not null && outage is null)
                 PageLog.StoreRecovered(logger, kind, election, (now - before.Outage.Since).TotalSeconds);
             isUrgent = IsUrgent(before, after);
             Volatile.Write(ref _snapshot, after);
@@ -332,35 +318,35 @@ internal sealed class ElectionMonitor(
             changed.Raise();
     }
 
-    /// <summary>
-    /// Whether a first read has timed out within <see cref="StartupAllowance"/>. The errors that follow are the store's
-    /// own timeouts, unless this host's candidate confirms the outage.
-    /// </summary>
-    private bool IsSlowStart(Exception exception)
+    private void RecordHistoryError(Exception exception)
     {
-        if (exception is OperationCanceledException or TimeoutException)
-            _hasTimedOut = true;
+        if (!_historyRead)
+        {
+            _outages.RecordFirstReadError(exception);
+            if (_outages.IsSlowStart(LocalCandidate))
+                return;
+        }
 
-        var isStarting = clock.GetUtcNow() - _startedAt < StartupAllowance;
-        return _hasTimedOut && isStarting && LocalCandidate?.StoreError is null;
+        ApplyHistory(p => p with { HistoryError = StoreOutage.Describe(kind, exception) });
     }
 
-    private void RecordError(Exception exception, ref string? error, bool hasRead)
+    private void RecordError(StoreRead read, Exception exception)
     {
-        if (!hasRead && IsSlowStart(exception))
-            return;
+        if (!_outages.HasEverSucceeded(read))
+        {
+            _outages.RecordFirstReadError(exception);
+            if (_outages.IsSlowStart(LocalCandidate))
+                return;
+        }
 
         bool isUrgent;
         lock (_gate)
         {
-            error = StoreOutage.Describe(kind, exception);
             var before = _snapshot;
+            var outage = _outages.RecordFailure(read, exception, before);
             if (before.Outage is null)
-                PageLog.StoreUnavailable(logger, kind, election, error);
-            var after = before with
-            {
-                Outage = new StoreOutage(before.Outage?.Since ?? before.LastResponseAt ?? _startedAt, error),
-            };
+                PageLog.StoreUnavailable(logger, kind, election, outage.Message);
+            var after = before with { Outage = outage };
             isUrgent = IsUrgent(before, after);
             Volatile.Write(ref _snapshot, after);
         }
