@@ -34,10 +34,12 @@ internal static class JobValidation
     }
 
     /// <summary>Returns the name of the application's class, even if the library wraps it.</summary>
-    private static string ClassOf(ILeaderJob job) =>
-        job is DelegateJob ? Function
-        : job is IReloadableJob ? job.GetType().GenericTypeArguments[0].Name
-        : job.GetType().Name;
+    private static string ClassOf(ILeaderJob job) => job switch
+    {
+        DelegateJob => Function,
+        IReloadableJob => job.GetType().GenericTypeArguments[0].Name,
+        _ => job.GetType().Name,
+    };
 
     private static string? ValidateSchedule(ILeaderJob job)
     {

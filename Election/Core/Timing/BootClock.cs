@@ -17,9 +17,7 @@ public sealed partial class BootClock : TimeProvider
     private const int MacMonotonicRaw = 4;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
-    private static readonly int ClockId = OperatingSystem.IsLinux() ? LinuxBootTime
-        : OperatingSystem.IsMacOS() ? MacMonotonicRaw
-        : -1;
+    private static readonly int ClockId = SelectClockId();
 
     private BootClock()
     {
@@ -40,6 +38,16 @@ public sealed partial class BootClock : TimeProvider
         if ((Environment.Is64BitProcess ? ClockGetTime(ClockId, out time) : ClockGetTime64(ClockId, out time)) != 0)
             throw new InvalidOperationException($"The clock {ClockId} of this system cannot be read.");
         return time.Seconds * NanosecondsPerSecond + time.Nanoseconds;
+    }
+
+    /// <summary>Returns the ID to pass to <c>clock_gettime</c>, or -1 to use the timestamps of .NET.</summary>
+    private static int SelectClockId()
+    {
+        if (OperatingSystem.IsLinux())
+            return LinuxBootTime;
+        if (OperatingSystem.IsMacOS())
+            return MacMonotonicRaw;
+        return -1;
     }
 
     [LibraryImport("libc", EntryPoint = "clock_gettime")]

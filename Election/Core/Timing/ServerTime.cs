@@ -31,7 +31,11 @@ internal sealed class ServerTime(TimeProvider clock)
                     return own;
                 var earliest = second + clock.GetElapsedTime(_receivedAt);
                 var latest = earliest + TimeSpan.FromSeconds(1);
-                return own < earliest ? earliest : own > latest ? latest : own;
+                if (own < earliest)
+                    return earliest;
+                if (own > latest)
+                    return latest;
+                return own;
             }
         }
     }

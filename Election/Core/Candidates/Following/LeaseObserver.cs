@@ -189,8 +189,13 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
                 if (leader.IsSameTerm(_ownEnded) || IsStale(leader.Term))
                     return;
                 // After a partition or a pause, this node may observe a term again. That is not a new leader.
-                change = before?.Term == leader.Term ? LeaseChange.Same
-                    : leader.IsSameTerm(_previousLeader) ? LeaseChange.LeaderAgain : LeaseChange.NewLeader;
+                if (before?.Term == leader.Term)
+                    change = LeaseChange.Same;
+                else if (leader.IsSameTerm(_previousLeader))
+                    change = LeaseChange.LeaderAgain;
+                else
+                    change = LeaseChange.NewLeader;
+
                 Volatile.Write(ref _lastHeld, sighting);
                 if (!IsSelf(leader))
                     ObservedTerms.Add(ref _known, sighting);

@@ -39,9 +39,14 @@ internal sealed class MemberLiveness(TimeProvider clock)
         var beats = new Beat[members.Count];
         for (var i = 0; i < beats.Length; i++)
         {
-            beats[i] = previousIndexOf(members[i].Id) is not (>= 0 and var index) ? new Beat(now, HasAdvanced: false)
-                : before[index].LastHeartbeat == members[i].LastHeartbeat ? _beats[index]
-                : new Beat(now, HasAdvanced: true);
+            var previousIndex = previousIndexOf(members[i].Id);
+            var isNewMember = previousIndex < 0;
+            if (isNewMember)
+                beats[i] = new Beat(now, HasAdvanced: false);
+            else if (before[previousIndex].LastHeartbeat == members[i].LastHeartbeat)
+                beats[i] = _beats[previousIndex];
+            else
+                beats[i] = new Beat(now, HasAdvanced: true);
         }
 
         _beats = beats;

@@ -18,11 +18,16 @@ internal static class MemberRoles
         // needs correcting.
         return members.All(m => ReferenceEquals(Corrected(m), m)) ? members : [.. members.Select(Corrected)];
 
-        Member Corrected(Member member) =>
-            member.Id == self ? With(member, role, term)
-            : leader?.Matches(member.Id) == true ? With(member, Role.Leader, leader.Term)
-            : member.Role == Role.Leader ? With(member, Role.Follower, member.Term)
-            : member;
+        Member Corrected(Member member)
+        {
+            if (member.Id == self)
+                return With(member, role, term);
+            if (leader is not null && leader.Matches(member.Id))
+                return With(member, Role.Leader, leader.Term);
+
+            var isFormerLeader = member.Role == Role.Leader;
+            return isFormerLeader ? With(member, Role.Follower, member.Term) : member;
+        }
     }
 
     private static Member With(Member member, Role role, long term) =>

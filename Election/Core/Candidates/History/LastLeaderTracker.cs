@@ -85,8 +85,13 @@ internal sealed class LastLeaderTracker(ElectionContext context)
             Released = endedAt is not null && (wasReleased ?? _released),
             Leaderless = Clock.GetElapsedTime(endedAt ?? _trustEndsAt),
             IsLowerBound = endedAt is null || wasCutOff,
-            Uncertainty = endedAt is null ? Clock.GetElapsedTime(_lastAliveAt, _trustEndsAt)
-                : wasCutOff ? context.Times.LeaseDuration : null,
+            Uncertainty = endedAt switch
+            {
+                // The leader may have stopped at any time between its last sign of life and the end of its trust.
+                null => Clock.GetElapsedTime(_lastAliveAt, _trustEndsAt),
+                _ when wasCutOff => context.Times.LeaseDuration,
+                _ => null,
+            },
         };
     }
 

@@ -43,19 +43,17 @@ internal sealed record TransitionFacts(
         if (note is { Reason: "resigned" or "preempted" or "stopped" })
         {
             var release = ReleaseAfter(note, grant);
+            // If the drain's duration is unknown, the release includes the drain, during which a node still led.
+            var leaderlessRelease = note.DrainMs is null ? TimeSpan.Zero : release.GetValueOrDefault();
             return transition with
             {
                 Reason = note.Reason,
-                LeaderlessMs = Succession.Previous is null
-                    ? LeaderlessSince(note)
-                    : Rounded(grant + (note.DrainMs is null ? default : release ?? default)),
+                LeaderlessMs = Succession.Previous is null ? LeaderlessSince(note) : Rounded(grant + leaderlessRelease),
                 Steps = [.. Drain(note), .. Release(release), Step("grant", grant), .. AfterGrant()],
             };
         }
 
-        var reason = note?.Reason ?? Succession.EndReason
-            ?? (Succession.Released ? "released"
-                : Succession.CutOff || Succession.Leaderless is not null ? "expired" : "unknown");
+        var reason = note?.Reason ?? Succession.EndReason ?? InferEndReason();
         // A node that never observed a leader found the lease free and cannot know how long it had been free.
         if (Succession.Previous is null)
             return transition with
@@ -72,6 +70,16 @@ internal sealed record TransitionFacts(
             IsAtLeast = reportedGap is null && Succession.IsLowerBound,
             Steps = [.. Silence(), Step("grant", grant), .. AfterGrant()],
         };
+    }
+
+    /// <summary>Infers why the previous term ended from what the new leader observed of the lease.</summary>
+    private string InferEndReason()
+    {
+        if (Succession.Released)
+            return "released";
+        if (Succession.CutOff || Succession.Leaderless is not null)
+            return "expired";
+        return "unknown";
     }
 
     /// <summary>

@@ -34,12 +34,17 @@ internal sealed class CandidateLifetime(
 
     private bool MayStart => !loop.IsStarted && _stopped is null;
 
-    public Task StartAsync(CancellationToken cancellationToken) =>
-        cancellationToken.IsCancellationRequested ? Task.FromCanceled(cancellationToken)
-        : TryStart() ? Task.CompletedTask
-        : throw new InvalidOperationException(
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (cancellationToken.IsCancellationRequested)
+            return Task.FromCanceled(cancellationToken);
+        if (TryStart())
+            return Task.CompletedTask;
+
+        throw new InvalidOperationException(
             $"The candidate {context.Node.Id} of election '{context.Election}' was already started or stopped. " +
             "Create a new candidate.");
+    }
 
     /// <summary>
     /// Starts the candidate and allows all leader work to run. Returns false if it was already started or stopped.

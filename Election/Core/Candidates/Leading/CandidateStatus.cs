@@ -36,9 +36,13 @@ internal readonly struct CandidateStatus(ElectionContext context, CandidateLoop 
         var own = Node.Leadership;
         var leader = own is null ? other : Node.AsLeader(own);
         var (role, term) = (loop.RoleOf(own is not null, other), own?.Token ?? seenTerm);
-        var leaseRemaining = own is not null ? own.TrustLeft + context.Times.Margin
-            : leader is null ? TimeSpan.Zero
-            : context.Clock.Until(endsAt);
+        var leaseRemaining = TimeSpan.Zero;
+        // This node stops trusting its own lease one safety margin before the lease expires.
+        if (own is not null)
+            leaseRemaining = own.TrustLeft + context.Times.Margin;
+        else if (leader is not null)
+            leaseRemaining = context.Clock.Until(endsAt);
+
         return new ElectionSnapshot(
             context.Election,
             context.Store.Kind,

@@ -32,11 +32,18 @@ internal sealed class YieldPolicy(
         while (!campaign.IsStopped && clock.Until(end) > TimeSpan.Zero && !IsNeeded())
             await campaign.PauseAsync(Min(clock.Until(end), times.RetryPeriod / 16));
 
+        bool IsNeeded() => observer.FreeFor > TimeForOthersToAcquire();
+
         // The node that resigned last returns last, and a third candidate gets time to poll.
-        bool IsNeeded() => observer.FreeFor > (
-            observer.HighestTerm <= resigned.Token ? patience
-            : CountOthers() > 1 ? times.RetryPeriod
-            : times.RetryPeriod / 4);
+        TimeSpan TimeForOthersToAcquire()
+        {
+            var wasLastLeader = observer.HighestTerm <= resigned.Token;
+            if (wasLastLeader)
+                return patience;
+
+            var hasThirdCandidate = CountOthers() > 1;
+            return hasThirdCandidate ? times.RetryPeriod : times.RetryPeriod / 4;
+        }
     }
 
     private int CountOthers() => heartbeat.Recent.Count(m => m.Id != self && m.Role != Role.Observer);

@@ -20,11 +20,21 @@ internal sealed class AppHostSettings(Func<string, string?> environment)
     public string Token { get; } = environment(AppHostProtocol.TokenVariable) ?? "";
 
     /// <summary>Describes the first invalid variable, or is null if all are valid.</summary>
-    public string? Problem =>
-        Endpoint is null ? $"{AppHostProtocol.EndpointVariable} is not a loopback IP address with a port"
-        : Replica.Length == 0 ? $"{AppHostProtocol.ReplicaVariable} is not set"
-        : Token.Length < AppHostProtocol.MinTokenLength
-            ? $"{AppHostProtocol.TokenVariable} has {Token.Length} characters; " +
-              $"allowed: at least {AppHostProtocol.MinTokenLength}"
-        : null;
+    public string? Problem
+    {
+        get
+        {
+            if (Endpoint is null)
+                return $"{AppHostProtocol.EndpointVariable} is not a loopback IP address with a port";
+            if (Replica.Length == 0)
+                return $"{AppHostProtocol.ReplicaVariable} is not set";
+            if (Token.Length < AppHostProtocol.MinTokenLength)
+            {
+                return $"{AppHostProtocol.TokenVariable} has {Token.Length} characters; " +
+                    $"allowed: at least {AppHostProtocol.MinTokenLength}";
+            }
+
+            return null;
+        }
+    }
 }

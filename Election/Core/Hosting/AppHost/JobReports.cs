@@ -76,11 +76,8 @@ internal static class JobReports
     {
         var (running, failed) = (Count(PartitionStatus.Running), Count(PartitionStatus.Failed));
         var isPaused = stored.PauseOf(work.Name)?.IsPaused == true;
-        var status = stored.DisablingOf(work.Name) is { IsPaused: true } ? LeaderJobStatus.Disabled
-            : failed > 0 ? LeaderJobStatus.Failed
-            : running > 0 ? LeaderJobStatus.Running
-            : isPaused ? LeaderJobStatus.Paused
-            : LeaderJobStatus.Waiting;
+        var isDisabled = stored.DisablingOf(work.Name) is { IsPaused: true };
+        var status = OverallStatus();
         var commands = CommandsFor(status, work.IsService, isPaused, map.MayHaveActiveRun);
         var owners = map.Partitions.Select(p => p.Owner?.NodeId).OfType<string>().Distinct().Order().ToList();
         return new(work.Name, $"{status}", work.IsService ? "while owned" : work.ScheduleText, commands)
@@ -91,17 +88,34 @@ internal static class JobReports
         };
 
         int Count(PartitionStatus wanted) => map.Partitions.Count(partition => partition.Status == wanted);
+
+        LeaderJobStatus OverallStatus()
+        {
+            if (isDisabled)
+                return LeaderJobStatus.Disabled;
+            if (failed > 0)
+                return LeaderJobStatus.Failed;
+            if (running > 0)
+                return LeaderJobStatus.Running;
+            return isPaused ? LeaderJobStatus.Paused : LeaderJobStatus.Waiting;
+        }
     }
 
     private static List<string> CommandsFor(LeaderJobStatus status, bool isService, bool isPaused, bool canCancel)
     {
         var isEnabled = status is not (LeaderJobStatus.Disabled or LeaderJobStatus.Removed);
-        string?[] commands =
-        [
-            isEnabled && !(isService && (isPaused || status == LeaderJobStatus.Running)) ? AppHostProtocol.Run : null,
-            isPaused ? AppHostProtocol.Resume : isEnabled ? AppHostProtocol.Pause : null,
-            canCancel && !isService ? AppHostProtocol.Cancel : null,
-        ];
-        return [.. commands.OfType<string>()];
+        var isServiceThatCannotStart = isService && (isPaused || status == LeaderJobStatus.Running);
+        List<string> commands = [];
+        if (isEnabled && !isServiceThatCannotStart)
+            commands.Add(AppHostProtocol.Run);
+
+        if (isPaused)
+            commands.Add(AppHostProtocol.Resume);
+        else if (isEnabled)
+            commands.Add(AppHostProtocol.Pause);
+
+        if (canCancel && !isService)
+            commands.Add(AppHostProtocol.Cancel);
+        return commands;
     }
 }

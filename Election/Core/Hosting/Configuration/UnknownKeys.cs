@@ -51,13 +51,22 @@ internal static class UnknownKeys
         });
     }
 
-    private static IEnumerable<(string, string)> InJob(IConfigurationSection job, IReadOnlyList<string> jobs) =>
-        !Matching(job, jobs).Any() ? [Unknown(job, jobs)]
-        : !string.IsNullOrEmpty(job.Value)
-            ? [(job.Path, $"Set '{job.Path}:{JobConfiguration.Schedule}' or '{job.Path}:{JobConfiguration.Enabled}'.")]
-        : job.GetChildren()
+    private static IEnumerable<(string, string)> InJob(IConfigurationSection job, IReadOnlyList<string> jobs)
+    {
+        if (!Matching(job, jobs).Any())
+            return [Unknown(job, jobs)];
+
+        var hasValueWithoutSetting = !string.IsNullOrEmpty(job.Value);
+        if (hasValueWithoutSetting)
+        {
+            var advice = $"Set '{job.Path}:{JobConfiguration.Schedule}' or '{job.Path}:{JobConfiguration.Enabled}'.";
+            return [(job.Path, advice)];
+        }
+
+        return job.GetChildren()
             .Where(child => !JobConfiguration.Keys.Contains(child.Key, Comparer))
             .Select(child => Unknown(child, JobConfiguration.Keys));
+    }
 
     private static (string, string) Unknown(IConfigurationSection section, IReadOnlyList<string> known)
     {

@@ -109,8 +109,11 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
         var problems = ConstructorsOf(type)
             .Select(c => c.GetParameters().Select(ProblemOf).FirstOrDefault(problem => problem is not null))
             .ToList();
-        return problems.Count == 0 ? $"'{type}' has no public constructor"
-            : problems.Contains(null) ? null : problems[0];
+        if (problems.Count == 0)
+            return $"'{type}' has no public constructor";
+
+        var hasUsableConstructor = problems.Contains(null);
+        return hasUsableConstructor ? null : problems[0];
 
         string? ProblemOf(ParameterInfo parameter)
         {

@@ -85,14 +85,21 @@ internal sealed class PartitionedWork(IServiceProvider services, Candidate candi
     private PartitionDefinition Define(PartitionRegistration registration, ILeaderJob? job, TimeProvider clock)
     {
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        WorkDefinition work = job is null
-            ? registration.Service!.Define(services, candidate)
-            : new JobDefinition(job, candidate.Election, clock, candidate.Context.Logger)
+        WorkDefinition work;
+        if (job is null)
+        {
+            work = registration.Service!.Define(services, candidate);
+        }
+        else
+        {
+            work = new JobDefinition(job, candidate.Election, clock, candidate.Context.Logger)
             {
                 // A job class creates its own scope.
                 Scopes = job is DelegateJob ? scopes : null,
                 RunLimit = registration.Options.MaxConcurrentRuns is { } limit ? new(limit) : null,
             };
+        }
+
         return new PartitionDefinition(
             work, registration.Count ?? 0, registration.ListKeys is null ? null : ListAsync, registration.Options)
         {

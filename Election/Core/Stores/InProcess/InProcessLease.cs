@@ -201,9 +201,21 @@ internal sealed class InProcessLease : ILeaseWatch, IDisposable
             next.Wake.Set();
         }
 
-        var due = _term is not null ? _state.EndsAt
-            : _reservedFor is not null ? _reservationEndsAt : _queue.Min(w => (long?)GetEarliestAcquireTime(w));
+        var due = GetNextDeadline();
         _timer.Change(due is { } at ? _clock.Until(at).ForTimer() : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>
+    /// Returns the timestamp at which the lease or its reservation expires, or at which the first waiter becomes
+    /// eligible. Returns null if the lease is free and no candidate waits.
+    /// </summary>
+    private long? GetNextDeadline()
+    {
+        if (_term is not null)
+            return _state.EndsAt;
+        if (_reservedFor is not null)
+            return _reservationEndsAt;
+        return _queue.Min(w => (long?)GetEarliestAcquireTime(w));
     }
 
     /// <summary>

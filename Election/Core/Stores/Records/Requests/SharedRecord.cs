@@ -179,10 +179,7 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
 
     private RecordView<T> Parse(StoredRecord? stored)
     {
-        // Most polls find the record unchanged.
-        var envelope = stored is null ? null
-            : _parsed is { } last && last.Text == stored.Value ? last.Envelope
-            : Remember(stored.Value, RecordFormat.Parse<T>(stored.Value));
+        var envelope = stored is null ? null : ParseEnvelope(stored.Value);
         var problem = stored is not null && envelope is null ? FindProblem(stored.Value) : null;
         _isUnreadable = problem is not null;
         if (problem is not null)
@@ -192,16 +189,31 @@ internal sealed class SharedRecord<T>(RecordClient client, string election, Acti
             : ToView(envelope, stored!.Version);
     }
 
+    /// <summary>Returns null if the text is unreadable.</summary>
+    private Envelope<T>? ParseEnvelope(string text)
+    {
+        // Most polls find the record unchanged.
+        if (_parsed is { } last && last.Text == text)
+            return last.Envelope;
+        return Remember(text, RecordFormat.Parse<T>(text));
+    }
+
     private Envelope<T>? Remember(string text, Envelope<T>? envelope)
     {
         _parsed = onLatest is null || envelope is null ? null : new(text, envelope);
         return envelope;
     }
 
-    private static string? FindProblem(string unreadable) =>
-        RecordFormat.FormatOf(unreadable) is > RecordFormat.Current and var format
-            ? $"has format version {format}, which this release cannot read; upgrade this node"
-            : T.Remedy is { } remedy ? $"is damaged, and was left unchanged; {remedy}" : null;
+    /// <summary>Returns why an unreadable record must not be overwritten, or null if it may count as empty.</summary>
+    private static string? FindProblem(string unreadable)
+    {
+        var format = RecordFormat.FormatOf(unreadable);
+        if (format > RecordFormat.Current)
+            return $"has format version {format}, which this release cannot read; upgrade this node";
+        if (T.Remedy is { } remedy)
+            return $"is damaged, and was left unchanged; {remedy}";
+        return null;
+    }
 
     private RecordView<T> ToView(Envelope<T> envelope, string version) =>
         new(envelope.Content, version, envelope.Sequence, envelope.WriteId, client.Clock.GetTimestamp());

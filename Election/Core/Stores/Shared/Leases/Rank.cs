@@ -10,10 +10,14 @@ internal static class Rank
         ?? string.CompareOrdinal(id.Incarnation, other.Incarnation);
 
     /// <summary>Compares by priority and node ID. Returns null for a tie.</summary>
-    public static int? Compare(int priority, string? nodeId, int otherPriority, string? otherNodeId) =>
-        priority != otherPriority ? otherPriority.CompareTo(priority)
-        : nodeId != otherNodeId ? string.CompareOrdinal(nodeId, otherNodeId)
-        : null;
+    public static int? Compare(int priority, string? nodeId, int otherPriority, string? otherNodeId)
+    {
+        if (priority != otherPriority)
+            return otherPriority.CompareTo(priority);
+        if (nodeId != otherNodeId)
+            return string.CompareOrdinal(nodeId, otherNodeId);
+        return null;
+    }
 
     public static Member[] Ranked(this IEnumerable<Member> members)
     {
