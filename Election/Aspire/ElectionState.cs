@@ -56,10 +56,24 @@ internal sealed class ElectionState(string name)
     /// <summary>A project that names no store is assumed to use that of the others.</summary>
     public bool MayUse(IResource? store) => store is null || Projects.Values.All(used => (used ?? store) == store);
 
-    /// <summary>One replica of each project reads the store. The previous one continues until it has done so.</summary>
-    public bool NeedsRowsFrom(IResource project, string replica) =>
-        Replicas.Find(report => report.Project == project) is not { } best || best.Name == replica ||
-        (best.Work?.Jobs is null && _reports.GetValueOrDefault(replica)?.Work?.Jobs is not null);
+    /// <summary>
+    /// Whether to request the state of the jobs from this replica. To limit the load on the store, only the best
+    /// informed replica of each project reads it.
+    /// </summary>
+    public bool NeedsRowsFrom(IResource project, string replica)
+    {
+        var preferred = Replicas.Find(report => report.Project == project);
+        if (preferred is null || preferred.Name == replica)
+            return true;
+
+        var preferredHasTakenOver = preferred.Work?.Jobs is not null;
+        if (preferredHasTakenOver)
+            return false;
+
+        // The previous reader continues until then, so that the jobs' rows in the dashboard keep their state.
+        var isPreviousReader = _reports.GetValueOrDefault(replica)?.Work?.Jobs is not null;
+        return isPreviousReader;
+    }
 
     public void Update(ReplicaReport report)
     {

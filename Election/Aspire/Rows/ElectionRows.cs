@@ -85,13 +85,13 @@ internal sealed partial class ElectionRows(
                 .Select(replica => $"{replica.Name}: {replica.Work!.StoreError}").Min();
         if (JobDisplay.NameProblems([.. election.Problems.Keys]) is { } jobs)
             problem = problem is null ? jobs : $"{problem} · {jobs}";
-        var (state, summary) = leader is not null ? (KnownResourceStates.Running, $"{leader.Name} leads")
-            : replicas.Count + election.NameMismatches.Count > 0 ? (Row.NoLeader, "no replica leads")
-            : (Row.Unknown, "unknown: no replica is connected");
-        var note = problem ??
-            (replicas.Exists(replica => replica.Work is null) ? "update the project's packages to see its jobs"
-            : _jobs.Count == WorkReport.MaxRows ? $"at most {WorkReport.MaxRows} jobs are shown"
-            : null);
+        var (state, summary) = leader switch
+        {
+            not null => (KnownResourceStates.Running, $"{leader.Name} leads"),
+            null when IsAnyConnected(replicas) => (Row.NoLeader, "no replica leads"),
+            null => (Row.Unknown, "unknown: no replica is connected"),
+        };
+        var note = problem ?? ExplainMissingJobs(replicas);
         var page = FindPage(replicas);
         ResourcePropertySnapshot[] properties = [NameProperty, Row.Property("election.leader", "Leader", leader?.Name)];
         _parent.Enabled = leader is null ? [] : [AppHostProtocol.Resign];
@@ -104,15 +104,31 @@ internal sealed partial class ElectionRows(
             });
     }
 
+    /// <summary>A replica that has no election of this name sends no report, but is connected too.</summary>
+    private bool IsAnyConnected(List<ReplicaReport> replicas) => replicas.Count + election.NameMismatches.Count > 0;
+
+    /// <summary>Returns why some jobs may have no row, or null if all are shown.</summary>
+    private string? ExplainMissingJobs(List<ReplicaReport> replicas)
+    {
+        if (replicas.Exists(replica => replica.Work is null))
+            return "update the project's packages to see its jobs";
+        if (_jobs.Count == WorkReport.MaxRows)
+            return $"at most {WorkReport.MaxRows} jobs are shown";
+        return null;
+    }
+
     private Task ShowJobAsync(string name, Row row, JobReport? job, List<ReplicaReport> replicas)
     {
         var problem = WorkReport.FindProblem(name, replicas.Select(replica => replica.Work));
         if (job is { Status: "Waiting", Name: not "migrations" } && problem is null && election.Obstacle is { } reason)
             job = job with { Status = Row.Blocked, Detail = reason, Node = null };
         var own = replicas.FindAll(replica => replica.Project == _projects[name]);
-        var (state, summary) = job is not null
-            ? (JobDisplay.State(job, problem), JobDisplay.Summary(job, problem, clock.GetUtcNow()))
-            : (Row.Unknown, own.Count == 0 ? "unknown: no replica is connected" : "unknown: waiting for the store");
+        var (state, summary) = job switch
+        {
+            not null => (JobDisplay.State(job, problem), JobDisplay.Summary(job, problem, clock.GetUtcNow())),
+            null when own.Count == 0 => (Row.Unknown, "unknown: no replica is connected"),
+            null => (Row.Unknown, "unknown: waiting for the store"),
+        };
         ResourcePropertySnapshot[] properties =
         [
             new("resource.parentName", _parent.Name),
@@ -127,7 +143,12 @@ internal sealed partial class ElectionRows(
         return notifications.PublishUpdateAsync(row, last => Row.Show(last, state, summary, problem, properties) with
         {
             ResourceType = "Job",
-            IconName = job is null ? last.IconName : job.IsService ? "ArrowRepeatAll" : "CalendarClock",
+            IconName = job switch
+            {
+                null => last.IconName,
+                { IsService: true } => "ArrowRepeatAll",
+                _ => "CalendarClock",
+            },
             Urls = page is null ? [] : [new(null, page, false) { DisplayProperties = new("Runs") }],
             StartTimeStamp = job?.LastRun?.UtcDateTime,
             // Aspire cannot remove a resource.
