@@ -28,8 +28,8 @@ public sealed class KubernetesOptions
             // minutes for every watch.
             sockets.ActivityHeadersPropagator = null;
         };
-        Namespace = space is { Length: > 0 } ? space
-            : configuration.Namespace?.Trim() is { Length: > 0 } found ? found : "default";
+        var configuredNamespace = string.IsNullOrEmpty(space) ? configuration.Namespace?.Trim() : space;
+        Namespace = string.IsNullOrEmpty(configuredNamespace) ? "default" : configuredNamespace;
     }
 
     /// <summary>The namespace of the Leases.</summary>
@@ -54,13 +54,7 @@ public sealed class KubernetesOptions
         var kubeconfigVariable = Environment.GetEnvironmentVariable("KUBECONFIG") ?? "";
         try
         {
-            var configuration =
-                kubeconfig is { Length: > 0 } && kubeconfig != kubeconfigVariable
-                    ? KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig)
-                // KUBECONFIG can list several files, which must be merged.
-                : kubeconfigVariable.Length > 0 ? KubernetesClientConfiguration.BuildDefaultConfig()
-                : KubernetesClientConfiguration.IsInCluster() ? CreateInClusterConfiguration()
-                : KubernetesClientConfiguration.BuildConfigFromConfigFile();
+            var configuration = LoadConfiguration(kubeconfig, kubeconfigVariable);
             return new KubernetesOptions(configuration, space);
         }
         catch (Exception exception) when (exception is not OutOfMemoryException)
@@ -71,6 +65,18 @@ public sealed class KubernetesOptions
                 $"{ConfigurationAdvice}",
                 exception);
         }
+    }
+
+    private static KubernetesClientConfiguration LoadConfiguration(string? kubeconfig, string kubeconfigVariable)
+    {
+        if (kubeconfig is { Length: > 0 } && kubeconfig != kubeconfigVariable)
+            return KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeconfig);
+        // KUBECONFIG can list several files, which must be merged.
+        if (kubeconfigVariable.Length > 0)
+            return KubernetesClientConfiguration.BuildDefaultConfig();
+        if (KubernetesClientConfiguration.IsInCluster())
+            return CreateInClusterConfiguration();
+        return KubernetesClientConfiguration.BuildConfigFromConfigFile();
     }
 
     private static X509ChainPolicy TrustOnly(X509Certificate2Collection authorities)

@@ -27,10 +27,14 @@ internal sealed record LeaseView(long Term, Holder? Holder, TimeSpan Remaining, 
     /// Returns the more recent of two views of the lease: the later term, then the one that is released, then the later
     /// expiry.
     /// </summary>
-    public LeaseView Newer(LeaseView other) =>
-        other.Term != Term ? other.Term > Term ? other : this
-        : other.Released != Released ? other.Released ? other : this
-        : other.Remaining > Remaining ? other : this;
+    public LeaseView Newer(LeaseView other)
+    {
+        if (other.Term != Term)
+            return other.Term > Term ? other : this;
+        if (other.Released != Released)
+            return other.Released ? other : this;
+        return other.Remaining > Remaining ? other : this;
+    }
 
     public Sighting ToSighting(TimeProvider clock) => Holder is { } holder && !Released && Remaining > TimeSpan.Zero
         ? new Sighting(holder.ToLeader(Term), clock.After(Remaining))

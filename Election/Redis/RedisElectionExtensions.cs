@@ -137,9 +137,14 @@ public static class RedisElectionExtensions
 
     private static ElectionBuilder Register(ElectionBuilder election, string? name, RedisStoreOptions options)
     {
-        var findClient = options.ConnectionString is { } connectionString ? AddClient(election, connectionString)
-            : name is not null ? AddNamedClient(election, name)
-            : services => FindHostClient(services, election.Election);
+        Func<IServiceProvider, Func<IConnectionMultiplexer>> findClient;
+        if (options.ConnectionString is { } connectionString)
+            findClient = AddClient(election, connectionString);
+        else if (name is not null)
+            findClient = AddNamedClient(election, name);
+        else
+            findClient = services => FindHostClient(services, election.Election);
+
         return election.UseStore(services =>
         {
             StoreOptionsErrors.ThrowIfAny<RedisStoreOptions>(election.Election, options.Validate(hasClient: false));

@@ -47,10 +47,12 @@ public sealed class RedisStoreOptions
         try
         {
             var endpoints = ConfigurationOptions.Parse(connectionString).EndPoints;
+            if (endpoints.Count == 0)
+                return "names no server";
             // The client would accept a URL as a host name, and connection errors would then show its password.
-            return endpoints.Count == 0 ? "names no server"
-                : endpoints.OfType<DnsEndPoint>().Any(e => e.Host.AsSpan().ContainsAny('/', '@')) ? "is a URL"
-                : null;
+            if (endpoints.OfType<DnsEndPoint>().Any(e => e.Host.AsSpan().ContainsAny('/', '@')))
+                return "is a URL";
+            return null;
         }
         catch (Exception exception) when (exception is ArgumentException or FormatException)
         {

@@ -76,10 +76,14 @@ internal sealed class AdapterProbe(IRecordStore adapter, TimeSpan timeout) : IAs
             (adapter as IDisposable)?.Dispose();
     }
 
-    private static string Describe(StoredRecord? record) => record is null
-        ? "no record"
-        : $"version '{record.Version}', {record.Value.Length} characters: " +
-            (record.Value.Length > MaxShownLength ? $"{record.Value[..MaxShownLength]}..." : record.Value);
+    private static string Describe(StoredRecord? record)
+    {
+        if (record is null)
+            return "no record";
+
+        var shown = record.Value.Length > MaxShownLength ? $"{record.Value[..MaxShownLength]}..." : record.Value;
+        return $"version '{record.Version}', {record.Value.Length} characters: {shown}";
+    }
 
     private async Task<StoredRecord> WriteAsync(string key, string value, string? expectedVersion, string rule)
     {

@@ -51,8 +51,14 @@ internal sealed class CommitLog
     /// <summary>Returns whether a transaction has committed, or null if later commits have displaced its ID.</summary>
     /// <param name="id">The transaction's ID.</param>
     /// <param name="countBefore">The <see cref="Count"/> that the transaction read.</param>
-    public bool? HasCommitted(string id, long countBefore) =>
-        _ids?.Contains(id) == true ? true : Count - countBefore <= Capacity ? false : null;
+    public bool? HasCommitted(string id, long countBefore)
+    {
+        if (_ids?.Contains(id) == true)
+            return true;
+
+        var wouldStillBeListed = Count - countBefore <= Capacity;
+        return wouldStillBeListed ? false : null;
+    }
 
     public async Task AppendAsync(string id, CancellationToken cancellationToken)
     {

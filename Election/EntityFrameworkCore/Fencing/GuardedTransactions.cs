@@ -86,10 +86,14 @@ internal sealed class GuardedTransactions : IObserver<KeyValuePair<string, objec
             Subscriptions.GetValue(listener, static l => l.Subscribe(new GuardedTransactions(), Events.Contains));
     }
 
-    private static Entry? Find(IDbContextTransaction? transaction) =>
-        transaction is not IInfrastructure<DbTransaction> relational ? null
-        : Entries.TryGetValue(transaction, out var entry) ? entry
-        : Find(relational.Instance);
+    private static Entry? Find(IDbContextTransaction? transaction)
+    {
+        if (transaction is not IInfrastructure<DbTransaction> relational)
+            return null;
+        if (Entries.TryGetValue(transaction, out var entry))
+            return entry;
+        return Find(relational.Instance);
+    }
 
     private static Entry? Find(DbTransaction transaction) =>
         Entries.TryGetValue(transaction, out var entry) ? entry : null;

@@ -89,8 +89,14 @@ internal sealed class EtcdClient : IDisposable
             var connection = pinnedConnection ?? Volatile.Read(ref _connection);
             var startedAt = _clock.GetTimestamp();
             var remaining = _clock.Until(deadline);
-            using var timeoutSource = new CancellationTokenSource(
-                remaining < RetryDelay ? RetryDelay : remaining < attemptTimeout ? remaining : attemptTimeout, _clock);
+            var timeLimit = attemptTimeout;
+            // An attempt that starts close to the deadline still needs some time to succeed.
+            if (remaining < RetryDelay)
+                timeLimit = RetryDelay;
+            else if (remaining < attemptTimeout)
+                timeLimit = remaining;
+
+            using var timeoutSource = new CancellationTokenSource(timeLimit, _clock);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeoutSource.Token);
             Exception failure;
             bool wasReplaced;

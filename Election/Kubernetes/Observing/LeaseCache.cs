@@ -77,7 +77,11 @@ internal sealed class LeaseCache(LeaseApi api, string name)
     public LeaseView? GetCurrent(WakeSignal listener)
     {
         lock (_lock)
-            return _listeners[listener] is { } failure ? throw failure : _isCurrent ? _latest : null;
+        {
+            if (_listeners[listener] is { } failure)
+                throw failure;
+            return _isCurrent ? _latest : null;
+        }
     }
 
     /// <summary>Reads the current Lease from the server.</summary>
@@ -156,8 +160,11 @@ internal sealed class LeaseCache(LeaseApi api, string name)
                 // Back off so that a watch that keeps ending immediately does not overload the server. No events arrive
                 // during the delay, so it is limited to a small fraction of the lease duration.
                 var maxDelay = RequestTimeout.ForLease(Latest!.Duration) / 2;
-                delay = Clock.GetElapsedTime(startedAt) > maxDelay ? InitialRetryDelay
-                    : delay * 2 < maxDelay ? delay * 2 : maxDelay;
+                var wasWatchStable = Clock.GetElapsedTime(startedAt) > maxDelay;
+                if (wasWatchStable)
+                    delay = InitialRetryDelay;
+                else
+                    delay = delay * 2 < maxDelay ? delay * 2 : maxDelay;
                 await Task.Delay(delay, Clock, watching.Token);
             }
         }

@@ -41,7 +41,12 @@ internal static partial class LeaseNames
         return $"{EncodedPrefix}{lowercase}-{suffix}";
     }
 
-    private static int CharacterClass(char c) => c == '.' ? 2 : c == '_' || char.IsAsciiLetterUpper(c) ? 1 : 0;
+    private static int CharacterClass(char c) => c switch
+    {
+        '.' => 2,
+        '_' or (>= 'A' and <= 'Z') => 1,
+        _ => 0,
+    };
 
     [GeneratedRegex(@"\A[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*\z")]
     private static partial Regex ValidName();

@@ -33,10 +33,17 @@ internal sealed class LeaseView
         Duration = isOwn
             ? Record!.LeaseDuration
             : TimeSpan.FromSeconds(spec?.LeaseDurationSeconds ?? DefaultDurationSeconds);
-        (Token, FirstToken) = isOwn ? (Record!.Token, Record.First)
-            : lease is null ? (0, 0) : DeriveForeignTokens(lease);
         if (isOwn)
+        {
+            Token = Record!.Token;
+            FirstToken = Record.First;
             OwnRecord = Record;
+        }
+        else if (lease is not null)
+        {
+            (Token, FirstToken) = DeriveForeignTokens(lease);
+        }
+
         if (IsHeld)
         {
             Leader = OwnRecord is { } own

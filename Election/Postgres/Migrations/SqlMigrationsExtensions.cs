@@ -50,9 +50,12 @@ public static class SqlMigrationsExtensions
     /// The data source is resolved only when migrations run, so that an invalid connection string fails the job and not
     /// the host.
     /// </summary>
-    private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election) =>
-        services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource))
-            ? services.GetRequiredService<NpgsqlDataSource>
-        : services.GetKeyedService<ElectionDatabase>(election) is { } database ? () => database.Find(services)
-        : null;
+    private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election)
+    {
+        if (services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource)))
+            return services.GetRequiredService<NpgsqlDataSource>;
+        if (services.GetKeyedService<ElectionDatabase>(election) is { } database)
+            return () => database.Find(services);
+        return null;
+    }
 }

@@ -65,10 +65,17 @@ internal static class Handshake
         if (!key.Verify(SigningInput("claim", text, acceptorNonce), message.AsSpan(^ClusterKey.Size..)) ||
             Claim.Parse(text) is not { } claim)
             return (null, ConnectionRefusal.Key);
-        return (claim, claim.To != peers.Self || claim.From == peers.Self ? ConnectionRefusal.Receiver
-            : !(claim.IsClient || peers.Others.ContainsKey(claim.From)) ||
-                !claim.Fingerprint.AsSpan().SequenceEqual(peers.Fingerprint) ? ConnectionRefusal.List
-            : ConnectionRefusal.None);
+
+        var isMisaddressed = claim.To != peers.Self || claim.From == peers.Self;
+        if (isMisaddressed)
+            return (claim, ConnectionRefusal.Receiver);
+
+        var isClientOrListedPeer = claim.IsClient || peers.Others.ContainsKey(claim.From);
+        var agreesOnPeers = isClientOrListedPeer && claim.Fingerprint.AsSpan().SequenceEqual(peers.Fingerprint);
+        if (!agreesOnPeers)
+            return (claim, ConnectionRefusal.List);
+
+        return (claim, ConnectionRefusal.None);
     }
 
     /// <summary>

@@ -91,7 +91,9 @@ internal static class RaftMessages
             Kind.CandidacyChanged => new CandidacyChanged(from, to, term),
             _ => null,
         };
-        return message is null ? null : message with { BidPriority = hasBid ? priority : null, BidName = name };
+        if (message is null)
+            return null;
+        return message with { BidPriority = hasBid ? priority : null, BidName = name };
     }
 
     private static Kind KindOf(RaftMessage message) => message switch

@@ -138,12 +138,16 @@ internal static class RedisErrors
 
         var failure = Causes(exception).OfType<RedisConnectionException>()
             .LastOrDefault(e => e.FailureType != ConnectionFailureType.UnableToResolvePhysicalConnection)?.FailureType;
-        return failure == ConnectionFailureType.AuthenticationFailure
-            ? $"refused the password ({Quote(Causes(exception).Last().Message, options)}); "
-                + "set the correct user and password in the connection string or the client"
-            : $"is not reachable ({failure ?? ConnectionFailureType.UnableToConnect}); "
-                + "check that it is running, and the address, ssl and serviceName in the connection string"
-                + (options is { Ssl: true } ? ". Over TLS, a wrong password can cause this too" : "");
+        if (failure == ConnectionFailureType.AuthenticationFailure)
+        {
+            return $"refused the password ({Quote(Causes(exception).Last().Message, options)}); "
+                + "set the correct user and password in the connection string or the client";
+        }
+
+        var tlsHint = options is { Ssl: true } ? ". Over TLS, a wrong password can cause this too" : "";
+        return $"is not reachable ({failure ?? ConnectionFailureType.UnableToConnect}); "
+            + "check that it is running, and the address, ssl and serviceName in the connection string"
+            + tlsHint;
     }
 
     private static IEnumerable<Exception> Causes(Exception exception)

@@ -39,12 +39,18 @@ internal sealed class SqliteDialect : Dialect
     }
 
     /// <summary>A missing table has no error code, and every driver passes on SQLite's untranslated messages.</summary>
-    public override SqlFailure Classify(DbException exception) =>
-        Says(exception, "no such table") ? SqlFailure.MissingTable
-        : Says(exception, "unable to open database") ? SqlFailure.MissingDatabase
-        : Says(exception, "readonly database") ? SqlFailure.ReadOnly
-        : Says(exception, "is locked") ? SqlFailure.Locked
-        : SqlFailure.Other;
+    public override SqlFailure Classify(DbException exception)
+    {
+        if (Says(exception, "no such table"))
+            return SqlFailure.MissingTable;
+        if (Says(exception, "unable to open database"))
+            return SqlFailure.MissingDatabase;
+        if (Says(exception, "readonly database"))
+            return SqlFailure.ReadOnly;
+        if (Says(exception, "is locked"))
+            return SqlFailure.Locked;
+        return SqlFailure.Other;
+    }
 
     private static bool Says(DbException exception, string text) =>
         exception.Message.Contains(text, StringComparison.Ordinal);

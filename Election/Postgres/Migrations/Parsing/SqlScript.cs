@@ -46,17 +46,35 @@ internal sealed partial record SqlScript(
         || statement.Text.StartsWith(@"\restrict ", StringComparison.Ordinal)
         || statement.Text.StartsWith(@"\unrestrict ", StringComparison.Ordinal);
 
-    private static string? ProblemOf(SqlStatement statement, bool isTransactional) =>
-        statement.Text.StartsWith('\\') ? "psql commands are not supported. Remove the line"
-        : (statement.Is("ROLLBACK") && !statement.Has("TO")) || statement.Is("ABORT") ||
-            statement.Is("PREPARE TRANSACTION") || statement.Is("COMMIT PREPARED")
-            ? "a file is committed as a whole, so it cannot roll back or prepare a transaction. Remove the statement"
-        : !isTransactional ? null
-        : statement.BeginsTransaction &&
-            (statement.Has("SERIALIZABLE") || statement.Has("REPEATABLE") || statement.Has("ONLY"))
-            ? $"a file runs in one transaction of the default mode. {MarkerAdvice}"
-        : IsNonTransactional(statement) ? $"this statement cannot run inside a transaction. {MarkerAdvice}"
-        : null;
+    /// <summary>Returns why a migration file cannot contain the statement, or null if it can.</summary>
+    private static string? ProblemOf(SqlStatement statement, bool isTransactional)
+    {
+        if (statement.Text.StartsWith('\\'))
+            return "psql commands are not supported. Remove the line";
+        if (RollsBackTransaction(statement) || IsTwoPhaseCommit(statement))
+        {
+            return "a file is committed as a whole, so it cannot roll back or prepare a transaction. " +
+                "Remove the statement";
+        }
+
+        if (!isTransactional)
+            return null;
+        if (statement.BeginsTransaction && HasNonDefaultMode(statement))
+            return $"a file runs in one transaction of the default mode. {MarkerAdvice}";
+        if (IsNonTransactional(statement))
+            return $"this statement cannot run inside a transaction. {MarkerAdvice}";
+        return null;
+    }
+
+    /// <summary><c>ROLLBACK TO</c> only returns to a savepoint, and leaves the transaction open.</summary>
+    private static bool RollsBackTransaction(SqlStatement statement) =>
+        (statement.Is("ROLLBACK") && !statement.Has("TO")) || statement.Is("ABORT");
+
+    private static bool IsTwoPhaseCommit(SqlStatement statement) =>
+        statement.Is("PREPARE TRANSACTION") || statement.Is("COMMIT PREPARED");
+
+    private static bool HasNonDefaultMode(SqlStatement statement) =>
+        statement.Has("SERIALIZABLE") || statement.Has("REPEATABLE") || statement.Has("ONLY");
 
     private static bool IsNonTransactional(SqlStatement statement) =>
         (statement.Has("CONCURRENTLY")

@@ -119,7 +119,13 @@ internal sealed partial class SqlSplitter
         {
             if (_position >= _sql.Length)
                 throw Unclosed("comment", start);
-            var change = Rest.StartsWith("/*") ? 1 : Rest.StartsWith("*/") ? -1 : 0;
+            // Block comments nest in PostgreSQL.
+            var change = Rest switch
+            {
+                ['/', '*', ..] => 1,
+                ['*', '/', ..] => -1,
+                _ => 0,
+            };
             depth += change;
             _position += change == 0 ? 1 : 2;
         }
