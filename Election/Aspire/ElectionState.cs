@@ -70,7 +70,7 @@ internal sealed class ElectionState(string name)
         if (preferredHasTakenOver)
             return false;
 
-        // The previous reader continues until then, so that the jobs' rows in the dashboard keep their state.
+        // The previous reader continues until the preferred one reports, so that the jobs' rows keep their state.
         var isPreviousReader = _reports.GetValueOrDefault(replica)?.Work?.Jobs is not null;
         return isPreviousReader;
     }

@@ -227,9 +227,12 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
 
         // The stored state also says running while the service starts, which may be about to fail. Only the leader can
         // see the difference.
-        if (Workload.Leader is { IsPlanned: true } leader)
-            return leader.Find(stored.Job)?.Current?.IsRunning == true;
+        var localWork = Workload.Leader;
+        var thisNodeRunsLeaderWork = localWork is { IsPlanned: true };
+        if (thisNodeRunsLeaderWork)
+            return localWork!.Find(stored.Job)?.Current?.IsRunning == true;
 
+        // A former leader that crashed has left its state at running.
         return stored.LastTerm == controller.LeaderTerm;
     }
 

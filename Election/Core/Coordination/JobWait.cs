@@ -100,11 +100,11 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
                 "so the wait for it would never end.");
         if (await new WaitObstacles(Context, _required).FindAsync(entries, cancellationToken) is { } obstacle)
         {
-            StandAside(obstacle, cancellationToken);
+            YieldWithBackoff(obstacle, cancellationToken);
             return false;
         }
 
-        await StopStandingAsideAsync();
+        await EndYieldAsync();
         var reason = ActInCurrentRole(entries, record, cancellationToken);
         _log.Report(reason);
         return false;
@@ -130,7 +130,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private bool ShowsSuccess(JobRecord record)
     {
         var hasSucceeded = new ObservedJob(record, default).HasSucceeded(Schedule);
-        var isVersionDone = hasSucceeded && Schedule.Version is not null;
+        var isVersionDone = hasSucceeded && Schedule.IsRunOnce;
         if (record.IsSkipped && !isVersionDone)
             throw new InvalidOperationException(
                 $"The job '{job.Name}' of election '{Context.Election}' was {record.State!.State}{SkipAdvice}");
@@ -165,7 +165,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     }
 
     /// <summary>Leaves the leadership to other candidates for as long as only an operator can end the wait.</summary>
-    private void StandAside(string obstacle, CancellationToken cancellationToken)
+    private void YieldWithBackoff(string obstacle, CancellationToken cancellationToken)
     {
         _log.Report(obstacle);
         // A pause lets a run finish, and a request runs a paused job.
@@ -182,7 +182,7 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
         WithdrawRequest();
     }
 
-    private async Task StopStandingAsideAsync()
+    private async Task EndYieldAsync()
     {
         using var obstacle = _obstacle;
         _obstacle = null;
@@ -269,15 +269,14 @@ internal sealed class JobWait(Candidate node, WorkContext work, WorkRunner runne
     private DateTimeOffset? NextRun(JobRecord record)
     {
         var isRunning = record.State?.Status == LeaderJobStatus.Running;
-        var isRunOnce = Schedule.Version is not null;
-        var isDueNow = _request is not null || isRunOnce;
+        var isDueNow = _request is not null || Schedule.IsRunOnce;
         if (isDueNow || isRunning)
             return null;
 
         if (record.State is { NextRun: { } planned } state && state.Schedule == Schedule.ToString())
             return planned;
 
-        return Schedule.Expression is null ? null : Schedule.NextAfter(work.Clock.GetUtcNow());
+        return Schedule.IsCron ? Schedule.NextAfter(work.Clock.GetUtcNow()) : null;
     }
 
     private string Describe(JobRecord record) =>

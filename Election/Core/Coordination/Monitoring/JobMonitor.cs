@@ -60,7 +60,7 @@ internal sealed class JobMonitor(
         lock (_gate)
         {
             var now = context.Clock.GetUtcNow();
-            if (!IsLastAttemptFresh(inputs, now) && _reading.IsCompleted)
+            if (!IsLastReadFresh(inputs, now) && _reading.IsCompleted)
             {
                 _attempt = (clock.GetTimestamp(), now, inputs);
                 _reading = DetachedTask.Start(() => context.Main.Threads.Start(() => ReadAsync(now)));
@@ -74,7 +74,7 @@ internal sealed class JobMonitor(
 
     public List<JobStanding> GetStandings() => [.. _facts.Collect(_last).Select(WorkHealth.Assess)];
 
-    private bool IsLastAttemptFresh(Inputs inputs, DateTimeOffset now)
+    private bool IsLastReadFresh(Inputs inputs, DateTimeOffset now)
     {
         if (_attempt is not { } attempt || attempt.Inputs != inputs)
             return false;

@@ -48,7 +48,7 @@ internal sealed class LostStates(ElectionContext context, WorkloadController con
             return false;
 
         // A run-once job without a record is due anyway.
-        var isRunOnce = job.Plan.Schedule.Version is not null;
+        var isRunOnce = job.Plan.Schedule.IsRunOnce;
         var awaitsFirstRun = stored is { LastRun: null, Status: LeaderJobStatus.Waiting };
         return !isRunOnce && awaitsFirstRun;
     }

@@ -7,7 +7,7 @@ internal sealed class MissingWork(Candidate node, WorkloadController controller,
 {
     private readonly long _startedAt = clock.GetTimestamp();
 
-    /// <summary>For each job or service, the timestamp at which it was last known not to be missing.</summary>
+    /// <summary>For each job or service, the timestamp at which it last did not count as missing.</summary>
     private readonly ConcurrentDictionary<string, long> _coveredAt = new();
 
     /// <summary>Returns for how long the work had been missing at the last read, or null if it is not.</summary>

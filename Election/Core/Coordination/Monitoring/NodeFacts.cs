@@ -169,8 +169,8 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
             deadline = deadline with { GracePeriod = grace };
 
         // A job may have succeeded since the read, so its state says nothing about a later time while a node leads.
-        var mayHaveSucceededSince = term is not null && !reading.IsOutdated && context.Main.Health.Error is null;
-        if (mayHaveSucceededSince)
+        var hasCurrentReading = term is not null && !reading.IsOutdated && context.Main.Health.Error is null;
+        if (hasCurrentReading)
             return new(deadline, Now: reading.At, reading.Term);
 
         return new(deadline, Now: context.Clock.GetUtcNow(), term);

@@ -134,11 +134,16 @@ internal sealed class KnownCommands(WorkDefinition work)
         return known.IsClosed && isOpenInStore;
     }
 
+    /// <summary>
+    /// Adopts the stored pause or resume if it is newer than the known one. The time of a resume decides which
+    /// occurrences fell into the pause, and so are not run.
+    /// </summary>
     private void MergePause(PauseCommand? stored, DateTimeOffset previousRead)
     {
         var latest = PauseCommand.Later(_pause, stored);
         var isResumed = _pause is { IsPaused: true } && latest is { IsPaused: false };
-        // The previous read showed a pause, so the resume came later, whatever the clock of its node said.
+        // The previous read showed a pause, so the resume came later, whatever the clock of its node said. A command
+        // without a sequence is ordered by its time, so the sequence keeps its place when that time is corrected.
         if (isResumed && latest!.At < previousRead)
             latest = latest with { At = previousRead, Sequence = latest.Order };
 

@@ -111,8 +111,8 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
     }
 
     /// <summary>
-    /// The state has one succeeded version, so the list is needed if there are more. After a crash, only the state may
-    /// have an earlier version, which the success of the plan's version would overwrite.
+    /// Whether the succeeded versions of a run-once job need a separate entry. A forgotten version would run again
+    /// after a rollback. Readers also find versions in the run history, and the latest one in the state.
     /// </summary>
     private bool NeedsVersionList()
     {
@@ -122,6 +122,8 @@ internal sealed record RecordDraft(JobRecord Record, SavedPlan Plan, string Node
         if (only == Plan.Version)
             return false;
 
+        // A crash between two writes can leave the state as the only record of the earlier version, and the success of
+        // the plan's version will replace it there.
         var historyShowsSuccess = Record.Runs.Any(run => run.HasSucceeded && run.Version == only);
         return !historyShowsSuccess;
     }

@@ -41,7 +41,7 @@ internal sealed class Departure(PartitionService service, Action wake)
     }
 
     /// <param name="plan">The latest plan.</param>
-    /// <param name="roster">The other nodes, or null if their reports could not be read.</param>
+    /// <param name="roster">All nodes of the service, or null if their reports could not be read.</param>
     public void Check(PartitionPlan? plan, Roster? roster)
     {
         if (!ShouldWait(plan, roster))
@@ -60,9 +60,11 @@ internal sealed class Departure(PartitionService service, Action wake)
     private bool HasNewcomer(Roster roster) => roster.Responsive.Any(member =>
         member.Id != service.Self && member.Report.IsAvailable && roster.AvailableFor(member.Id) < NewcomerPeriod);
 
-    /// <summary>The planner may not have seen the new node yet, so this computes the plan that it will write.</summary>
+    /// <summary>Whether each of this node's partitions has only its planned successor in the queue.</summary>
     private bool AreSuccessorsReady(PartitionPlan plan, Roster roster)
     {
+        // The planner may not have seen the new node yet, so this predicts its choice of successors. No node counts as
+        // settled, because that would also plan moves to even out the load.
         var next = Balancer.Balance(plan, roster.Responsive, isSettled: static _ => false, service.Definition.Rotation);
         foreach (var (slot, planned) in next.Index())
         {

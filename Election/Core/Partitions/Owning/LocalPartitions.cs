@@ -238,7 +238,10 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         return handovers <= WaveSize;
     }
 
-    /// <summary>With any other node in the queue, the partition could go there and would have to move again.</summary>
+    /// <summary>
+    /// Whether a planned handover may begin, because its successor waits alone for the lease. With any other node in
+    /// the queue, the partition could go there and would have to move again.
+    /// </summary>
     private bool IsReadyToMove(PartitionLease lease, PartitionPlan plan, Roster? roster)
     {
         if (!lease.IsHeld || !_index.Positions.TryGetValue(lease.Key, out var position))

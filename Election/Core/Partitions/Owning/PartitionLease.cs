@@ -291,6 +291,7 @@ internal sealed class PartitionLease
     }
 
     /// <summary>Whether the lease shows no trace of an owner, and the store has not been found intact since.</summary>
+    /// <remarks>Records when the lease was first seen free.</remarks>
     private bool MayStoreHaveLostLease(bool wasReleased, long intactAt)
     {
         var hasSeenOwner = Observer.HighestTerm != 0;

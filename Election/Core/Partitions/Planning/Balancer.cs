@@ -275,6 +275,9 @@ internal sealed class Balancer
         public bool AcceptsMoves => HasRoom && !IsAvoided;
     }
 
+    /// <summary>The assignment of one partition while it is being planned.</summary>
+    /// <param name="Index">The partition's position in the plan.</param>
+    /// <param name="IsHeld">Whether an available node holds the partition's lease.</param>
     private sealed record Slot(int Index, bool IsHeld)
     {
         public Node? Owner { get; set; }
@@ -287,7 +290,9 @@ internal sealed class Balancer
         public bool IsMovable => !IsMoving && (IsHeld || OwnerState == SlotState.None);
 
         /// <summary>False while the owner is about to acquire the lease, because a successor could outrun it.</summary>
-        public bool NeedsSuccessor => IsHeld || OwnerState == SlotState.Blocked;
+        public bool NeedsSuccessor => IsHeld || IsOwnersCampaignFailing;
+
+        private bool IsOwnersCampaignFailing => OwnerState == SlotState.Blocked;
 
         private SlotState? OwnerState => Owner?.Report.StateOf(Index);
 
@@ -298,7 +303,7 @@ internal sealed class Balancer
             IsMoving = true;
         }
 
-        /// <summary>Changes the owner of a partition that no node holds, which needs no handover.</summary>
+        /// <summary>Changes the owner of a partition that no available node holds, which needs no handover.</summary>
         public void Reassign(Node? owner)
         {
             Owner = owner;

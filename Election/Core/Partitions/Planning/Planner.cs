@@ -5,8 +5,9 @@ namespace AspireElection.Partitions;
 
 /// <summary>Keeps the plan up to date during one term of the planning election. The node's loop calls it.</summary>
 /// <remarks>
-/// The ledger is intact if its last read found a valid plan. A plan is recovering for a lease duration after the store
-/// has lost its data, because a former owner may still trust its lease. A fixed count of partitions has no key source.
+/// The ledger is intact if its last read found a valid plan and its origin. A plan is recovering for a lease duration
+/// after the store has lost its data, because a former owner may still trust its lease. A fixed count of partitions has
+/// no key source.
 /// </remarks>
 internal sealed class Planner(
     PartitionService service, Leadership leadership, PlanLedger ledger, Roster roster, KeySource? keys)
@@ -44,20 +45,20 @@ internal sealed class Planner(
         var settled = FindSettled();
         var listed = keys?.Latest;
         var hasRecovered = _recoveringSince is { } since && Clock.GetElapsedTime(since) > Times.LeaseDuration;
-        var isRecovering = !hasRecovered;
+        var mayContinueRecovery = !hasRecovered;
         _advice = ledger.Plan is { } current ? _failures.Update(current, roster.Responsive) : FailureAdvice.None;
-        var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, isRecovering, _advice);
+        var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, mayContinueRecovery, _advice);
         if (inputs != _plannedFor || !ledger.IsIntact)
         {
             // Only a change is worth a read. It must follow one, because the member list of a store that has just lost
             // its data looks as if all other nodes had left.
             var knowsStoredPlan = ledger.ReadAt >= _startedAt && ledger.IsIntact;
-            if (!knowsStoredPlan || Plan(settled, listed, isRecovering) is not null)
+            if (!knowsStoredPlan || Plan(settled, listed, mayContinueRecovery) is not null)
             {
                 await ledger.ReadAsync(cancellationToken);
                 if (!MayWrite(listed))
                     return;
-                if (Plan(settled, listed, isRecovering) is { } change)
+                if (Plan(settled, listed, mayContinueRecovery) is { } change)
                     await WriteAsync(change.Plan, change.Moves, cancellationToken);
             }
 
@@ -123,14 +124,14 @@ internal sealed class Planner(
 
     /// <summary>Returns null if the stored plan needs no change.</summary>
     private (PartitionPlan Plan, List<PartitionMove> Moves)? Plan(
-        HashSet<CandidateId> settled, KeyList? listed, bool isStillRecovering)
+        HashSet<CandidateId> settled, KeyList? listed, bool mayContinueRecovery)
     {
         var stored = ledger.Plan ?? PartitionPlan.Unassigned(service.Definition.Count);
         var keyed = listed?.Keys is { } current ? stored.WithKeys(current) : stored;
         var assignments =
             Balancer.Balance(keyed, roster.Responsive, settled.Contains, service.Definition.Rotation, _advice);
         var moves = _history.Find(keyed, Clock.GetUtcNow());
-        var continuesRecovery = stored.IsRecovering && isStillRecovering;
+        var continuesRecovery = stored.IsRecovering && mayContinueRecovery;
         var next = keyed with
         {
             Assignments = assignments,

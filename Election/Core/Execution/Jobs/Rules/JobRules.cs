@@ -68,22 +68,29 @@ internal static partial class JobRules
     /// Rule 4, cancel: it closes what its caller saw and named, and so never a later run. Waiting retries are canceled
     /// when their turn comes, in <see cref="SelectRetry"/>.
     /// </summary>
-    private static JobPlan Cancel(JobPlan plan, CancelCommand cancel, DueTime? seenPosition, Moment now)
+    /// <remarks>
+    /// The rule applies between attempts, so it interrupts no code. <paramref name="storedDueTime"/> is the next
+    /// scheduled time as the caller could read it, before other rules moved it, or null if nothing was scheduled.
+    /// </remarks>
+    private static JobPlan Cancel(JobPlan plan, CancelCommand cancel, DueTime? storedDueTime, Moment now)
     {
         plan = CancelCurrent(plan, cancel);
         foreach (var request in plan.Requests.Waiting.Where(request => cancel.Covers(request.Run.Id)))
             plan = CloseRequest(plan, request, RunState.Canceled);
 
-        if (HasDueOccurrence(plan, now) && seenPosition is { } seen)
+        if (HasDueOccurrence(plan, now) && storedDueTime is { } seen)
         {
             var cancelsDueRun = cancel.Covers(RunIds.OfDueTime(seen.Wall));
+            // Later occurrences stay due. Earlier releases do not store the time of a cancel.
+            var canceledThrough = cancel.At ?? seen.Wall;
             if (cancelsDueRun)
-                plan = CancelDueOccurrences(plan, cancel.At ?? seen.Wall, now);
+                plan = CancelDueOccurrences(plan, canceledThrough, now);
         }
 
         // Canceling a run that has already ended dismisses the failure that the job's health reports.
-        var endsReport = plan.Current is not { IsOpen: true } && cancel.Covers(RunIds.OfReport(plan.Current?.Id));
-        return endsReport ? plan with { Failures = FailureState.None } : plan;
+        var dismissesFailure =
+            plan.Current is not { IsOpen: true } && cancel.Covers(RunIds.OfReport(plan.Current?.Id));
+        return dismissesFailure ? plan with { Failures = FailureState.None } : plan;
     }
 
     /// <summary>
