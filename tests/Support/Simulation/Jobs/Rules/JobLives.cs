@@ -15,6 +15,8 @@ internal static class JobLives
         for (var seed = first; seed < first + count; seed++)
             reasons.UnionWith(new JobLife(seed).Run());
 
-        Assert.Equal([RunReason.Schedule, RunReason.Repeat, RunReason.Request], reasons.Order());
+        // A replay of a few seeds need not contain every kind of run.
+        if (count >= seeds)
+            Assert.Equal([RunReason.Schedule, RunReason.Repeat, RunReason.Request], reasons.Order());
     }
 }
