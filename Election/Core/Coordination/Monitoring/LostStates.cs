@@ -8,9 +8,10 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class LostStates(ElectionContext context, WorkloadController controller)
 {
-    /// <summary>The last term of each job here that a later leader is known to have continued.</summary>
+    /// <summary>For each job name, the interrupted instance that a later leader is known to have continued.</summary>
     private readonly Dictionary<string, ScheduledJob> _continued = [];
 
+    /// <summary>Logs lost job states, and requests the runs that this node interrupted and the store forgot.</summary>
     public async Task CheckAsync(WorkReading? reading, CancellationToken stopping)
     {
         var recorded = (

@@ -233,7 +233,7 @@ internal sealed class PartitionLease
         }
         else if (MayStoreHaveLostLease(sighting.Released, intactAt))
         {
-            // After a loss of data, this wait is long.
+            // After a loss of data, this wait is long, so the lease must not delay the start of others.
             if (intactAt == long.MinValue)
                 _isNew = false;
             return true;

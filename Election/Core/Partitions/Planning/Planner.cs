@@ -50,8 +50,8 @@ internal sealed class Planner(
         var inputs = (ledger.Plan, roster.Revision, listed, settled.Count, mayContinueRecovery, _advice);
         if (inputs != _plannedFor || !ledger.IsIntact)
         {
-            // Only a change is worth a read. It must follow one, because the member list of a store that has just lost
-            // its data looks as if all other nodes had left.
+            // A trial plan shows whether the ledger is worth reading. Every write must follow a read, because the
+            // member list of a store that has just lost its data looks as if all other nodes had left.
             var knowsStoredPlan = ledger.ReadAt >= _startedAt && ledger.IsIntact;
             if (!knowsStoredPlan || Plan(settled, listed, mayContinueRecovery) is not null)
             {
