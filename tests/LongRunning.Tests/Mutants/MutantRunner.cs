@@ -35,7 +35,7 @@ internal static class MutantRunner
     private static (string? Failure, double Seconds) Run(Mutant mutant, Func<MutantLoadContext, Mutant, string?> search)
     {
         var stopwatch = Stopwatch.StartNew();
-        using var context = new MutantLoadContext(mutant);
+        var context = new MutantLoadContext(mutant);
         return (search(context, mutant), stopwatch.Elapsed.TotalSeconds);
     }
 }

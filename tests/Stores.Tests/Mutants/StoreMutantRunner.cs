@@ -32,7 +32,7 @@ internal sealed class StoreMutantRunner(ITestOutputHelper output)
     private async Task<DetectingTest?> FindFailingTestAsync(RealServer server, StoreMutant mutant)
     {
         var stopwatch = Stopwatch.StartNew();
-        using var context = new MutantLoadContext(mutant.Mutant);
+        var context = new MutantLoadContext(mutant.Mutant);
         var runner = new DetectingTestRunner(context, [server]);
         var attempts = mutant.Mutant == Mutant.None ? 1 : MaxAttempts;
         foreach (var test in Enumerable.Repeat(mutant.Tests, attempts).SelectMany(t => t))

@@ -7,7 +7,10 @@ namespace AspireElection.Tests.Mutants;
 /// Loads the mutated assembly and a separate copy of every assembly that references the library, including the tests.
 /// All other assemblies are shared with the host.
 /// </summary>
-internal sealed class MutantLoadContext : AssemblyLoadContext, IDisposable
+/// <remarks>
+/// The context is never unloaded, because pool threads keep its thread-static state and native Lua keeps its callbacks.
+/// </remarks>
+internal sealed class MutantLoadContext : AssemblyLoadContext
 {
     private const string LibraryPrefix = "AspireElection.";
 
@@ -16,7 +19,7 @@ internal sealed class MutantLoadContext : AssemblyLoadContext, IDisposable
     // DispatchProxy derives an assembly name from the context's name. A mutant's name may be invalid there, and the
     // resulting exception would count as a detection.
     public MutantLoadContext(Mutant mutant)
-        : base(nameof(Mutant), isCollectible: true) => _mutated = LibraryCompiler.Compile(mutant);
+        : base(nameof(Mutant)) => _mutated = LibraryCompiler.Compile(mutant);
 
     /// <summary>Returns this context's copy of a type from a test assembly.</summary>
     public Type Copy(Type type) =>
@@ -25,8 +28,6 @@ internal sealed class MutantLoadContext : AssemblyLoadContext, IDisposable
     /// <summary>Loads a test class into this context from the output folder of its project.</summary>
     public Type Copy(TestClass tests) =>
         LoadFromAssemblyPath(Command.AssemblyPath(tests.Project)).GetType(tests.FullName, throwOnError: true)!;
-
-    public void Dispose() => Unload();
 
     protected override Assembly? Load(AssemblyName assemblyName)
     {

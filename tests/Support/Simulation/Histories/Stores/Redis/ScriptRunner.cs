@@ -24,14 +24,17 @@ internal sealed class ScriptRunner
     {
         // Emulate Lua 5.1, which Redis embeds.
         _lua.DoString("unpack = table.unpack _VERSION = 'Lua 5.1'");
-        _lua.NewTable();
-        foreach (var name in (string[])["call", "pcall"])
-        {
-            _lua.PushCFunction(s_call);
-            _lua.SetField(-2, name);
-        }
-
-        _lua.SetGlobal("redis");
+        _lua.Register("command", s_call);
+        // Lua raises an error with longjmp, which must not cross managed frames. A failed command returns nil instead.
+        _lua.DoString("""
+            local command = command
+            local function call(...)
+                local result = command(...)
+                if result == nil then error('a command failed') end
+                return result
+            end
+            redis = { call = call, pcall = call }
+            """);
     }
 
     public static ScriptRunner ForCurrentThread => t_runner ??= new ScriptRunner();
@@ -74,9 +77,8 @@ internal sealed class ScriptRunner
         catch (Exception exception)
         {
             t_runner!._failure = exception;
+            return 0;
         }
-
-        return lua.Error("a command failed");
     }
 
     private static void Push(Lua lua, object? value)
