@@ -13,7 +13,10 @@ internal sealed class PooledStatements(
 {
     private static readonly TimeSpan YieldDuration = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long a call may continue after a session has broken, in case its connection still works.</summary>
+    /// <summary>
+    /// How long a call may continue after it was canceled or a session has broken. If its connection still works, the
+    /// statement thus ends before the caller sends the next one.
+    /// </summary>
     private static readonly TimeSpan AbandonDelay = TimeSpan.FromSeconds(1);
 
     private readonly SemaphoreSlim _slots = new(StoreConnections.PoolSize);
@@ -104,7 +107,9 @@ internal sealed class PooledStatements(
         var abort = new CancellationTokenSource();
         using var forwarding = cancellationToken.UnsafeRegister(_ => ElectionThreads.Default.Cancel(abort), null);
         var call = connections.UsePooledAsync(connection => statements(connection, abort.Token), abort.Token);
-        await Task.WhenAny(call, sessionBroken);
+        // Npgsql ends a canceled call only after its cancel request, which has to time out if packets are dropped.
+        Task endedOrBroken = Task.WhenAny(call, sessionBroken);
+        await endedOrBroken.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             return await new ValueTask<T>(call).WithTimeout(AbandonDelay, clock, CancellationToken.None);
@@ -113,6 +118,7 @@ internal sealed class PooledStatements(
         {
             // A call that is still connecting must not write after it was reported as failed.
             ElectionThreads.Default.Cancel(abort);
+            cancellationToken.ThrowIfCancellationRequested();
             throw;
         }
         catch (OperationCanceledException)

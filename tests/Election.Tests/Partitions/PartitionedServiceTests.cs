@@ -255,7 +255,8 @@ public sealed class PartitionedServiceTests
                 stuck.Node.Standby = true;
                 await stuck.UntilLoggedAsync("Partition '0' of 'Relay'");
                 stuck.Node.Standby = false;
-                await stuck.UntilDegradedAsync("the work of partition '0' ignores its cancellation token");
+                await stuck.UntilDegradedAsync(
+                    "the work of partition '0' has not ended, and may be waiting for the network");
 
                 await _cluster.StartAsync("b", 1);
 

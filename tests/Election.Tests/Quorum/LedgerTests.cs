@@ -25,6 +25,28 @@ public sealed class LedgerTests : StoreTestBase
         Assert.Contains("may or may not have been applied", unknown.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task The_calls_of_an_isolated_peer_end_when_they_are_canceled(int peer)
+    {
+        var store = _peers.Stores[peer];
+        store.IsIsolated = static () => true;
+        using var cancellation = new CancellationTokenSource();
+        Task[] calls =
+        [
+            store.ReadAsync(Election, "key", cancellation.Token).AsTask(),
+            store.ReadLogAsync(Election, "log", cancellation.Token).AsTask(),
+            store.WriteAsync(_term, "key", "value", cancellation.Token).AsTask(),
+            store.AppendAsync(_term, "log", "entry", 9, cancellation.Token).AsTask(),
+        ];
+
+        await cancellation.CancelAsync();
+
+        foreach (var call in calls)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call.WaitAsync(WaitTimeout));
+    }
+
     [Fact]
     public async Task Uncommitted_writes_count_toward_the_ledger_capacity()
     {

@@ -47,7 +47,7 @@ internal static partial class ElectionLog
     [LoggerMessage(WorkOutlivesTermId, LogLevel.Warning,
         "Election '{Election}': work of term {Term} is still running after the drain limit of {Seconds:0.0} s: {Work}. "
         + "It may overlap with the next leader, and only writes that carry the fencing token are refused. "
-        + "Observe the cancellation token, or raise DrainLimit")]
+        + "If it is not waiting for the network, check that it observes its cancellation token, or raise DrainLimit")]
     public static partial void WorkOutlivesTerm(
         ILogger logger, string election, long term, double seconds, string work);
 

@@ -146,7 +146,7 @@ internal sealed class NodeFacts(Candidate node, WorkloadController controller, W
         { Migrator.State: MigrationState.Pending } => "the migrations have not succeeded",
         { Leader.IsPlanned: false } => "the job states cannot be read",
         _ when slot.Current is SupervisedService { Instance: not null } => SlowStart,
-        _ when slot.IsBusy => "a run of an earlier term ignores its cancellation token",
+        _ when slot.IsBusy => "a run of an earlier term has not ended, and may be waiting for the network",
         { Leader.RunningFirst: { } first } => $"the Once job '{first.Definition.Name}' is running. If nothing " +
             $"depends on that job, add {nameof(JobSchedule.InBackground)}() to its schedule",
         _ when !context.Admission.Current(slot.Definition.Name) => "the host has not started",

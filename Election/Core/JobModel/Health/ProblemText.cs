@@ -25,8 +25,8 @@ internal static class ProblemText
         };
         return new(
             ProblemReason.Hung,
-            $"{Subject(work)} hangs {limit}{KeysOf(hung)}{waiting}. " +
-            "Restart this node, and pass the cancellation token to every call.");
+            $"{Subject(work)} hangs {limit}{KeysOf(hung)}{waiting}. It may be waiting for the network. " +
+            "If it does not end, restart this node, and check that every call receives the cancellation token.");
     }
 
     public static WorkProblem Missing(WorkFacts work) =>

@@ -132,7 +132,10 @@ internal sealed class PartitionLease
         get
         {
             if (IsOverrunning)
-                return $"the work of partition '{UntrustedText.Line(Key)}' ignores its cancellation token";
+            {
+                return $"the work of partition '{UntrustedText.Line(Key)}' has not ended, " +
+                    "and may be waiting for the network";
+            }
 
             if (Intent == LeaseIntent.Close)
                 return null;

@@ -179,7 +179,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         using var detached = CallerContext.Leave();
         ArgumentNullException.ThrowIfNull(term);
         cancellationToken.ThrowIfCancellationRequested();
-        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value);
+        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Values[key] = value, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -190,7 +190,7 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         ArgumentNullException.ThrowIfNull(term);
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         cancellationToken.ThrowIfCancellationRequested();
-        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep));
+        await GetFiles(term.Election).Ledger.WriteAsync(term, d => d.Append(log, entry, keep), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -238,13 +238,13 @@ public sealed class FileStore(string directory, TimeProvider clock) : IElectionS
         return _elections.GetOrAdd(election, static (name, store) => new Files(
             new FileLease(new LeaseFolder(name, store._folder, store.Watch), store.Clock),
             new MemberFiles(store._folder.MembersOf(name), store._folder, store.Clock),
-            new LedgerFiles(store._folder.LedgerOf(name), store._folder)), this);
+            new LedgerFiles(store._folder.LedgerOf(name), store._folder, store.Clock)), this);
     }
 
     private TimeProvider Clock => clock;
 
     private FirstReadFence Fence => _fence ?? LazyInitializer.EnsureInitialized(
-        ref _fence, () => new(term => GetFiles(term.Election).Ledger.WriteAsync(term, static _ => { })));
+        ref _fence, () => new(term => GetFiles(term.Election).Ledger.WriteAsync(term, static _ => { }, default)));
 
     private FolderWatch Watch()
     {

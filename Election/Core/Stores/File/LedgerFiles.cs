@@ -23,7 +23,7 @@ namespace AspireElection.Stores.Files;
 /// arrive during a flush are batched into the next one, so fifty jobs cost little more than one.
 /// </para>
 /// </remarks>
-internal sealed class LedgerFiles(string path, StoreFolder folder)
+internal sealed class LedgerFiles(string path, StoreFolder folder, TimeProvider clock)
 {
     private const string FenceExtension = ".fence";
     private const string DocumentExtension = ".ledger";
@@ -32,6 +32,9 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     /// A ledger read has to be repeated only when the term changes during it, so few attempts are needed.
     /// </summary>
     private const int MaxReadAttempts = 10;
+
+    /// <summary>How long a canceled write is still awaited, so that only a stalled disk leaves one behind.</summary>
+    private static readonly TimeSpan AbandonDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly List<(Term Term, Action<LedgerDocument> Change, TaskCompletionSource Written)> _pending = [];
@@ -53,7 +56,7 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
     }
 
     /// <summary>Applies a change to the ledger. The task completes when the change has been flushed to disk.</summary>
-    public Task WriteAsync(Term term, Action<LedgerDocument> change)
+    public async Task WriteAsync(Term term, Action<LedgerDocument> change, CancellationToken cancellationToken)
     {
         var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_pending)
@@ -63,7 +66,18 @@ internal sealed class LedgerFiles(string path, StoreFolder folder)
             _writing ??= DetachedTask.Start(() => Task.Run(WritePendingAsync));
         }
 
-        return written.Task;
+        await written.Task.CompletesWithinAsync(Timeout.InfiniteTimeSpan, clock, cancellationToken);
+        try
+        {
+            await new ValueTask(written.Task).WithTimeout(AbandonDelay, clock, CancellationToken.None);
+        }
+        catch (TimeoutException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Abandoned changes must not accumulate for as long as the disk stalls.
+            lock (_pending)
+                _pending.RemoveAll(w => w.Written == written);
+            throw new OperationCanceledException(cancellationToken);
+        }
     }
 
     /// <summary>Refuses further changes. The task completes when the pending ones have been flushed.</summary>
