@@ -94,11 +94,7 @@ public sealed class Candidate : ILeaderElection, IAsyncDisposable
     public bool Standby
     {
         get => Context.Node.IsStandby;
-        set
-        {
-            Loop.SetStandby(value);
-            Work.Workload.Partitions?.Refresh();
-        }
+        set => Loop.SetStandby(value, onChanged: () => Work.Workload.Partitions?.Refresh());
     }
 
     /// <inheritdoc/>

@@ -83,7 +83,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
     /// <summary>
     /// Gets a token that is canceled when the leadership has ended and another node may be the leader. The candidate's
-    /// state and telemetry are updated first.
+    /// state is updated first. The cancellation does not wait for logs, telemetry or callbacks.
     /// </summary>
     public CancellationToken Lost => _lost.Token;
 
@@ -142,7 +142,7 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
     internal bool Extend(long trustedUntil) => _window.Extend(trustedUntil);
 
-    /// <summary>Completes after all listeners have been notified that this leadership ended.</summary>
+    /// <summary>Completes after the end has been published, logged and measured.</summary>
     internal Task EndNotified => _endNotified.Task;
 
     /// <summary>
@@ -194,8 +194,13 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
         _stopping.Cancel(_threads);
     }
 
-    /// <summary>Ends the leadership. Only the first call has an effect and returns true.</summary>
-    internal bool End(LossReason reason)
+    /// <summary>
+    /// Ends the leadership: updates the state, cancels the work, and then reports. Only the first call has an effect
+    /// and returns true.
+    /// </summary>
+    /// <param name="reason">Why it ends. If it has expired or is lost, this thread runs no application code.</param>
+    /// <param name="reportCause">Logs further details after the end itself has been reported.</param>
+    internal bool End(LossReason reason, Action? reportCause = null)
     {
         // Set the loss reason first, because the deadline thread would record the leadership as expired if it found the
         // trust window closed without a reason.
@@ -206,19 +211,33 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
         var ended = _clock.GetUtcNow() - _clock.GetElapsedTime(_window.EndedAt!.Value);
         Volatile.Write(ref _endedAt, ended.UtcTicks);
-        try
-        {
-            _owner.OnEnded(this, reason, ended);
-        }
-        finally
-        {
-            // The work must be canceled even if the application's logger or a listener threw.
-            SignalStop(reason);
-            _lost.Cancel(_threads);
-            _ended.Cancel(_threads);
-            _endNotified.Set();
-        }
+        _owner.OnEnded(this);
+
+        SignalStop(reason);
+        _lost.Cancel(_threads);
+        _ended.Cancel(_threads);
+
+        _owner.PublishEnd(this, reason, ended);
+        // A thread that detects a failure may have further terms to end. A handover ends in the term's own loop, which
+        // reports before it releases the lease, so that the logs of two nodes never show overlapping terms.
+        if (reason is LossReason.Expired or LossReason.Lost)
+            _ = _threads.StartReport(Report);
+        else
+            Report();
 
         return true;
+
+        void Report()
+        {
+            try
+            {
+                _owner.ReportEnd(this, reason, ended);
+                reportCause?.Invoke();
+            }
+            finally
+            {
+                _endNotified.Set();
+            }
+        }
     }
 }

@@ -28,6 +28,8 @@ internal sealed class MigrationAttempt(
         await using var candidate = election.CreateCandidate();
         candidate.AddWork(MigrateAsync);
         await candidate.StartAsync(stopping);
+        // The loop below logs, so a shutdown must not depend on it to cancel the steps.
+        using var whenStopping = stopping.UnsafeRegister(_ => candidate.StopAsync(CancellationToken.None), null);
         var polls = migrator.CreatePollBackoff();
         while (!await _result.Task.CompletesWithinAsync(polls.Next(), candidate.Context.Clock, stopping))
         {

@@ -58,7 +58,15 @@ public sealed class TestLeadership : ILeadershipOwner
         return Task.CompletedTask;
     }
 
-    void ILeadershipOwner.OnEnded(Leadership leadership, LossReason reason, DateTimeOffset at)
+    void ILeadershipOwner.OnEnded(Leadership leadership)
+    {
+    }
+
+    void ILeadershipOwner.PublishEnd(Leadership leadership, LossReason reason, DateTimeOffset at)
+    {
+    }
+
+    void ILeadershipOwner.ReportEnd(Leadership leadership, LossReason reason, DateTimeOffset at)
     {
     }
 

@@ -6,9 +6,13 @@ namespace AspireElection.Timing;
 /// Cancels tokens in the order of the requests, and runs their callbacks concurrently. Code that sees its token
 /// canceled can therefore rely on all earlier ones, even while their callbacks block.
 /// </summary>
-internal sealed class CancellationThreads(int maxThreads)
+/// <remarks>
+/// Only the number of tokens bounds the threads. Canceled work often continues inline and logs, so a blocked logger
+/// could hold any fixed number of them while the remaining partitions keep working.
+/// </remarks>
+internal sealed class CancellationThreads
 {
-    private readonly DedicatedThreads _threads = new("election cancellations", maxThreads);
+    private readonly DedicatedThreads _threads = new("election cancellations", int.MaxValue);
     private readonly ConcurrentQueue<Request> _requests = new();
     private readonly Lock _gate = new();
     private Request? _latest;

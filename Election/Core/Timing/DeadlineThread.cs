@@ -50,8 +50,7 @@ internal sealed class DeadlineThread
             }
             catch (Exception)
             {
-                // The trust window is already closed, and an application's logger or listener threw afterwards. That
-                // must not end the process or this thread, which serves all elections.
+                // A failure to end one term must not end the process or this thread, which serves all elections.
             }
         }
     }

@@ -8,8 +8,8 @@ namespace AspireElection.Timing;
 /// </summary>
 internal abstract class ElectionThreads
 {
-    /// <summary>How many callbacks may block at the same time before further cancellations wait.</summary>
-    public const int MaxBlockedCancellations = 256;
+    /// <summary>How many reports may block at the same time before further ones wait.</summary>
+    private const int MaxBlockedReports = 32;
 
     /// <summary>The implementation that uses real threads.</summary>
     public static ElectionThreads Default { get; } = new ProcessThreads(BootClock.Instance);
@@ -87,12 +87,34 @@ internal abstract class ElectionThreads
     /// <summary>Runs blocking renewals on a dedicated thread, which application code never occupies.</summary>
     public virtual Task StartRenewals(Func<Task> renewals) => Start(renewals);
 
+    /// <summary>
+    /// Calls the application's logger and listeners for a thread that ends terms, and so must never wait for them. The
+    /// report does not need the thread pool, because it may be about a starved one.
+    /// </summary>
+    /// <returns>A task that never fails. A caller must not start reports without limit while it is pending.</returns>
+    public virtual Task StartReport(Action report) => DetachedTask.Start(() => RunQuietly(report));
+
+    private static Task RunQuietly(Action report)
+    {
+        try
+        {
+            report();
+        }
+        catch (Exception)
+        {
+            // The application's listener threw, and the election does not depend on it.
+        }
+
+        return Task.CompletedTask;
+    }
+
     internal sealed class ProcessThreads(TimeProvider clock) : ElectionThreads
     {
         private readonly DeadlineThread _deadlines = new(clock);
-        private readonly CancellationThreads _cancellations = new(MaxBlockedCancellations);
+        private readonly CancellationThreads _cancellations = new();
         private readonly DedicatedThreads _work = new("election work", int.MaxValue);
         private readonly DedicatedThreads _renewals = new("election renewals", int.MaxValue);
+        private readonly DedicatedThreads _reports = new("election reports", MaxBlockedReports);
 
         public override long PoolStarvedAt => _deadlines.Pool.StarvedAt;
 
@@ -117,6 +139,9 @@ internal abstract class ElectionThreads
         public override Task StartLongRunning(Func<Task> work) => Start(work, _work);
 
         public override Task StartRenewals(Func<Task> renewals) => Start(renewals, _renewals);
+
+        public override Task StartReport(Action report) =>
+            DetachedTask.Start(() => Start(() => RunQuietly(report), _reports));
 
         private static Task Start(Func<Task> work, TaskScheduler scheduler) =>
             Task.Factory.StartNew(work, CancellationToken.None, DedicatedThreads.Detached, scheduler).Unwrap();

@@ -108,8 +108,7 @@ public sealed class DeadlineThreadTests
     {
         var threads = new ElectionThreads.ProcessThreads(_clock);
         using var unblock = new ManualResetEventSlim();
-        var blocking = Enumerable.Range(0, ElectionThreads.MaxBlockedCancellations - 1)
-            .Select(_ => new CancellationTokenSource()).ToList();
+        var blocking = Enumerable.Range(0, 300).Select(_ => new CancellationTokenSource()).ToList();
         try
         {
             foreach (var source in blocking)

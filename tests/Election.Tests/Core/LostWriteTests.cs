@@ -78,7 +78,7 @@ public sealed class LostWriteTests
 
     // This test uses real threads, because the simulation ends the trust window and reports the loss in a single step.
     [Fact]
-    public async Task An_expired_lease_is_not_released_before_the_loss_of_leadership_is_signaled()
+    public async Task An_expired_lease_is_not_released_before_the_loss_of_leadership_is_logged()
     {
         var waitLimit = TimingBounds.Generous;
         // Simulates an application logger that blocks while the loss of leadership is logged.
@@ -104,10 +104,8 @@ public sealed class LostWriteTests
         await loggerBlocked.Task.WaitAsync(waitLimit);
         Assert.False(held.IsTrusted);
         await Assert.ThrowsAsync<TimeoutException>(() => released.Task.WaitAsync(options.LeaseDuration));
-        Assert.False(held.Lost.IsCancellationRequested);
+        await SimulatedWorld.CancelledAsync(held.Lost).WaitAsync(waitLimit);
         unblock.Set();
         await released.Task.WaitAsync(waitLimit);
-        // The leadership's Lost token is canceled on a dedicated thread, which may run late.
-        await SimulatedWorld.CancelledAsync(held.Lost).WaitAsync(waitLimit);
     }
 }

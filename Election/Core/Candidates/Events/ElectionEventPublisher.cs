@@ -19,6 +19,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     private Announcements? _announcements = shared;
     private FanOut<ElectionChange>? _changes;
     private CallbackLoop? _callbacks;
+    private int _unreportedDrops;
 
     public Announcements Announcements
     {
@@ -48,7 +49,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
             if (Volatile.Read(ref _changes) is { } existing)
                 return existing;
 
-            var created = new FanOut<ElectionChange>(ChangesKept, context.Telemetry.ChangeDropped);
+            var created = new FanOut<ElectionChange>(ChangesKept, OnChangeDropped);
             return Interlocked.CompareExchange(ref _changes, created, null) ?? created;
         }
     }
@@ -87,8 +88,11 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     public void BecameLeader(Leadership leadership) =>
         Publish(new ElectionChange.BecameLeader(context.Clock.GetUtcNow(), leadership));
 
-    public void Announce(Leadership leadership) =>
-        Volatile.Read(ref _announcements)?.PublishLeader(Node.AsLeader(leadership));
+    public void Announce()
+    {
+        if (Volatile.Read(ref _announcements) is { } announcements)
+            AnnounceCurrentTerm(announcements);
+    }
 
     public void RecordTermStart(Leadership leadership, Succession succession)
     {
@@ -109,11 +113,15 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
     public void WithdrawAnnouncement(Leadership leadership) =>
         Volatile.Read(ref _announcements)?.EndTerm(leadership.Token);
 
-    public void LostLeadership(Leadership leadership, LossReason reason, DateTimeOffset at)
+    public void RecordTermEnd(Leadership leadership, LossReason reason, DateTimeOffset at)
     {
         context.Telemetry.LostLeadership(at - leadership.Since, reason);
         ElectionLog.LostLeadership(
             context.Logger, Labels.Own, context.Election, leadership.Token, ElectionTelemetry.Text(reason));
+    }
+
+    public void LostLeadership(Leadership leadership, LossReason reason, DateTimeOffset at)
+    {
         Publish(new ElectionChange.LostLeadership(at, leadership, reason));
         Publish(new ElectionChange.Leaderless(at));
     }
@@ -148,7 +156,7 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
         return _callbacks?.StopAsync() ?? Task.CompletedTask;
     }
 
-    /// <summary>Announces a term that started before the announcement channel existed.</summary>
+    /// <summary>Announces the current term, which another thread may end at any time.</summary>
     private void AnnounceCurrentTerm(Announcements announcements)
     {
         var leadership = Node.Leadership;
@@ -159,6 +167,15 @@ internal sealed class ElectionEventPublisher(ElectionContext context, Announceme
         if (!leadership.IsTrusted)
             announcements.EndTerm(leadership.Token);
     }
+
+    /// <summary>A thread that ends terms also publishes changes, so it must not call a metrics listener.</summary>
+    private void OnChangeDropped()
+    {
+        if (Interlocked.Increment(ref _unreportedDrops) == 1)
+            _ = context.Threads.StartReport(ReportDrops);
+    }
+
+    private void ReportDrops() => context.Telemetry.ChangesDropped(Interlocked.Exchange(ref _unreportedDrops, 0));
 
     private void Publish(ElectionChange change) => Volatile.Read(ref _changes)?.Publish(change);
 }

@@ -139,6 +139,7 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
             {
                 await foreach (var sighting in context.Store.ObserveAsync(context.Election, stopping))
                 {
+                    DoubtIfContradicted(sighting);
                     context.Health.RecordRead();
                     _pause.Reset();
                     Apply(context.StoreTime.FromStore(sighting));
@@ -177,7 +178,6 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
     private void Apply(Sighting sighting)
     {
         LeaseChange change;
-        DoubtIfContradicted(sighting);
         lock (this)
         {
             var before = _last?.Leader;

@@ -35,11 +35,12 @@ internal sealed class TermRecorder(
     /// </summary>
     public void Start(bool awaitsJobs, ElectionThreads threads)
     {
+        // The read comes first, because a term that is already resigning overwrites its predecessor's note.
+        _ = threads.Start(() => RecordAsync(awaitsJobs));
         leadership.Stopping.UnsafeRegister(_ => OnResigning(threads), null);
         leadership.Ended.UnsafeRegister(_ => OnEnded(threads), null);
         // Serialize a handover note now, so that JIT compilation does not delay the real one during a handover.
         _ = CreateNote(LossReason.Resigned, null).ToJson();
-        _ = threads.Start(() => RecordAsync(awaitsJobs));
     }
 
     private async Task RecordAsync(bool awaitsJobs)

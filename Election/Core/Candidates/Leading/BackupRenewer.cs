@@ -21,6 +21,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
     private readonly Lock _gate = new();
     private readonly HashSet<LeaderLoop> _terms = [];
     private IDisposable? _poolWatch;
+    private Task _reporting = Task.CompletedTask;
     private bool _isRenewing;
     private bool _hasNewDoubt;
     private bool _hasWarned;
@@ -124,7 +125,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         }
         catch (Exception exception)
         {
-            OnFailed(exception);
+            Finish(answered: [], exception);
         }
         finally
         {
@@ -166,6 +167,7 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
         // Each request is sent after this instant, so a trust window that counts from it ends before the lease does.
         var sentAt = Clock.GetTimestamp();
         var renewals = renew(terms.ConvertAll(term => term.Leadership.Term), Times.LeaseDuration);
+        List<LeaderLoop> answered = [];
         Exception? failure = null;
         foreach (var (term, renewal) in terms.Zip(renewals))
         {
@@ -173,7 +175,8 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
             {
                 var answer = await renewal;
                 term.Renewer.ApplyRenewal(sentAt, answer);
-                OnConfirmed();
+                Volatile.Write(ref _renewedAt, Clock.GetTimestamp());
+                answered.Add(term);
             }
             catch (Exception exception)
             {
@@ -182,26 +185,32 @@ internal sealed class BackupRenewer(ElectionContext main, TimeSpan starvationLim
             }
         }
 
-        if (failure is null)
-            _hasWarned = false;
-        else
-            OnFailed(failure);
+        Finish(answered, failure);
     }
 
-    private void OnConfirmed()
+    /// <summary>Reports on another thread, because this one must stay free to find that a term is lost.</summary>
+    private void Finish(List<LeaderLoop> answered, Exception? failure)
     {
-        Volatile.Write(ref _renewedAt, Clock.GetTimestamp());
-        main.Health.ReportStarvation();
+        if (failure is not null)
+            _retryAt = Clock.After(Times.RenewPeriod / 4);
+
+        // Reports must not accumulate behind a blocked logger, and a later round reports the same conditions.
+        if (_reporting.IsCompleted)
+            _reporting = main.Threads.StartReport(() => Report(answered, failure));
     }
 
-    private void OnFailed(Exception exception)
+    private void Report(List<LeaderLoop> answered, Exception? failure)
     {
-        _retryAt = Clock.After(Times.RenewPeriod / 4);
-        if (_hasWarned)
-            return;
+        foreach (var term in answered)
+            term.Renewer.ReportResponse();
 
-        _hasWarned = true;
-        ElectionLog.BusyWorkUnprotected(main.Logger, main.Election, main.Health.Describe(exception));
+        if (answered.Count > 0)
+            main.Health.ReportStarvation();
+
+        if (failure is not null && !_hasWarned)
+            ElectionLog.BusyWorkUnprotected(main.Logger, main.Election, main.Health.Describe(failure));
+
+        _hasWarned = failure is not null;
     }
 
     private bool IsLate(LeaderLoop term) => Clock.GetElapsedTime(term.Renewer.ConfirmedAt) > LateAfter;

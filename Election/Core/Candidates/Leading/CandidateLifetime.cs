@@ -115,11 +115,12 @@ internal sealed class CandidateLifetime(
     /// </summary>
     public async Task YieldLeadershipAsync(string reason, TimeSpan duration, CancellationToken cancellationToken)
     {
-        ElectionLog.Yielding(context.Logger, context.Labels.Own, context.Election, reason);
         using var timeout = new CancellationTokenSource(duration, context.Clock);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token, Stopping);
         using var suspension = loop.SuspendCampaign();
-        await loop.ResignAsync(LossReason.Resigned);
+        var resignation = loop.ResignAsync(LossReason.Resigned);
+        ElectionLog.Yielding(context.Logger, context.Labels.Own, context.Election, reason);
+        await resignation;
         var leaderlessPeriods = 0;
         while (leaderlessPeriods < SuccessionPeriods && !end.IsCancellationRequested)
         {

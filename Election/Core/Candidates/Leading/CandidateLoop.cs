@@ -151,17 +151,20 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
     }
 
     /// <summary>Enters or leaves standby. A node that enters standby hands its current term over.</summary>
-    public void SetStandby(bool isStandby)
+    /// <param name="isStandby">Whether the node is to be on standby.</param>
+    /// <param name="onChanged">Hands over the node's other leases, before the change is logged.</param>
+    public void SetStandby(bool isStandby, Action onChanged)
     {
         if (!Node.TrySetStandby(isStandby))
             return;
 
-        if (IsRunning)
-            LogStandby(isStandby);
-
         AdvertisePriority();
         if (isStandby)
             Node.LeaderLoop?.Resign(LossReason.Resigned);
+
+        onChanged();
+        if (IsRunning)
+            LogStandby(isStandby);
     }
 
     /// <summary>Asks the leader to hand over to this node, until the result is disposed.</summary>
@@ -181,7 +184,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
     Task ILeadershipOwner.ResignAsync(Leadership leadership) => ResignAsync(LoopOf(leadership), LossReason.Resigned);
 
-    void ILeadershipOwner.OnEnded(Leadership leadership, LossReason reason, DateTimeOffset at)
+    void ILeadershipOwner.OnEnded(Leadership leadership)
     {
         // If the lease was granted too late, the leadership was never published, so neither is its end.
         var term = LoopOf(leadership);
@@ -192,8 +195,21 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         _events.WithdrawAnnouncement(leadership);
         if (!term.IsReleasing)
             Heartbeat.Refresh();
+    }
 
-        _events.LostLeadership(leadership, reason, at);
+    void ILeadershipOwner.PublishEnd(Leadership leadership, LossReason reason, DateTimeOffset at)
+    {
+        if (LoopOf(leadership) is not null)
+            _events.LostLeadership(leadership, reason, at);
+    }
+
+    void ILeadershipOwner.ReportEnd(Leadership leadership, LossReason reason, DateTimeOffset at)
+    {
+        var term = LoopOf(leadership);
+        if (term is null)
+            return;
+
+        _events.RecordTermEnd(leadership, reason, at);
         if (reason == LossReason.Expired)
             ReportStarvation(term);
 
@@ -244,6 +260,8 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             Succession = hasWork ? succession : Succession.None,
         };
         var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat, workload);
+        // This calls the application's address function, which must not run while a term is current but unwatched.
+        var self = Node.AsLeader(leadership);
         var mayLead = !_campaign.IsStopped && !Node.IsStandby && leadership.IsTrusted;
         if (!mayLead || TryPassOn())
         {
@@ -267,9 +285,9 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
 
         _events.BecameLeader(leadership);
         // From here on, the observer ignores a late notification that the lease was free before the grant.
-        Observer.OnAcquired(Node.AsLeader(leadership));
-        _events.Announce(leadership);
+        Observer.OnAcquired(self);
         term.WatchTrustWindow();
+        _events.Announce();
         // Let callers that wait for the leadership run before telemetry and logging do.
         await Task.Yield();
         if (leadership.EndedBecause is null)

@@ -100,8 +100,7 @@ internal sealed class LeaderLoop
                 await DrainAndReleaseAsync(reason);
 
             await AwaitWorkAsync();
-            // Another thread may have ended the leadership and still be notifying listeners. No later term may start
-            // before it has finished.
+            // Another thread may still be reporting the end. No later term may start before it has finished.
             await Leadership.EndNotified;
 
             var wasUnplanned = Leadership.EndedBecause is LossReason.Expired or LossReason.Lost;
@@ -123,10 +122,13 @@ internal sealed class LeaderLoop
         _context.Backup?.OnDoubt();
     }
 
-    /// <summary>Requests a handover. Only the first reason is kept.</summary>
+    /// <summary>Signals the work to stop, and requests a handover. Only the first reason is kept.</summary>
     public void Resign(LossReason reason)
     {
-        _resignReason.TrySet(reason);
+        // The signal cannot be left to the loop, which may be waiting for a renewal, a logger or a listener.
+        if (_resignReason.TrySet(reason) && Leadership.IsTrusted)
+            Leadership.SignalStop(reason);
+
         // Wake the leader loop even if it is already draining, because it may be waiting for this caller to dispose the
         // leadership.
         _wake.Set();
@@ -150,6 +152,7 @@ internal sealed class LeaderLoop
         {
             Leadership.End(LossReason.Lost);
             await AwaitWorkAsync();
+            await Leadership.EndNotified;
         }
         finally
         {
@@ -165,15 +168,13 @@ internal sealed class LeaderLoop
     }
 
     /// <summary>
-    /// Signals the leader work to stop, renews until it has finished or the drain limit has passed, and releases the
-    /// lease.
+    /// Renews until the leader work has finished or the drain limit has passed, and releases the lease.
     /// </summary>
     private async Task DrainAndReleaseAsync(LossReason reason)
     {
         using var span = _context.Telemetry.StartHandover(Leadership.Token, reason);
         using (ElectionTelemetry.StartStep("drain"))
         {
-            Leadership.SignalStop(reason);
             var limit = _work.StartDrain();
             while (!_work.IsDrained && Leadership.IsTrusted && Clock.GetTimestamp() < limit)
             {

@@ -60,29 +60,38 @@ internal sealed class LeaseRenewer(
             // The timeout applies even if the store ignores its cancellation token, so that the renewal can be retried.
             var result = await context.Store.RenewAsync(leadership.Term, Times.LeaseDuration, limit.Token)
                 .WithTimeout(Timeout.InfiniteTimeSpan, Clock, limit.Token);
-            ReportRenewal(span, sentAt, error: null, isLost: result == RenewAnswer.Lost);
             ApplyRenewal(sentAt, result);
+            MeasureRenewal(span, sentAt, error: null, isLost: result == RenewAnswer.Lost);
+            ReportResponse();
         }
         catch (Exception thrown)
         {
             // Only the timeout cancels a renewal.
             var exception = thrown is OperationCanceledException ? new TimeoutException() : thrown;
             // The renewal may or may not have been applied, so the trust window is neither extended nor closed.
-            ReportRenewal(span, sentAt, exception, isLost: false);
+            MeasureRenewal(span, sentAt, exception, isLost: false);
             ReportUnknownOutcome(exception);
             DueAt = Clock.After(Times.RenewPeriod / 4);
         }
     }
 
     /// <summary>Extends the trust window or steps down, depending on the store's response to a renewal.</summary>
+    /// <remarks>Runs no application code. Call <see cref="ReportResponse"/> afterwards.</remarks>
     /// <param name="sentAt">A timestamp from before the renewal was sent.</param>
     /// <param name="result">The store's response.</param>
     public void ApplyRenewal(long sentAt, RenewAnswer result)
     {
-        context.Health.RecordSuccess();
         if (result == RenewAnswer.Lost)
             StepDownAsLost();
-        else if (leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock)))
+        else
+            leadership.Extend(sentAt + Times.TrustDuration.ToTicksOf(Clock));
+    }
+
+    /// <summary>Reports a response that has been applied. The application's logger may block this call.</summary>
+    public void ReportResponse()
+    {
+        context.Health.RecordSuccess();
+        if (leadership.IsTrusted)
             events.Renewed(leadership);
     }
 
@@ -95,19 +104,24 @@ internal sealed class LeaseRenewer(
 
         if (LeaseEndsWithSession)
             StepDownAsLost();
-        else if (leadership.End(LossReason.Lost))
-            ElectionLog.Disconnected(context.Logger, context.Store.Kind, context.Election, leadership.Token);
+        else
+            leadership.End(LossReason.Lost, ReportDisconnect);
     }
 
     private void StepDownAsLost()
     {
         var trustLeft = leadership.TrustLeft;
-        var hasSteppedDown = leadership.End(LossReason.Lost);
-        if (hasSteppedDown && trustLeft > TimeSpan.Zero)
-            _ = ReportLostLeaseAsync(trustLeft);
+        leadership.End(LossReason.Lost, reportCause: () =>
+        {
+            if (trustLeft > TimeSpan.Zero)
+                _ = ReportLostLeaseAsync(trustLeft);
+        });
     }
 
-    private void ReportRenewal(Activity? span, long sentAt, Exception? error, bool isLost)
+    private void ReportDisconnect() =>
+        ElectionLog.Disconnected(context.Logger, context.Store.Kind, context.Election, leadership.Token);
+
+    private void MeasureRenewal(Activity? span, long sentAt, Exception? error, bool isLost)
     {
         var duration = Clock.GetElapsedTime(sentAt);
         context.Telemetry.RenewalEnded(duration, error);
@@ -139,7 +153,7 @@ internal sealed class LeaseRenewer(
         {
             if (LeaseEndsWithSession && context.Node.Purpose != CandidatePurpose.Partition)
             {
-                // The caller may still have to end the session's other terms.
+                // The next campaign waits for the caller, which must not wait for the store.
                 await context.Threads.YieldAsync();
                 await context.Store.ListAsync(election, CancellationToken.None)
                     .WithTimeout(Times.MembershipTimeout, Clock);

@@ -7,6 +7,7 @@ namespace AspireElection;
 /// <summary>
 /// Tracks whether the store is available. It logs when an outage starts, once a minute during it, and when it ends.
 /// </summary>
+/// <remarks>The lock keeps those messages in order. A blocked logger holds it, so no property takes it.</remarks>
 internal sealed class StoreHealth(ElectionContext context)
 {
     public const string StarvedPool =
@@ -38,24 +39,10 @@ internal sealed class StoreHealth(ElectionContext context)
     public CampaignFailure CampaignFailure { get => _campaignFailure; set => _campaignFailure = value; }
 
     /// <summary>A one-line description of the current error, or null while the store is available.</summary>
-    public string? Error
-    {
-        get
-        {
-            lock (this)
-                return _error ?? (IsOverdue ? $"{Store} has not responded yet." : null);
-        }
-    }
+    public string? Error => Volatile.Read(ref _error) ?? (IsOverdue ? $"{Store} has not responded yet." : null);
 
     /// <summary>How long the store has been unavailable, or zero while it is available.</summary>
-    public TimeSpan Outage
-    {
-        get
-        {
-            lock (this)
-                return _error is null && !IsOverdue ? TimeSpan.Zero : context.Clock.GetElapsedTime(_lastSuccessAt);
-        }
-    }
+    public TimeSpan Outage => Volatile.Read(ref _error) is null && !IsOverdue ? TimeSpan.Zero : SinceLastSuccess;
 
     /// <summary>
     /// The part of <see cref="Outage"/> that failures prove. A follower to which the store responds again may need a
@@ -95,8 +82,9 @@ internal sealed class StoreHealth(ElectionContext context)
     /// Whether a response from the store is overdue, given that a heartbeat is sent at least once per lease duration.
     /// Without this check, a frozen server would appear available until that heartbeat timed out.
     /// </summary>
-    private bool IsOverdue =>
-        context.Clock.GetElapsedTime(_lastSuccessAt) > context.Times.LeaseDuration + context.Times.RetryPeriod;
+    private bool IsOverdue => SinceLastSuccess > context.Times.LeaseDuration + context.Times.RetryPeriod;
+
+    private TimeSpan SinceLastSuccess => context.Clock.GetElapsedTime(Interlocked.Read(ref _lastSuccessAt));
 
     public void RecordSuccess()
     {
@@ -105,15 +93,14 @@ internal sealed class StoreHealth(ElectionContext context)
             return;
         lock (this)
         {
-            if (Interlocked.Exchange(ref _error, null) is not (null or StarvedPool))
-            {
-                ElectionLog.StoreRecovered(
-                    context.Logger, Store, context.Election, context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds);
-            }
-
+            var outage = SinceLastSuccess;
             if (IsOverdue && !WasPoolStarved)
                 Interlocked.Exchange(ref _longOutageAt, context.Clock.GetTimestamp());
-            (_lastSuccessAt, _hasLoggedDenial) = (context.Clock.GetTimestamp(), false);
+
+            Interlocked.Exchange(ref _lastSuccessAt, context.Clock.GetTimestamp());
+            _hasLoggedDenial = false;
+            if (Interlocked.Exchange(ref _error, null) is not (null or StarvedPool))
+                ElectionLog.StoreRecovered(context.Logger, Store, context.Election, outage.TotalSeconds);
         }
     }
 

@@ -213,7 +213,11 @@ public sealed class ElectionTelemetry
             JobRuns.Add(count, tags);
     }
 
-    internal void ChangeDropped() => Count(StoreMetrics.FanOutDropped, Tags(TagsElectionName));
+    internal void ChangesDropped(int count)
+    {
+        if (!_isMuted)
+            StoreMetrics.FanOutDropped.Add(count, Tags(TagsElectionName));
+    }
 
     internal void ClockJumped() => Count(ClockJumps, Tags(TagsElectionName));
 
