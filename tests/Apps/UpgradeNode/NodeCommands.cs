@@ -84,8 +84,8 @@ internal sealed class NodeCommands(Candidate election, NodeStore store, LeaderWo
         return new(
             current?.NodeId,
             current?.Term ?? 0,
-            await GetPartitionsAsync(Workload.Service),
-            await GetPartitionsAsync(Workload.PartitionedJob));
+            store.HasPartitions ? await GetPartitionsAsync(Workload.Service) : [],
+            store.HasPartitions ? await GetPartitionsAsync(Workload.PartitionedJob) : []);
     }
 
     private async Task<PartitionView[]> GetPartitionsAsync(string name) =>

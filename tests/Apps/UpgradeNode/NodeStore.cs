@@ -1,5 +1,6 @@
 using AspireElection.Fencing;
 using AspireElection.Hosting;
+using AspireElection.Stores.AzureBlob;
 using MySqlConnector;
 using Npgsql;
 using StackExchange.Redis;
@@ -7,13 +8,19 @@ using StackExchange.Redis;
 namespace AspireElection.UpgradeNode;
 
 /// <summary>The server that holds the election and is also the target of fenced writes.</summary>
-/// <param name="kind">redis, postgres or mariadb.</param>
+/// <param name="kind">redis, postgres, mariadb or azurite.</param>
 internal sealed class NodeStore(string kind)
 {
     public const string ConnectionStringVariable = "UPGRADE_NODE_CONNECTION_STRING";
 
+    private static readonly TimeSpan PollPeriod = TimeSpan.FromMilliseconds(100);
+
     private readonly string _connectionString = Environment.GetEnvironmentVariable(ConnectionStringVariable) ??
         throw new InvalidOperationException($"Set {ConnectionStringVariable} to the store's connection string.");
+
+    public bool HasPartitions => SupportsPartitions(kind);
+
+    public static bool SupportsPartitions(string store) => store != "azurite";
 
     public ElectionBuilder Use(ElectionBuilder election) => kind switch
     {
@@ -21,8 +28,14 @@ internal sealed class NodeStore(string kind)
         "postgres" => election.UsePostgres(options => options.ConnectionString = _connectionString),
         "mariadb" => election.UseSql(
             _ => new MySqlConnection(_connectionString),
-            options => options.PollPeriod = TimeSpan.FromMilliseconds(100)),
-        _ => throw new InvalidOperationException($"The store '{kind}' is unknown; use redis, postgres or mariadb."),
+            options => options.PollPeriod = PollPeriod),
+        "azurite" => election.UseAzureBlob(options =>
+        {
+            options.ConnectionString = _connectionString;
+            options.PollPeriod = PollPeriod;
+        }),
+        _ => throw new InvalidOperationException(
+            $"The store '{kind}' is unknown; use redis, postgres, mariadb or azurite."),
     };
 
     /// <exception cref="StaleTermException">A newer term has written.</exception>
@@ -30,6 +43,7 @@ internal sealed class NodeStore(string kind)
     {
         "redis" => WriteToRedisAsync(term),
         "postgres" => WriteToPostgresAsync(term),
+        "azurite" => WriteToBlobLedgerAsync(term),
         _ => WriteToMariaDbAsync(term),
     };
 
@@ -46,6 +60,13 @@ internal sealed class NodeStore(string kind)
         await using var source = NpgsqlDataSource.Create(_connectionString);
         await using var fenced = await PostgresFencedTransaction.BeginAsync(source, term, Workload.LeaseDuration);
         await fenced.CommitAsync();
+    }
+
+    /// <summary>The ledger is the only fenced target that the blob package offers.</summary>
+    private async Task WriteToBlobLedgerAsync(Term term)
+    {
+        await using var store = AzureBlobStore.Create(_connectionString);
+        await store.WriteAsync(term, "register", term.Candidate.NodeId, CancellationToken.None);
     }
 
     private async Task WriteToMariaDbAsync(Term term)

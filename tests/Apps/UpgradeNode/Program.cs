@@ -37,7 +37,10 @@ internal static class Program
             options.WarmUp = false;
             options.WhileLeading.Add(leader.RunAsync);
         }));
-        Workload.AddTo(election);
+        Workload.AddJobsTo(election);
+        if (store.HasPartitions)
+            Workload.AddPartitionsTo(election);
+
         if (args.Contains(NodeCache.Flag))
             NodeCache.AddTo(election, nodeId);
 

@@ -30,7 +30,7 @@ internal static class Workload
 
     public static IReadOnlyList<string> Keys { get; } = ["Contoso", "Müller & Söhne"];
 
-    public static void AddTo(ElectionBuilder election)
+    public static void AddJobsTo(ElectionBuilder election)
     {
         var often = JobSchedule.Every(TimeSpan.FromMilliseconds(150));
         election
@@ -38,7 +38,12 @@ internal static class Workload
             .AddLeaderJob(PausableJob, often, PrintRunOf(PausableJob))
             .AddLeaderJob(OnceJob, JobSchedule.Once("v1"), PrintRunOf(OnceJob))
             .AddLeaderJob(ManualJob, JobSchedule.Manual, PrintRunOf(ManualJob))
-            .AddLeaderJob<BillingJob>()
+            .AddLeaderJob<BillingJob>();
+    }
+
+    public static void AddPartitionsTo(ElectionBuilder election)
+    {
+        election
             .AddPartitionedService<CheckpointService>(PartitionCount, SettleQuickly)
             .AddPartitionedJob(
                 PartitionedJob,

@@ -10,31 +10,6 @@ namespace AspireElection.Tests.Upgrades;
 /// <summary>Builds an application against an earlier commit once, and stores it in the user's cache.</summary>
 internal static class EarlierRelease
 {
-    /// <summary>
-    /// The commit that defines version 1 of the storage format for Redis, PostgreSQL, etcd, files and quorum folders.
-    /// </summary>
-    public const string First = "15aed2f";
-
-    /// <summary>The commit that defines version 1 of the storage format for Kubernetes Leases.</summary>
-    public const string Kubernetes = "c346382";
-
-    /// <summary>
-    /// The commit that defines version 1 of SQL records, fence tables, job commands, partition plans and checkpoints.
-    /// </summary>
-    public const string Partitions = "6fa35cb";
-
-    /// <summary>The commit that defines version 1 of job plans, run requests and per-job records.</summary>
-    public const string JobPlans = "7202d6c";
-
-    /// <summary>The commit that defines version 1 of occurrences, cancel commands and per-key requests.</summary>
-    public const string Occurrences = "3ea953a";
-
-    /// <summary>The commit that defines version 1 of unfinished runs, retries and stack frames.</summary>
-    public const string Retries = "c0a6234";
-
-    /// <summary>The latest release, which defines version 1 of warm caches.</summary>
-    public const string Latest = "86da8cf";
-
     private const string NodeProject = "tests/Apps/UpgradeNode";
 
     /// <summary>Omits everything that does not affect how the application behaves.</summary>

@@ -6,7 +6,7 @@ using AspireElection.UpgradeNode;
 namespace AspireElection.Tests.Upgrades;
 
 /// <summary>Nodes of different builds on a dedicated server.</summary>
-/// <param name="store">redis, postgres or mariadb.</param>
+/// <param name="store">redis, postgres, mariadb or azurite.</param>
 /// <param name="hasCache">Whether the nodes have a warm cache, which needs Redis.</param>
 internal sealed class MixedCluster(string store, bool hasCache = false) : IAsyncDisposable
 {
@@ -20,12 +20,21 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
     {
         "redis" => new RedisServer(),
         "postgres" => new PostgresServer(),
+        "azurite" => new AzuriteServer(),
         _ => new MariaDbServer(),
     };
+
+    public bool HasCache => hasCache;
 
     public UpdateJournal Journal { get; } = new();
 
     public IReadOnlyList<UpgradeNodeProcess> Nodes => [.. _running];
+
+    public bool HasPartitions => NodeStore.SupportsPartitions(store);
+
+    public IReadOnlyList<string> Keys => HasPartitions ? Workload.Keys : [];
+
+    private int PartitionCount => HasPartitions ? Workload.PartitionCount : 0;
 
     public async Task StartAsync(NodeBuild build, int count)
     {
@@ -81,7 +90,7 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
         await Task.WhenAll(others.Select(other => other.SendAsync("standby true")));
         await UntilAsync($"{node.Id} leads and runs every partition", () =>
             Journal.Leader?.Node == node.Id &&
-            Journal.GetOwners().Values.Count(owner => owner == node.Id) == Workload.PartitionCount);
+            Journal.GetOwners().Values.Count(owner => owner == node.Id) == PartitionCount);
         await Task.WhenAll(others.Select(other => other.SendAsync("standby false")));
         var term = await UntilBalancedAsync();
         Assert.Equal(node.Id, term.Node);
@@ -99,12 +108,12 @@ internal sealed class MixedCluster(string store, bool hasCache = false) : IAsync
         {
             var owners = Journal.GetOwners();
             leader = Journal.Leader;
-            return leader is not null && IsEven(owners.Values, Workload.PartitionCount) &&
+            return leader is not null && IsEven(owners.Values, PartitionCount) &&
                 await AllReportAsync<NodeView>("view", view =>
                     (view.Leader, view.Token) == (leader.Node, leader.Token) &&
                     view.Service.Length == owners.Count &&
                     view.Service.All(p => p.IsSettled && p.Owner == owners.GetValueOrDefault(p.Key)) &&
-                    view.Job.All(p => p.IsSettled) && IsEven(view.Job.Select(p => p.Owner), Workload.Keys.Count));
+                    view.Job.All(p => p.IsSettled) && IsEven(view.Job.Select(p => p.Owner), Keys.Count));
         });
         return leader!;
     }

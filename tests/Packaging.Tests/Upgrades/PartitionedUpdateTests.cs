@@ -4,27 +4,35 @@ namespace AspireElection.Tests.Upgrades;
 
 /// <summary>
 /// Replaces the nodes of an application that has partitions, checkpoints, job commands and fenced writes, between an
-/// earlier release and the current build. If both have warm caches, the nodes on Redis also share one.
+/// earlier release and the current build. If both have warm caches, the nodes on Redis also share one. The blob store
+/// does not support partitions, so it omits their steps.
 /// </summary>
 [Collection(SdkCommands.Name)]
-public abstract class PartitionedUpdateTests(string release, string store, bool hasCache = false)
+public sealed class PartitionedUpdateTests
 {
     /// <summary>A job that is wrongly due would start with the term, so it runs before this many ticks have.</summary>
     private const int TicksToProveIdle = 3;
 
-    [Fact]
-    public async Task A_rolling_update_keeps_single_owners_checkpoints_job_history_and_commands() =>
-        await UpdateAsync(await NodeBuild.OfReleaseAsync(release), NodeBuild.Current);
+    private static readonly string[] s_stores = ["redis", "postgres", "mariadb", "azurite"];
+
+    public static TheoryData<string, string> Matrix => Releases.Matrix(Releases.With(Releases.Partitions), s_stores);
+
+    public static TheoryData<string, string> MatrixWithPartitions =>
+        Releases.Matrix(Releases.With(Releases.Partitions), [.. s_stores.Where(NodeStore.SupportsPartitions)]);
+
+    [Theory, MemberData(nameof(Matrix))]
+    public Task A_rolling_update_keeps_single_owners_checkpoints_history_and_commands(string commit, string store) =>
+        UpdateAsync(commit, store, isUpgrade: true);
 
     /// <summary>Unlike in an update, the current build creates the tables and the first records.</summary>
-    [Fact]
-    public async Task A_rollback_keeps_single_owners_checkpoints_job_history_and_commands() =>
-        await UpdateAsync(NodeBuild.Current, await NodeBuild.OfReleaseAsync(release));
+    [Theory, MemberData(nameof(Matrix))]
+    public Task A_rollback_keeps_single_owners_checkpoints_history_and_commands(string commit, string store) =>
+        UpdateAsync(commit, store, isUpgrade: false);
 
-    [Fact]
-    public async Task An_earlier_release_neither_repeats_nor_widens_a_request_for_one_key()
+    [Theory, MemberData(nameof(MatrixWithPartitions))]
+    public async Task An_earlier_release_neither_repeats_nor_widens_a_request_for_one_key(string commit, string store)
     {
-        var (key, earlier) = (Workload.Keys[0], await NodeBuild.OfReleaseAsync(release));
+        var (key, earlier) = (Workload.Keys[0], await NodeBuild.OfReleaseAsync(commit));
         await using var cluster = new MixedCluster(store);
         await cluster.StartAsync(NodeBuild.Current, count: 2);
         await cluster.UntilBalancedAsync();
@@ -43,8 +51,11 @@ public abstract class PartitionedUpdateTests(string release, string store, bool 
         Assert.Equal([2, 1], Workload.Keys.Select(each => CountRuns(cluster, each)));
     }
 
-    private async Task UpdateAsync(NodeBuild outgoing, NodeBuild incoming)
+    private static async Task UpdateAsync(string commit, string store, bool isUpgrade)
     {
+        var earlier = await NodeBuild.OfReleaseAsync(commit);
+        var (outgoing, incoming) = isUpgrade ? (earlier, NodeBuild.Current) : (NodeBuild.Current, earlier);
+        var hasCache = store == "redis" && Releases.With(Releases.WarmCaches).Contains(commit);
         await using var cluster = new MixedCluster(store, hasCache);
         await cluster.StartAsync(outgoing, count: 2);
         var term = await cluster.UntilBalancedAsync();
@@ -72,33 +83,39 @@ public abstract class PartitionedUpdateTests(string release, string store, bool 
         cluster.Journal.AssertEveryCheckpointWasResumed();
         Assert.Single(cluster.Journal.RunsOf(Workload.OnceJob));
         Assert.Equal(3, cluster.Journal.RunsOf(Workload.ManualJob).Count);
-        Assert.All(Workload.Keys, key => Assert.Equal(3, CountRuns(cluster, key)));
+        Assert.All(cluster.Keys, key => Assert.Equal(3, CountRuns(cluster, key)));
     }
 
     /// <summary>Expects that the former leader has paused the job, and leaves it paused by the new one.</summary>
-    private async Task TakeOverAsync(
+    private static async Task TakeOverAsync(
         MixedCluster cluster, UpgradeNodeProcess leader, UpgradeNodeProcess formerLeader, int request)
     {
         var term = await cluster.HandOverToAsync(leader);
         Assert.Equal(NodeCommands.Accepted, await leader.SendAsync("fence"));
         Assert.Equal(NodeCommands.Rejected, await formerLeader.SendAsync("fence"));
-        if (hasCache)
+        if (cluster.HasCache)
             await formerLeader.SendAsync($"run {NodeCache.Name}");
 
-        await formerLeader.SendAsync($"pause {Workload.Service}");
+        if (cluster.HasPartitions)
+            await formerLeader.SendAsync($"pause {Workload.Service}");
+
         await AssertPausedUntilResumedAsync(cluster, term, formerLeader);
         await RequestRunsAsync(cluster, formerLeader, request);
-        await cluster.UntilAsync("the service is paused on all nodes", () => cluster.Journal.IsServiceStopped);
-        await leader.SendAsync($"resume {Workload.Service}");
+        if (cluster.HasPartitions)
+        {
+            await cluster.UntilAsync("the service is paused on all nodes", () => cluster.Journal.IsServiceStopped);
+            await leader.SendAsync($"resume {Workload.Service}");
+        }
+
         await leader.SendAsync($"pause {Workload.PausableJob}");
         await cluster.UntilBalancedAsync();
         await AssertCacheIsSharedAsync(cluster, term);
     }
 
     /// <summary>A node that had to load for itself would serve its own ID, without a term.</summary>
-    private async Task AssertCacheIsSharedAsync(MixedCluster cluster, NodeEvent term)
+    private static async Task AssertCacheIsSharedAsync(MixedCluster cluster, NodeEvent term)
     {
-        if (hasCache)
+        if (cluster.HasCache)
             await cluster.UntilAllServeAsync(new CacheView(term.Token, new Catalog(term.Node!, NodeCache.Product)));
     }
 
@@ -123,14 +140,15 @@ public abstract class PartitionedUpdateTests(string release, string store, bool 
     {
         // A repeated run must not be mistaken for the one that is about to be requested.
         Assert.Equal(request - 1, cluster.Journal.RunsOf(Workload.ManualJob).Count);
-        Assert.All(Workload.Keys, key => Assert.Equal(request - 1, CountRuns(cluster, key)));
+        Assert.All(cluster.Keys, key => Assert.Equal(request - 1, CountRuns(cluster, key)));
 
         await sender.SendAsync($"run {Workload.ManualJob}");
-        await sender.SendAsync($"run {Workload.PartitionedJob}");
+        if (cluster.HasPartitions)
+            await sender.SendAsync($"run {Workload.PartitionedJob}");
 
         await cluster.UntilAsync(
             $"every partition has served the run request of {sender.Id}",
-            () => Workload.Keys.All(key => CountRuns(cluster, key) >= request));
+            () => cluster.Keys.All(key => CountRuns(cluster, key) >= request));
         await AssertHistoryAsync(cluster, Workload.ManualJob, request);
     }
 
@@ -149,33 +167,3 @@ public abstract class PartitionedUpdateTests(string release, string store, bool 
     private static int CountRuns(MixedCluster cluster, string key) =>
         cluster.Journal.RunsOf(Workload.PartitionedJob).Count(run => run.Value == key);
 }
-
-public sealed class LatestReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Latest, "redis", hasCache: true);
-
-public sealed class LatestReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Latest, "postgres");
-
-public sealed class LatestReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Latest, "mariadb");
-
-public sealed class RetriesReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Retries, "redis");
-
-public sealed class RetriesReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Retries, "postgres");
-
-public sealed class RetriesReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Retries, "mariadb");
-
-public sealed class OccurrencesReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Occurrences, "redis");
-
-public sealed class OccurrencesReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Occurrences, "postgres");
-
-public sealed class OccurrencesReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Occurrences, "mariadb");
-
-public sealed class JobPlansReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.JobPlans, "redis");
-
-public sealed class JobPlansReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.JobPlans, "postgres");
-
-public sealed class JobPlansReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.JobPlans, "mariadb");
-
-public sealed class PartitionsReleaseOnRedis() : PartitionedUpdateTests(EarlierRelease.Partitions, "redis");
-
-public sealed class PartitionsReleaseOnPostgres() : PartitionedUpdateTests(EarlierRelease.Partitions, "postgres");
-
-public sealed class PartitionsReleaseOnMariaDb() : PartitionedUpdateTests(EarlierRelease.Partitions, "mariadb");

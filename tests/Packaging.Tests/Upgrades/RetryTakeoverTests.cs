@@ -12,7 +12,7 @@ public sealed class RetryTakeoverTests
     [Fact]
     public async Task An_earlier_release_starts_no_run_for_a_retry_and_the_current_build_then_finishes_it()
     {
-        var earlier = await NodeBuild.OfReleaseAsync(EarlierRelease.Occurrences);
+        var earlier = await NodeBuild.OfReleaseAsync(Releases.LastWithout(Releases.Retries));
         await using var cluster = new MixedCluster("postgres");
         await cluster.StartAsync(NodeBuild.Current, count: 2);
         var term = await cluster.UntilBalancedAsync();

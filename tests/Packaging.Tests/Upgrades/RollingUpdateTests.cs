@@ -10,12 +10,10 @@ namespace AspireElection.Tests.Upgrades;
 
 /// <summary>
 /// Runs workers of an earlier release and of the current one side by side on one store, as in a rolling update or its
-/// rollback.
+/// rollback. In both directions, leadership passes from each version to the other.
 /// </summary>
-/// <param name="isUpgrade">
-/// Whether the new version replaces the old one. In both directions, leadership passes from each version to the other.
-/// </param>
-public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
+[Collection(SdkCommands.Name)]
+public sealed class RollingUpdateTests : IAsyncLifetime
 {
     private const string AdminToken = "a-token-for-this-test-only";
     private const string PausedJob = "stale-members";
@@ -28,35 +26,17 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
     private readonly Dictionary<WorkerProcess, TimeSpan> _killedAt = [];
     private Testbed? _environment;
 
-    public static TheoryData<string> AllStores => [.. Fault.WorkerStores];
+    public static TheoryData<string, string> Matrix => Releases.Matrix(Releases.All, Fault.WorkerStores);
 
-    public static TheoryData<string> FirstStores => [.. Fault.WorkerStores.Except(["kubernetes"])];
+    [Theory, MemberData(nameof(Matrix))]
+    public Task There_are_never_two_leaders_in_a_rolling_update(string commit, string store) =>
+        UpdateAsync(commit, store, isUpgrade: true);
 
-    [Theory, MemberData(nameof(AllStores))]
-    public Task A_rolling_update_with_the_latest_release_never_has_two_leaders(string store) =>
-        UpdateAsync(EarlierRelease.Latest, store);
+    [Theory, MemberData(nameof(Matrix))]
+    public Task There_are_never_two_leaders_in_a_rollback(string commit, string store) =>
+        UpdateAsync(commit, store, isUpgrade: false);
 
-    [Theory, MemberData(nameof(AllStores))]
-    public Task A_rolling_update_with_the_retries_release_never_has_two_leaders(string store) =>
-        UpdateAsync(EarlierRelease.Retries, store);
-
-    [Theory, MemberData(nameof(AllStores))]
-    public Task A_rolling_update_with_the_occurrences_release_never_has_two_leaders(string store) =>
-        UpdateAsync(EarlierRelease.Occurrences, store);
-
-    [Theory, MemberData(nameof(AllStores))]
-    public Task A_rolling_update_with_the_job_plans_release_never_has_two_leaders(string store) =>
-        UpdateAsync(EarlierRelease.JobPlans, store);
-
-    [Theory, MemberData(nameof(AllStores))]
-    public Task A_rolling_update_with_the_first_Kubernetes_release_never_has_two_leaders(string store) =>
-        UpdateAsync(EarlierRelease.Kubernetes, store);
-
-    [Theory, MemberData(nameof(FirstStores))]
-    public Task A_rolling_update_with_the_first_release_never_has_two_leaders(string store) =>
-        UpdateAsync(EarlierRelease.First, store);
-
-    private async Task UpdateAsync(string commit, string store)
+    private async Task UpdateAsync(string commit, string store, bool isUpgrade)
     {
         var (old, current) =
             (await EarlierRelease.WorkerAsync(commit), Path.Combine(AppContext.BaseDirectory, "Workers.dll"));
@@ -224,9 +204,3 @@ public abstract class RollingUpdateTests(bool isUpgrade) : IAsyncLifetime
 
     private sealed record Job([property: JsonPropertyName("job")] string Name, long Runs, string State);
 }
-
-[Collection(SdkCommands.Name)]
-public sealed class ForwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: true);
-
-[Collection(SdkCommands.Name)]
-public sealed class BackwardRollingUpdateTests() : RollingUpdateTests(isUpgrade: false);
