@@ -30,6 +30,8 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
 
     public bool UsesSentinel => _sentinel is not null;
 
+    public bool HasFollowedPrimary => PrimaryReconnect.HasReconnected(connection);
+
     public TimeProvider Clock => clock;
 
     public ServerClock ServerClock { get; } = new(clock);
@@ -185,12 +187,14 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
         CancellationToken cancellationToken)
     {
         var turn = isThrottled ? await WaitForTurnAsync(cancellationToken) : null;
-        using var untraced = Untraced.StartRequest();
         Task<T>? pending = null;
         try
         {
             cancellationToken.ThrowIfCancellationRequested();
-            pending = request();
+            // Ending the scope calls trace listeners, so it must not follow a response that ends a term.
+            using (Untraced.StartRequest())
+                pending = request();
+
             // Yield even if the response has already arrived, because the calling thread may be dispatching the
             // client's messages.
             var response = await pending.WaitAsync(timeout, clock, cancellationToken)
@@ -205,6 +209,7 @@ internal sealed class RedisCalls(IConnectionMultiplexer connection, TimeProvider
                 DeadConnectionTimeout?.Lower(type);
             else
                 DeadConnectionTimeout?.Restore(type);
+            PrimaryReconnect.OnRequestFailed(connection, clock, exception);
             throw RedisErrors.ForRequest(connection, _diagnosis, exception, timeout);
         }
         finally

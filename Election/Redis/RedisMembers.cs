@@ -25,7 +25,7 @@ internal sealed class RedisMembers(RedisCalls calls)
         RedisValue[] values =
         [
             self.Priority, (int)self.Role, self.Term, self.Address ?? string.Empty, isWaiting ? 1 : 0,
-            Roster.HeadSize, requestAll ? 1 : 0, self.Role == Role.Observer ? 1 : 0,
+            Roster.HeadSize, requestAll ? 1 : 0, self.Role == Role.Observer ? 1 : 0, calls.HasFollowedPrimary ? 1 : 0,
         ];
         try
         {

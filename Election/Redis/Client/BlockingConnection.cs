@@ -86,6 +86,8 @@ internal sealed class BlockingConnection : IDisposable
     public void WaitUntilClosed()
     {
         _transport.ReadLimit = Timeout.InfiniteTimeSpan;
+        // The runtime counts each thrown exception in a metric, whose listeners could block this thread.
+        _transport.EndsOnError = true;
         _stream.CopyTo(Stream.Null, bufferSize: 512);
     }
 

@@ -9,6 +9,9 @@ internal sealed class BlockingStream(Socket connected) : NetworkStream(connected
     /// <summary>How long a read waits for data.</summary>
     public TimeSpan ReadLimit { get; set; }
 
+    /// <summary>Whether a read reports a failed connection as the end of the stream instead of throwing.</summary>
+    public bool EndsOnError { get; set; }
+
     /// <summary>Connects to a server. The timeout applies to each address, read and write.</summary>
     public static BlockingStream Connect(EndPoint server, TimeSpan timeout) =>
         new(ConnectSocket(server, timeout)) { ReadLimit = timeout };
@@ -20,6 +23,9 @@ internal sealed class BlockingStream(Socket connected) : NetworkStream(connected
         // poll does not.
         if (!Socket.Poll(ReadLimit, SelectMode.SelectRead))
             throw new TimeoutException("The server did not respond in time.");
+
+        if (EndsOnError)
+            return Socket.Receive(buffer, offset, count, SocketFlags.None, out _);
 
         return base.Read(buffer, offset, count);
     }

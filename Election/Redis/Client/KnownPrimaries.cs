@@ -24,6 +24,10 @@ internal static class KnownPrimaries
         if (cluster?.GetBySlot(key)?.EndPoint is { } address)
             return [address];
 
+        // The client's role for its only address can be that of a demoted server, which new connections do not reach.
+        if (servers is [var only])
+            return [only.EndPoint];
+
         return [.. known.Where(server => !server.IsReplica).Select(server => server.EndPoint)];
     }
 }

@@ -77,7 +77,7 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             // The leader's dedicated connection never subscribed, so no other node can detect a disconnect, and only
             // lease expiry can end the term.
             if (!hasReported)
-                candidacy.CannotReplace(error);
+                Report(error);
             _disposed.Wait(candidacy.LeaseDuration);
         }
     }
@@ -104,7 +104,7 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             var subscribe = Resp.Command("SUBSCRIBE", calls.LeaderChannel(term));
             var response = connection.Send([subscribe], Timeout.InfiniteTimeSpan)[0];
             if (response.StartsWith('-'))
-                candidacy.CannotReplace(calls.LeaderConnectionError(new IOException(response)));
+                Report(calls.LeaderConnectionError(new IOException(response)));
 
             connection.WaitUntilClosed();
             return "";
@@ -114,6 +114,9 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
             return calls.LeaderConnectionError(exception);
         }
     }
+
+    /// <summary>Logs on the pool, because a blocked logger must not keep this thread from ending the term.</summary>
+    private void Report(string error) => _ = Task.Run(() => candidacy.CannotReplace(error));
 
     private void EnableKeepAlive(Socket socket)
     {

@@ -1,7 +1,8 @@
 -- Handover functions, inserted after Lease.lua in every script that can hand over the lease.
 
 -- Reserves the lease for the best live waiter. A notification without a receiver means that the waiter is dead, so the
--- next one is tried immediately and dead waiters cause no delay.
+-- next one is tried immediately and dead waiters cause no delay. While live waiters can look dead, the best one gets
+-- the reservation anyway. Otherwise a leader that yields to it could win the free lease again and again.
 local function hand_over()
   local lease_ms = tonumber(redis.call('HGET', term_key, 'lease') or '1000')
   local grace = format_int(math.max(1, math.floor(math.min(lease_ms / 4, 250))))
@@ -9,7 +10,7 @@ local function hand_over()
   while best do
     redis.call('ZREM', queue_key, best)
     local receivers = publish('turn:' .. best, '')
-    if receivers ~= 0 then
+    if receivers ~= 0 or has_relayed_waiters() then
       -- A candidate that cannot be notified polls within a lease duration. Until then the old leader must not reacquire
       -- the lease.
       redis.call('SET', lease_key, 'reserved:' .. best, 'PX', receivers and grace or format_int(lease_ms))

@@ -6,6 +6,7 @@
 local members, ranks = KEYS[5], KEYS[6]
 local priority, role, member_term, address, is_waiting = ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
 local head_size, wants_all, is_observer = tonumber(ARGV[8]), ARGV[9] == '1', ARGV[10] == '1'
+local has_reconnected = ARGV[11] == '1'
 
 local now = format_int(math.floor(microseconds() / 1000))
 local previous = redis.call('HGET', members, candidate)
@@ -20,7 +21,13 @@ end
 -- The lease may have been granted to or reserved for the member while this request was in flight.
 local current = redis.call('GET', lease_key)
 local holder = current and string.match(current, '^[^:]*:(.*)$')
-if is_waiting == '1' and holder ~= candidate then redis.call('ZADD', queue_key, -tonumber(priority), candidate) end
+if is_waiting == '1' and holder ~= candidate then
+  redis.call('ZADD', queue_key, -tonumber(priority), candidate)
+  -- A client that has followed a moved primary may have left its subscriptions on the old one.
+  if has_reconnected and redis.pcall('PUBSUB', 'NUMSUB', prefix .. 'turn:' .. candidate)[2] ~= 1 then
+    redis.call('HSET', term_key, 'relayed', now)
+  end
+end
 
 local count = redis.call('HLEN', members)
 if wants_all or count <= head_size then return {count, 1, redis.call('HGETALL', members)} end

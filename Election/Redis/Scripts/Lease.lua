@@ -1,7 +1,8 @@
 -- Shared definitions for the lease of one election, prepended to every script that accesses it.
 -- lease_key: "<token>:<candidate>" while held, "reserved:<candidate>" during a handover, and absent when free.
 -- term_key: a hash that describes the last term (token, address, since, lease). It also holds released (the last
---   released token), seq (the number of the last message) and first (the first token since the data was created).
+--   released token), seq (the number of the last message), first (the first token since the data was created) and
+--   relayed (when a waiter last reported that it is subscribed on a replica, in milliseconds).
 -- queue_key: a sorted set of the waiting candidates, by descending priority and then "<node>#<incarnation>" in byte
 --   order.
 local lease_key, term_key, queue_key, fence = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
@@ -37,6 +38,13 @@ local function state()
   return {status, format_int(remaining), token, holder,
     last[2] or '', last[3] or '0', last[4] or '0', last[5] or '0', last[6] or '0',
     format_int(redis.call('ZCARD', queue_key)), unpack(redis.call('ZRANGE', queue_key, 0, QUEUE_HEAD - 1))}
+end
+
+-- A waiter that is still subscribed on a demoted primary receives messages through replication, but this server does
+-- not count it as a subscriber. Its report lasts for three heartbeats.
+local function has_relayed_waiters()
+  local term = redis.call('HMGET', term_key, 'relayed', 'lease')
+  return term[1] and microseconds() / 1000 - tonumber(term[1]) < 3 * tonumber(term[2] or '0')
 end
 
 -- Redis does not roll back a script that fails, so a refused notification must not raise an error.

@@ -10,5 +10,6 @@ for _, waiter in ipairs(redis.call('ZRANGE', queue_key, 0, QUEUE_HEAD - 1)) do
   if has_subscriber(prefix .. 'turn:' .. waiter) or (routed ~= '' and has_subscriber(routed .. 'turn:' .. waiter)) then
     break
   end
+  if has_relayed_waiters() then break end
   redis.call('ZREM', queue_key, waiter)
 end

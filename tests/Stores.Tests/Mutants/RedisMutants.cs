@@ -153,7 +153,7 @@ internal static class RedisMutants
             new(
                 "a handover reserves the lease for a dead waiter",
                 "each dead waiter delays the live ones by a grace period",
-                new Edit(HandoverScript, "if receivers ~= 0 then", "if true then")),
+                new Edit(HandoverScript, "if receivers ~= 0 or", "if true or")),
             HandoverTest("A_release_skips_dead_waiters_without_extra_requests")),
         new(
             new(

@@ -112,6 +112,7 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
         }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
+            PrimaryReconnect.OnRequestFailed(client, BootClock.Instance, exception);
             var problem = exception is RedisServerException
                 ? RedisErrors.DescribeErrorResponse(exception.Message, client.CopyOptions())
                 : "did not respond; check that it is running and reachable";
