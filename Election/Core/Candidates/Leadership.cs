@@ -130,6 +130,13 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
     /// <inheritdoc cref="IsolatedCancellation"/>
     internal IsolatedCancellation Isolate(CancellationToken shared) => _threads.Isolate(shared);
 
+    /// <summary>Waits for a task until the work must stop. The caller never continues on the shared token.</summary>
+    internal async Task WaitUnlessStoppingAsync(Task task)
+    {
+        using var stopping = Isolate(Stopping);
+        await task.WaitAsync(stopping.Token);
+    }
+
     /// <summary>Whether a caller that got this instance from a campaign has not disposed it yet.</summary>
     internal bool IsHeld => Volatile.Read(ref _holders) > 0;
 
@@ -187,9 +194,8 @@ public sealed class Leadership : IAsyncDisposable, IDeadline
 
     internal void SignalStop(LossReason reason)
     {
-        if (!_stopReason.TrySet(reason))
-            return;
-
+        // Every caller cancels, because the first may be preempted while another goes on to cancel Lost.
+        _stopReason.TrySet(reason);
         _resigning.Cancel(_threads);
         _stopping.Cancel(_threads);
     }

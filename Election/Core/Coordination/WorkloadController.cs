@@ -142,8 +142,8 @@ internal sealed class WorkloadController(Candidate candidate) : ICandidateWorklo
             return work;
         return async held =>
         {
-            await Task.WhenAll(Migrator?.Migrated ?? Task.CompletedTask, Admission?.AllAdmitted ?? Task.CompletedTask)
-                .WaitAsync(held.Stopping);
+            await held.WaitUnlessStoppingAsync(
+                Task.WhenAll(Migrator?.Migrated ?? Task.CompletedTask, Admission?.AllAdmitted ?? Task.CompletedTask));
             if (held.IsTrusted)
                 await work(held);
         };

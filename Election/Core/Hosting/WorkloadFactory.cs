@@ -112,7 +112,9 @@ internal static class WorkloadFactory
         var runner = new WorkRunner(context, work) { OnPlanned = recorder.OnJobsStarted };
         candidate.AddWork(async held =>
         {
-            await (migrator?.Migrated.WaitAsync(held.Stopping) ?? Task.CompletedTask);
+            if (migrator is not null)
+                await held.WaitUnlessStoppingAsync(migrator.Migrated);
+
             await runner.RunAsync(held);
         });
         return runner;

@@ -34,7 +34,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
                 }
             }
 
-            await migrator.Verified.WaitAsync(leadership.Stopping);
+            await leadership.WaitUnlessStoppingAsync(migrator.Verified);
             await MirrorAsync(leadership, await migrator.Reader.ReadAsync(null, leadership.Stopping));
         }
         catch (OperationCanceledException)

@@ -110,9 +110,13 @@ internal sealed class PartitionNode
     /// <param name="ready">Completes when the application's code may run.</param>
     public void Start(Task ready) => _loop = DetachedTask.Start(() => RunAsync(ready));
 
-    /// <summary>Reads the plan without waiting for the next tick.</summary>
+    /// <summary>Applies standby and reads the plan, without waiting for the next tick.</summary>
     public void Refresh()
     {
+        // The loop closes the leases too, but it may be blocked in the application's logger.
+        if (Context.Node.IsStandby)
+            Local.ResignAll();
+
         _mustReadPlan = true;
         _wake.Set();
     }

@@ -20,7 +20,8 @@ internal struct LazyCancellation
     /// <summary>Cancels the token on a thread where the application's callbacks may block.</summary>
     public void Cancel(ElectionThreads threads)
     {
-        if (Interlocked.CompareExchange(ref _source, Canceled, null) is { } source && source != Canceled)
+        var source = Interlocked.CompareExchange(ref _source, Canceled, null);
+        if (source is { IsCancellationRequested: false } && source != Canceled)
             threads.Cancel(source);
     }
 }

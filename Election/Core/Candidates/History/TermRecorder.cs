@@ -20,6 +20,7 @@ internal sealed class TermRecorder(
 
     private readonly TaskCompletionSource<TimeSpan> _firstJobStarted =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _factsRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
     private (DateTimeOffset At, long Timestamp)? _drainStart;
     private bool _ended;
@@ -35,12 +36,11 @@ internal sealed class TermRecorder(
     /// </summary>
     public void Start(bool awaitsJobs, ElectionThreads threads)
     {
-        // The read comes first, because a term that is already resigning overwrites its predecessor's note.
-        _ = threads.Start(() => RecordAsync(awaitsJobs));
         leadership.Stopping.UnsafeRegister(_ => OnResigning(threads), null);
         leadership.Ended.UnsafeRegister(_ => OnEnded(threads), null);
         // Serialize a handover note now, so that JIT compilation does not delay the real one during a handover.
         _ = CreateNote(LossReason.Resigned, null).ToJson();
+        _ = threads.Start(() => RecordAsync(awaitsJobs));
     }
 
     private async Task RecordAsync(bool awaitsJobs)
@@ -106,6 +106,7 @@ internal sealed class TermRecorder(
 
     private async Task<TransitionFacts> ReadFactsAsync()
     {
+        using var whenRead = new Undo(_factsRead.SetResult);
         var note = await ReadNoteAsync();
         // Reading the whole history on every takeover is expensive, and unnecessary if this node observed the previous
         // leader.
@@ -207,6 +208,8 @@ internal sealed class TermRecorder(
     private async Task WriteNoteAsync(string key, LossReason? reason, double? drained)
     {
         var note = CreateNote(reason, drained);
+        // The note replaces the predecessor's, which a very short term may still be reading. Its end cancels that read.
+        await _factsRead.Task;
         // A leader whose trust window expired has usually lost its store connection, but no other node knows exactly
         // when it stepped down, so it retries writing the handover note.
         for (var attemptsLeft = reason == LossReason.Expired ? MaxAttempts : 1; attemptsLeft > 0; attemptsLeft--)

@@ -209,11 +209,17 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         if (term is null)
             return;
 
-        _events.RecordTermEnd(leadership, reason, at);
-        if (reason == LossReason.Expired)
-            ReportStarvation(term);
-
-        term.OnEnded();
+        try
+        {
+            _events.RecordTermEnd(leadership, reason, at);
+            if (reason == LossReason.Expired)
+                ReportStarvation(term);
+        }
+        finally
+        {
+            // The loop is woken last, because the report reads how long it has been waiting.
+            term.OnEnded();
+        }
     }
 
     void ILeaseListener.OnLeaseObserved(Sighting sighting, LeaseChange change)

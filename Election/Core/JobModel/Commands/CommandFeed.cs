@@ -82,9 +82,12 @@ internal sealed class CommandFeed(
     }
 
     /// <summary>Wakes all schedulers and supervisors of this node.</summary>
+    public void WakeSchedulers() => Interlocked.Exchange(ref _changed, new()).Cancel();
+
+    /// <summary>Wakes the schedulers, and logs the commands that have changed.</summary>
     public void NotifyChanged()
     {
-        Interlocked.Exchange(ref _changed, new()).Cancel();
+        WakeSchedulers();
         List<(string Job, Action<ILogger, string, string> Log)> changes;
         lock (_gate)
             changes = [.. _known.SelectMany(known => known.Value.TakeChanges().Select(log => (known.Key, log)))];

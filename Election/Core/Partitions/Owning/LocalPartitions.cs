@@ -111,6 +111,16 @@ internal sealed class LocalPartitions(PartitionService service, Action onChanged
         }
     }
 
+    /// <summary>Releases all partitions and leaves their queues, until a plan is applied again.</summary>
+    public void ResignAll()
+    {
+        lock (_gate)
+        {
+            foreach (var lease in _leases.Values)
+                _ = lease.CloseAsync(LossReason.Resigned);
+        }
+    }
+
     /// <summary>Releases all partitions, and opens no more.</summary>
     /// <param name="inWaves">
     /// Whether to spread the starts of the drains. Acquiring takes longer than releasing, so a partition would

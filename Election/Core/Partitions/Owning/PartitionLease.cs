@@ -257,9 +257,9 @@ internal sealed class PartitionLease
 
         var hasChanged = Slot.SetYielding(isReady);
         var isMoveCalledOff = hasChanged && !isReady;
-        // The notification wakes the job's scheduler, which may start runs again.
+        // The job's scheduler may start runs again.
         if (isMoveCalledOff && IsHeld)
-            _service.Work.Commands.NotifyChanged();
+            _service.Work.Commands.WakeSchedulers();
         return isReady && !Slot.IsBusy;
     }
 
