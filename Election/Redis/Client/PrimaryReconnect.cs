@@ -114,14 +114,14 @@ internal sealed class PrimaryReconnect
         }
     }
 
-    /// <summary>Whether a new connection is known to reach a replica too. Blocks the calling thread.</summary>
+    /// <summary>Whether a new connection reaches a replica too, or a server that is not ready. Blocks.</summary>
     private bool LeadsToReplica(EndPoint address)
     {
         try
         {
             var settings = ClientSettings.Of(_client);
             using var connection = BlockingConnection.Open(address, settings, database: 0, StepTimeout);
-            return connection.Send([Resp.Command("EVAL", IsReplicaScript, "0")], StepTimeout) is [":1"];
+            return connection.Send([Resp.Command("EVAL", IsReplicaScript, "0")], StepTimeout) is not [":0"];
         }
         catch (NotSupportedException)
         {

@@ -56,8 +56,7 @@ internal sealed class LeaderConnection(RedisCalls calls, Term term, Candidacy ca
         }
         catch (Exception)
         {
-            // The term has already ended, and a user callback threw. An unhandled exception on this thread would
-            // terminate the process.
+            // An unhandled exception on this thread would terminate the process.
         }
     }
 
