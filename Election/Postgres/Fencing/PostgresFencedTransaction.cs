@@ -1,7 +1,4 @@
-using System.Runtime.CompilerServices;
-using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
-using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Npgsql;
 
@@ -28,34 +25,6 @@ namespace AspireElection.Fencing;
 /// </remarks>
 public sealed class PostgresFencedTransaction : IAsyncDisposable
 {
-    private const string Table = "election_fence";
-
-    // IF NOT EXISTS is not enough: two sessions that create the table concurrently collide in the catalog (23505).
-    private const string LockForCreation =
-        "SELECT pg_advisory_xact_lock(hashtextextended('AspireElection fence', 0))::text";
-
-    private const string Create = """
-        CREATE TABLE IF NOT EXISTS election_fence (
-            election text PRIMARY KEY, token bigint NOT NULL, node_id text NOT NULL, incarnation text NOT NULL)
-        """;
-
-    // These settings make the server cancel the statement of a disconnected client and abort the transaction of an
-    // unresponsive one.
-    private const string SetTimeouts = """
-        SELECT set_config('idle_in_transaction_session_timeout', $1, true), set_config('lock_timeout', $2, true),
-            CASE WHEN version() ~* 'linux' THEN set_config('client_connection_check_interval', '1000', true) END
-        """;
-
-    private const string AcquireFence = """
-        INSERT INTO election_fence AS f (election, token, node_id, incarnation) VALUES ($1, $2, $3, $4)
-        ON CONFLICT (election) DO UPDATE
-            SET token = excluded.token, node_id = excluded.node_id, incarnation = excluded.incarnation
-            WHERE f.token < excluded.token
-            OR (f.token, f.node_id, f.incarnation) = (excluded.token, excluded.node_id, excluded.incarnation)
-        """;
-
-    private static readonly ConditionalWeakTable<NpgsqlDataSource, object> SourcesWithFenceTable = [];
-
     private readonly NpgsqlTransaction _transaction;
 
     private PostgresFencedTransaction(NpgsqlConnection connection, NpgsqlTransaction transaction)
@@ -88,63 +57,13 @@ public sealed class PostgresFencedTransaction : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(dataSource);
         ArgumentNullException.ThrowIfNull(term);
         var connection = await dataSource.OpenConnectionAsync(cancellationToken);
-        return await BeginOnAsync(connection, dataSource, term, leaseDuration, cancellationToken);
-    }
-
-    /// <summary>Begins the transaction on an open connection to the data source's database, and owns it.</summary>
-    internal static async Task<PostgresFencedTransaction> BeginOnAsync(
-        NpgsqlConnection connection,
-        NpgsqlDataSource dataSource,
-        Term term,
-        TimeSpan leaseDuration,
-        CancellationToken cancellationToken)
-    {
         try
         {
-            if (!SourcesWithFenceTable.TryGetValue(dataSource, out _))
-            {
-                // Check for the table first: a role that may only write to existing tables cannot even run CREATE TABLE
-                // IF NOT EXISTS.
-                if (await connection.RunAsync([new("SELECT to_regclass('election_fence') IS NULL")], cancellationToken)
-                    is true)
-                    await connection.RunAsync([new(LockForCreation), new(Create)], cancellationToken);
-                SourcesWithFenceTable.AddOrUpdate(dataSource, dataSource);
-            }
-
-            // Inside a serializable transaction, its read of the table would conflict with other elections' fences.
-            var holders = new PostgresFenceHolders(connection, Table, term, BootClock.Instance);
-            var mayAnnounce = await holders.DisplaceOlderAsync(leaseDuration, cancellationToken);
-            for (var retries = 0; ; retries++)
-            {
-                var transaction = await connection.BeginTransactionAsync(cancellationToken);
-                try
-                {
-                    var setTimeouts = Sql.Command(
-                        SetTimeouts,
-                        Sql.Milliseconds(leaseDuration),
-                        Sql.Milliseconds(PostgresFenceHolders.LockTimeoutFor(leaseDuration)));
-                    var announce = Sql.Command(PostgresFenceHolders.Announce, term.Election, term.Token, Table);
-                    var acquire = Sql.ForTerm(term, AcquireFence);
-                    await using var batch =
-                        connection.Batch(mayAnnounce ? [setTimeouts, announce, acquire] : [setTimeouts, acquire]);
-                    await batch.ExecuteNonQueryAsync(cancellationToken);
-                    if (acquire.RecordsAffected == 1)
-                        return new PostgresFencedTransaction(connection, transaction);
-                    ElectionTelemetry.StaleWriteRefused(term, "postgres");
-                    throw new StaleTermException(term);
-                }
-                catch (PostgresException exception) when (PostgresErrors.ShouldRetry(exception, retries))
-                {
-                    // The previous transaction wrote the fence row while this transaction was waiting for it. The retry
-                    // sees that write.
-                    await transaction.DisposeAsync();
-                }
-            }
+            var fence = new PostgresFence(connection, dataSource, term, leaseDuration);
+            return new PostgresFencedTransaction(connection, await fence.BeginAsync([], cancellationToken));
         }
-        catch (Exception exception)
+        catch
         {
-            if (exception is PostgresException { SqlState: PostgresErrorCodes.UndefinedTable })
-                SourcesWithFenceTable.Remove(dataSource);
             await connection.DisposeAsync();
             throw;
         }

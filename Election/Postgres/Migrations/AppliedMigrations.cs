@@ -38,11 +38,19 @@ internal static class AppliedMigrations
     public static async Task<bool> TryAddAsync(
         NpgsqlConnection connection, string name, string checksum, Term term, CancellationToken cancellationToken)
     {
+        await EnsureTableAsync(connection, cancellationToken);
+        return await connection.RunAsync([Add(name, checksum, term)], cancellationToken) is true;
+    }
+
+    public static async Task EnsureTableAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
         if (!await ExistsAsync(connection, cancellationToken))
             await connection.RunAsync([new(Create)], cancellationToken);
-        return await connection.RunAsync(
-            [Sql.Command(Insert, name, checksum, term.Token, term.Candidate.NodeId)], cancellationToken) is true;
     }
+
+    /// <summary>Creates a statement for an existing table. It affects no row if the name is already recorded.</summary>
+    public static NpgsqlBatchCommand Add(string name, string checksum, Term term) =>
+        Sql.Command(Insert, name, checksum, term.Token, term.Candidate.NodeId);
 
     public static Task RemoveAllAsync(
         NpgsqlConnection connection, string prefix, CancellationToken cancellationToken) =>

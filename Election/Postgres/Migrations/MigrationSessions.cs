@@ -18,19 +18,15 @@ internal static class MigrationSessions
         FROM pg_stat_activity WHERE datname = current_database() AND usename = session_user
         """;
 
-    /// <param name="connection">The database session to label.</param>
     /// <param name="term">The term of the migration lease.</param>
     /// <param name="isLocal">Whether the application_name label is reset when the transaction ends.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    public static Task LabelAsync(
-        NpgsqlConnection connection, Term term, bool isLocal, CancellationToken cancellationToken) =>
-        connection.RunAsync(
-            [Sql.Command("SELECT set_config('application_name', $1 || $2, $3)", PrefixOf(term), term.Token, isLocal)],
-            cancellationToken);
+    public static NpgsqlBatchCommand Label(Term term, bool isLocal) =>
+        Sql.Command("SELECT set_config('application_name', $1 || $2, $3)", PrefixOf(term), term.Token, isLocal);
 
     public static async Task TerminateOlderAsync(
         NpgsqlDataSource database, Term term, CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.Start("migrations");
         try
         {
             await using var connection = await database.OpenConnectionAsync(cancellationToken);

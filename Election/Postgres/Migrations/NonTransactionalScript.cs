@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using AspireElection.Fencing;
 using AspireElection.Stores.Postgres;
@@ -39,6 +40,8 @@ internal sealed partial class NonTransactionalScript(
 
     public async Task ApplyAsync(ScriptConnections connections, CancellationToken cancellationToken)
     {
+        var fileSpan = Activity.Current;
+        using var untraced = Untraced.Start("migrations");
         // The migration file's advisory lock and settings last as long as the session, so no other client may get that
         // session.
         await using var session = await connections.OpenAsync(cancellationToken);
@@ -48,20 +51,23 @@ internal sealed partial class NonTransactionalScript(
                 $"{File} runs outside a transaction and needs one server session, but the pooler shares sessions " +
                 "between clients. Connect to the server directly, or through a pool in session mode.");
         await SetIdleTimeoutsAsync(connection, cancellationToken);
-        await MigrationSessions.LabelAsync(connection, term, isLocal: false, cancellationToken);
+        await connection.RunAsync([MigrationSessions.Label(term, isLocal: false)], cancellationToken);
         if (await connection.RunAsync([Sql.Command(Lock, File)], cancellationToken) is not true)
             throw new InvalidOperationException(
                 $"{File}: an earlier attempt is still running in the database. " +
                 "The file is retried when that has ended; no action is needed.");
         var applied = await AppliedMigrations.ReadAsync(database, cancellationToken);
         if (!applied.ContainsKey(File))
-            await RunStepsAsync(connection, applied, cancellationToken);
+            await RunStepsAsync(connection, applied, fileSpan, cancellationToken);
     }
 
     private async Task RunStepsAsync(
-        NpgsqlConnection connection, Dictionary<string, string> applied, CancellationToken cancellationToken)
+        NpgsqlConnection connection,
+        Dictionary<string, string> applied,
+        Activity? fileSpan,
+        CancellationToken cancellationToken)
     {
-        var session = new ScriptSession(connection, leaseDuration);
+        var session = new ScriptSession(connection, fileSpan);
         Dictionary<string, int> occurrences = [];
         // A former leader is refused here, and again when each migration step is recorded in applied_migrations.
         await FencedAsync(_ => Task.CompletedTask, cancellationToken);

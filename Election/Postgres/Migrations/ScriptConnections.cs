@@ -5,8 +5,8 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Opens a session for each migration file, outside the application's pool. A file's statements have no timeout, so
-/// only the session's TCP keepalives detect a dead connection. Whatever the file sets ends with the session.
+/// Opens the sessions for migration files, outside the application's pool. A file's statements have no timeout, so only
+/// the session's TCP keepalives detect a dead connection.
 /// </summary>
 internal sealed class ScriptConnections : IDisposable
 {
@@ -22,6 +22,8 @@ internal sealed class ScriptConnections : IDisposable
         _connections = new StoreConnections(new(database), _errors, BootClock.Instance) { BehindSessionPooler = true };
         _leaseDuration = leaseDuration;
     }
+
+    public bool HasInitializer => _connections.HasInitializer;
 
     public Task<DedicatedSession> OpenAsync(CancellationToken cancellationToken) =>
         _connections.OpenSessionAsync(_leaseDuration, CommandTimeout, cancellationToken);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
@@ -5,27 +6,21 @@ namespace AspireElection.Jobs;
 
 /// <summary>Sends the statements of a migration file over one connection.</summary>
 /// <param name="connection">An open connection.</param>
-/// <param name="leaseDuration">How long a transaction may be idle before the server aborts it.</param>
-internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseDuration)
+/// <param name="fileSpan">The parent of the statements' spans. The caller's own statements are not traced.</param>
+internal sealed class ScriptSession(NpgsqlConnection connection, Activity? fileSpan)
 {
     private const int BatchSize = 500;
+    private const string IdleTimeout = "idle_in_transaction_session_timeout";
 
-    /// <summary>
-    /// The application's queries queue behind a statement that waits for a lock, so the file gives up and is retried.
-    /// The limit is above the default deadlock_timeout, after which the server cancels a blocking autovacuum.
-    /// </summary>
-    private const string ShortLockWait =
-        "SELECT least(nullif(setting::int, 0), 2000) FROM pg_settings WHERE name = 'lock_timeout'";
-
-    /// <summary>Keeps a stricter timeout of the session. Must be called before the fence replaces it.</summary>
-    public async Task<TimeSpan> ChooseLockTimeoutAsync(CancellationToken cancellationToken) =>
-        TimeSpan.FromMilliseconds((int)(await connection.RunAsync([new(ShortLockWait)], cancellationToken))!);
+    /// <summary>Creates the statement that makes the server abort the transaction of a frozen process.</summary>
+    public static NpgsqlBatchCommand LimitIdleTime(TimeSpan limit) =>
+        new($"SET LOCAL {IdleTimeout} = {Sql.Milliseconds(limit)}");
 
     /// <summary>Runs the statements inside the connection's transaction, in as few round trips as possible.</summary>
     public async Task RunInTransactionAsync(
-        IEnumerable<SqlStatement> statements, TimeSpan lockTimeout, CancellationToken cancellationToken)
+        IEnumerable<SqlStatement> statements, TimeSpan idleTimeout, CancellationToken cancellationToken)
     {
-        List<NpgsqlBatchCommand> batch = [new($"SET LOCAL lock_timeout = {Sql.Milliseconds(lockTimeout)}")];
+        List<NpgsqlBatchCommand> batch = [];
         foreach (var statement in statements)
         {
             if (statement.CopyData is null)
@@ -36,19 +31,16 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
                 await CopyAsync(statement, cancellationToken);
         }
 
-        // Session settings must not outlive the migration file: a pooler would pass them on to another client.
-        batch.AddRange([new("RESET SESSION AUTHORIZATION"), new("RESET ROLE"), new("RESET ALL")]);
         await FlushAsync();
 
         async Task FlushAsync()
         {
-            // pg_dump output disables the idle-in-transaction timeout, without which a frozen process would hold its
-            // locks forever.
-            batch.Add(
-                Sql.Command(
-                    "SELECT pg_catalog.set_config('idle_in_transaction_session_timeout', $1, true)",
-                    Sql.Milliseconds(leaseDuration)));
-            await SendAsync([.. batch], cancellationToken);
+            // pg_dump output disables the timeout. It is restored in the same round trip, because the process may
+            // freeze before the next one.
+            if (batch.Exists(MayChangeIdleTimeout))
+                batch.Add(LimitIdleTime(idleTimeout));
+            if (batch.Count > 0)
+                await SendAsync([.. batch], cancellationToken);
             batch.Clear();
         }
     }
@@ -62,13 +54,19 @@ internal sealed class ScriptSession(NpgsqlConnection connection, TimeSpan leaseD
     /// <summary>Sends commands without a timeout: a migration may take as long as its lease is renewed.</summary>
     public async Task SendAsync(NpgsqlBatchCommand[] commands, CancellationToken cancellationToken)
     {
+        Activity.Current = fileSpan;
         await using var batch = connection.Batch(commands);
         batch.Timeout = 0;
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
 
+    private static bool MayChangeIdleTimeout(NpgsqlBatchCommand command) =>
+        command.CommandText.Contains(IdleTimeout, StringComparison.OrdinalIgnoreCase)
+        || command.CommandText.Contains("RESET", StringComparison.OrdinalIgnoreCase);
+
     private async Task CopyAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
+        Activity.Current = fileSpan;
         // Npgsql 10 changed the return type of BeginTextImportAsync, so a direct call would bind to only one of the
         // supported versions.
         var begin = typeof(NpgsqlConnection).GetMethod(

@@ -1,4 +1,3 @@
-using AspireElection.Fencing;
 using AspireElection.Migrations;
 using AspireElection.Stores.Postgres;
 using AspireElection.Telemetry;
@@ -66,12 +65,12 @@ internal sealed class SqlMigrationStep(
         var scripts = ParsePending(await ReadAppliedAsync(cancellationToken));
         if (scripts.Count > 0)
             await MigrationSessions.TerminateOlderAsync(Database, context.Term, cancellationToken);
-        using var connections = new ScriptConnections(Database, leaseDuration);
+        await using var runner = new SqlFileRunner(Database, context.Term, leaseDuration);
         foreach (var (index, script) in scripts.Index())
         {
             await ElectionTelemetry.TraceStepAsync(
-                script.Migration.File, () => ApplyAsync(script, connections, context.Term, cancellationToken));
-            await context.ReportAsync((index + 1.0) / scripts.Count);
+                script.Migration.File, () => ApplyAsync(script, runner, cancellationToken));
+            await ReportAsync(context, (index + 1.0) / scripts.Count);
         }
     }
 
@@ -83,6 +82,12 @@ internal sealed class SqlMigrationStep(
             "SET LOCAL lock_timeout.",
         _ => null,
     };
+
+    private static async Task ReportAsync(JobContext context, double progress)
+    {
+        using var untraced = Untraced.Start("migrations");
+        await context.ReportAsync(progress);
+    }
 
     /// <summary>
     /// Rejects different migration files with the same name, because all SQL migration steps share one table whose key
@@ -117,6 +122,7 @@ internal sealed class SqlMigrationStep(
 
     private async Task<Dictionary<string, string>> ReadAppliedAsync(CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.Start("migrations");
         try
         {
             return await AppliedMigrations.ReadAsync(Database, cancellationToken);
@@ -140,15 +146,11 @@ internal sealed class SqlMigrationStep(
         return [.. files.Where(file => !applied.ContainsKey(file.File)).Select(SqlScript.Parse)];
     }
 
-    private async Task ApplyAsync(
-        SqlScript script, ScriptConnections connections, Term term, CancellationToken cancellationToken)
+    private async Task ApplyAsync(SqlScript script, SqlFileRunner runner, CancellationToken cancellationToken)
     {
         try
         {
-            await (script.IsTransactional
-                ? ApplyInTransactionAsync(script, connections, term, cancellationToken)
-                : new NonTransactionalScript(script, Database, term, leaseDuration)
-                    .ApplyAsync(connections, cancellationToken));
+            await runner.ApplyAsync(script, cancellationToken);
         }
         catch (PostgresException refused)
         {
@@ -158,23 +160,5 @@ internal sealed class SqlMigrationStep(
         }
 
         JobLog.SqlFileApplied(logger, election, script.Migration.File);
-    }
-
-    private async Task ApplyInTransactionAsync(
-        SqlScript script, ScriptConnections connections, Term term, CancellationToken cancellationToken)
-    {
-        await using var session = await connections.OpenAsync(cancellationToken);
-        var statements = new ScriptSession(session.Connection, leaseDuration);
-        var lockTimeout = await statements.ChooseLockTimeoutAsync(cancellationToken);
-        await using var fenced = await PostgresFencedTransaction.BeginOnAsync(
-            session.Connection, Database, term, leaseDuration, cancellationToken);
-        await MigrationSessions.LabelAsync(fenced.Connection, term, isLocal: true, cancellationToken);
-        // The applied_migrations row is inserted before the file can change the search path or the role. Its primary
-        // key also excludes a leader of an earlier release, which migrates under a different lease.
-        if (!await AppliedMigrations.TryAddAsync(
-            fenced.Connection, script.Migration.File, script.Migration.Checksum, term, cancellationToken))
-            return;
-        await statements.RunInTransactionAsync(script.Statements, lockTimeout, cancellationToken);
-        await fenced.CommitAsync(cancellationToken);
     }
 }

@@ -236,7 +236,7 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
             (long)(await QueryAsync("SELECT max(token) + 1 FROM election_fence"))!);
         await using var frozen =
             await Fencing.PostgresFencedTransaction.BeginAsync(source, term, TimeSpan.FromMinutes(5));
-        await MigrationSessions.LabelAsync(frozen.Connection, term, isLocal: true, default);
+        await frozen.Connection.RunAsync([MigrationSessions.Label(term, isLocal: true)], default);
         var statement = frozen.Connection.RunAsync([new("SELECT pg_sleep(600)")], default);
 
         await MigrateAsync(Prices, "UPDATE prices SET cents = 0");

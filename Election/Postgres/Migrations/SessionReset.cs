@@ -1,0 +1,122 @@
+using System.Text.RegularExpressions;
+using AspireElection.Stores.Postgres;
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Removes what a migration file leaves in its session. That happens inside the file's transaction, because a pooler
+/// may lend the session to another client afterwards, and <c>DISCARD ALL</c> is not allowed there.
+/// </summary>
+internal sealed partial class SessionReset
+{
+    // A pooler applies the client's startup parameters, such as the time zone, with SET, so RESET ALL loses them.
+    private const string Inspect = """
+        SELECT has_table_privilege('pg_catalog.pg_db_role_setting', 'SELECT')
+                AND has_table_privilege('pg_catalog.pg_prepared_statements', 'SELECT')
+                AND has_function_privilege('pg_catalog.pg_advisory_unlock_all()', 'EXECUTE'),
+            EXISTS (SELECT FROM pg_settings
+                WHERE source = 'session' AND setting <> reset_val AND name <> 'application_name'),
+            oid::bigint
+        FROM pg_database WHERE datname = current_database()
+        """;
+
+    // The catalog shows the effect of ALTER DATABASE and ALTER ROLE, even if a function or dynamic SQL ran them.
+    private const string ReadState = """
+        SELECT current_user
+                || ARRAY(SELECT s FROM pg_catalog.pg_db_role_setting s WHERE setdatabase IN (0, $1::oid))::text,
+            ARRAY(SELECT name FROM pg_catalog.pg_prepared_statements WHERE from_sql)
+        """;
+
+    private static readonly string[] Statements =
+    [
+        "RESET SESSION AUTHORIZATION",
+        "RESET ROLE",
+        "RESET ALL",
+        // Deferred triggers run now, because they may use temporary tables or change settings.
+        "SET CONSTRAINTS ALL IMMEDIATE",
+        "RESET ALL",
+        "CLOSE ALL",
+        "UNLISTEN *",
+        "DISCARD TEMP",
+        "DISCARD SEQUENCES",
+        "DISCARD PLANS",
+    ];
+
+    private readonly NpgsqlConnection _connection;
+    private readonly Login _login;
+    private string? _defaults;
+
+    private SessionReset(NpgsqlConnection connection, Login login)
+    {
+        _connection = connection;
+        _login = login;
+    }
+
+    /// <summary>Records the state of a new session.</summary>
+    public static async Task<SessionReset> CaptureAsync(
+        NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        var logins = await connection.QueryAsync(
+            [new(Inspect)], row => new Login(row.GetBoolean(0), row.GetBoolean(1), row.GetInt64(2)), cancellationToken);
+        var reset = new SessionReset(connection, logins[0]);
+        if (logins[0].MayReset)
+            reset._defaults = (await reset.ReadStateAfterAsync([], cancellationToken)).Defaults;
+        return reset;
+    }
+
+    /// <summary>Whether the file may create or depend on session state that no statement resets.</summary>
+    public static bool IsInsufficientFor(SqlScript script) =>
+        script.Statements.Any(statement => LastingState().IsMatch(statement.Text));
+
+    /// <returns>Whether the session is equivalent to a new one.</returns>
+    public async Task<bool> ResetAndCommitAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
+    {
+        NpgsqlBatchCommand[] reset =
+            [.. Statements.Select(text => new NpgsqlBatchCommand(text)), ScriptSession.LimitIdleTime(idleTimeout)];
+        if (!_login.MayReset)
+        {
+            await _connection.RunAsync([.. reset, new("COMMIT")], cancellationToken);
+            return false;
+        }
+
+        var state = await ReadStateAfterAsync(reset, cancellationToken);
+        // DEALLOCATE ALL would also remove the statements that a pooler has prepared for other clients.
+        var deallocate = state.Prepared.Select(name => new NpgsqlBatchCommand($"DEALLOCATE {Sql.Quoted(name)}"));
+        // The file's advisory locks must protect its commit. A pooler keeps the session until the end of the batch.
+        await _connection.RunAsync(
+            [.. deallocate, new("COMMIT"), new("SELECT pg_catalog.pg_advisory_unlock_all()::text")], cancellationToken);
+        return !_login.HasSessionSettings && state.Defaults == _defaults;
+    }
+
+    /// <summary>Also matches inside quoted bodies. A false match only costs a login.</summary>
+    [GeneratedRegex(
+        """
+        \b(
+            # A custom setting, such as app.tenant, is empty after a reset, but undefined in a new session.
+            SET \s+ ((LOCAL|SESSION) \s+)? [\w"]+ \. | (set_config|current_setting) \s* \( (?! \s* '\w+')
+            # This setting cannot be changed once the session has used a temporary table.
+            | temp_buffers
+            # Libraries stay loaded, and keep their connections.
+            | LOAD \s* ' | dblink_connect
+            # A PL/pgSQL function keeps the types that its variables had when the session first called it.
+            | (ALTER|DROP) \s+ (\S+ \s+){0,4} (TYPE|DOMAIN|EXTENSION|RENAME) \b
+        )
+        """,
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
+        | RegexOptions.ExplicitCapture)]
+    private static partial Regex LastingState();
+
+    private async Task<State> ReadStateAfterAsync(NpgsqlBatchCommand[] statements, CancellationToken cancellationToken)
+    {
+        var states = await _connection.QueryAsync(
+            [.. statements, Sql.Command(ReadState, _login.DatabaseId)],
+            row => new State(row.GetString(0), row.GetFieldValue<string[]>(1)),
+            cancellationToken);
+        return states[0];
+    }
+
+    private sealed record Login(bool MayReset, bool HasSessionSettings, long DatabaseId);
+
+    private sealed record State(string Defaults, string[] Prepared);
+}

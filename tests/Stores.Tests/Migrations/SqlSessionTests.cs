@@ -1,0 +1,221 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Hosting;
+using AspireElection.Tests.Servers;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+
+namespace AspireElection.Tests.Migrations;
+
+/// <summary>Tests that SQL files share a session, and that each behaves as it would in a new one.</summary>
+public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<PostgresServer>, IAsyncLifetime
+{
+    private const string RecordSession = "INSERT INTO public.sessions VALUES (pg_backend_pid())";
+
+    private readonly string _database = $"shop_{Guid.NewGuid():n}";
+    private NpgsqlDataSourceBuilder _source = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await QueryAsync("CREATE TABLE sessions (pid int); CREATE SEQUENCE numbers CACHE 10");
+        _source = new($"{postgres.ConnectionString};Database={_database}");
+    }
+
+    public ValueTask DisposeAsync() => default;
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("session")]
+    [InlineData("transaction")]
+    public async Task A_file_leaves_nothing_in_the_session_for_the_next(string? poolMode)
+    {
+        await using var pooler = poolMode is null ? null : await UsePoolerAsync(poolMode);
+        var file = $"""
+            {RecordSession};
+            {Expect("current_user = 'postgres' AND session_user = 'postgres'")};
+            {Expect("current_schema() = 'public'")};
+            {Expect("current_setting('lock_timeout') = '2s'")};
+            {Expect("current_setting('idle_in_transaction_session_timeout') <> '0'")};
+            {Expect("current_setting('application_name') LIKE 'AspireElection migration %'")};
+            {Expect("NOT EXISTS (SELECT pg_listening_channels())")};
+            {Expect("NOT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND objid = 42)")};
+            {Expect("nextval('numbers') % 10 = 1")};
+            CREATE TEMP TABLE staging (id int PRIMARY KEY, parent int REFERENCES staging INITIALLY DEFERRED);
+            INSERT INTO staging VALUES (1, 1);
+            PREPARE "Fill" AS SELECT 1;
+            DECLARE pending CURSOR WITH HOLD FOR SELECT * FROM staging;
+            SELECT pg_advisory_lock(42);
+            LISTEN changes;
+            SET lock_timeout = 0;
+            SET idle_in_transaction_session_timeout = 0;
+            SET default_transaction_read_only = on;
+            SET search_path = '';
+            SET SESSION AUTHORIZATION pg_monitor;
+            SET ROLE pg_read_all_stats;
+            """;
+
+        await MigrateAsync(file, file, file);
+
+        Assert.Equal(1L, await CountSessionsAsync());
+    }
+
+    [Fact]
+    public async Task A_deferred_trigger_sees_the_temporary_tables_and_a_new_enum_value_is_usable_in_the_next_file() =>
+        await MigrateAsync(
+            """
+            CREATE TYPE mood AS ENUM ('sad');
+            CREATE TABLE moods (mood mood);
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql
+                AS 'BEGIN INSERT INTO moods TABLE staging; SET search_path = other; RETURN NULL; END';
+            CREATE CONSTRAINT TRIGGER keep AFTER INSERT ON sessions INITIALLY DEFERRED
+                FOR EACH ROW EXECUTE FUNCTION keep()
+            """,
+            "SELECT 'sad'::mood",
+            "ALTER TYPE mood ADD VALUE 'glad'",
+            $"CREATE TEMP TABLE staging AS SELECT 'glad'::mood; {RecordSession}; SET search_path = ''",
+            Expect("(TABLE moods) = 'glad'"));
+
+    [Theory]
+    [InlineData("ALTER DATABASE {0} SET work_mem = 777")]
+    [InlineData("ALTER ROLE postgres IN DATABASE {0} SET work_mem = 777")]
+    [InlineData("DO $$ BEGIN EXECUTE format('ALTER %s {0} SET work_mem = 777', 'DATABASE'); END $$")]
+    [InlineData(SqlScript.Marker + "\nALTER DATABASE {0} SET work_mem = 777")]
+    public async Task A_new_default_of_the_database_or_role_applies_to_the_next_file(string change)
+    {
+        await MigrateAsync(
+            RecordSession,
+            change.Replace("{0}", _database, StringComparison.Ordinal),
+            $"{Expect("current_setting('work_mem') = '777kB'")}; {RecordSession}",
+            RecordSession);
+
+        Assert.Equal(2L, await CountSessionsAsync());
+    }
+
+    [Fact]
+    public async Task State_that_no_reset_removes_does_not_reach_a_later_file() =>
+        await MigrateAsync(
+            "CREATE TABLE prices (tenant int DEFAULT current_setting('app.tenant', true)::int, amount int)",
+            "SET LOCAL app.tenant = 1",
+            "INSERT INTO prices DEFAULT VALUES",
+            "CREATE TEMP TABLE staging AS SELECT 1",
+            "SET temp_buffers = '64MB'",
+            """
+            CREATE FUNCTION price() RETURNS numeric LANGUAGE plpgsql
+                AS 'DECLARE amount prices.amount%TYPE = 1.5; BEGIN RETURN amount; END';
+            SELECT price()
+            """,
+            "ALTER TABLE IF EXISTS ONLY prices ALTER COLUMN amount SET DATA TYPE numeric",
+            Expect("price() = 1.5"));
+
+    [Fact]
+    public async Task Each_file_sees_what_a_connection_initializer_has_set_up()
+    {
+        _source.UsePhysicalConnectionInitializer(_ => { }, async connection =>
+        {
+            await using var command = new NpgsqlCommand("CREATE TEMP TABLE initialized ()", connection);
+            await command.ExecuteNonQueryAsync();
+        });
+
+        await MigrateAsync("TABLE initialized", "TABLE initialized");
+    }
+
+    [Fact]
+    public async Task Behind_a_pooler_each_file_has_the_time_zone_of_the_connection_string()
+    {
+        await using var pooler = await UsePoolerAsync("transaction");
+        _source.ConnectionStringBuilder.Timezone = "Asia/Tokyo";
+        var file = Expect("current_setting('TimeZone') = 'Asia/Tokyo'");
+
+        await MigrateAsync(file, file);
+    }
+
+    [Fact]
+    public async Task A_role_that_may_not_read_the_defaults_gets_a_session_for_each_file()
+    {
+        await QueryAsync($"""
+            CREATE ROLE {_database} LOGIN PASSWORD '{postgres.Password}';
+            GRANT ALL ON SCHEMA public TO PUBLIC; GRANT ALL ON sessions TO PUBLIC;
+            REVOKE SELECT ON pg_db_role_setting FROM PUBLIC
+            """);
+        _source.ConnectionStringBuilder.Username = _database;
+
+        await MigrateAsync(RecordSession, RecordSession);
+
+        Assert.Equal(2L, await CountSessionsAsync());
+    }
+
+    [Theory]
+    [InlineData("UPDATE election_fence SET token = 9223372036854775807", false)]
+    [InlineData("INSERT INTO applied_migrations VALUES ('2.sql', '', 1, 'other')", true)]
+    public async Task A_shared_session_does_not_send_a_file_that_is_fenced_or_recorded(string first, bool succeeds)
+    {
+        var failure = await TryMigrateAsync(first, "SELECT nextval('numbers')");
+
+        Assert.Equal(succeeds, failure is null);
+        Assert.Equal(false, await QueryAsync("SELECT is_called FROM numbers"));
+        Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM applied_migrations WHERE node_id <> 'other'"));
+    }
+
+    [Fact]
+    public async Task Only_the_statements_of_the_files_are_traced()
+    {
+        ConcurrentQueue<Activity> spans = [];
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name is "AspireElection" or "Npgsql",
+            Sample = (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await MigrateAsync("SELECT 1", "SELECT 2", $"{SqlScript.Marker}\nSELECT 3");
+
+        Assert.Equal(
+            ["1.sql: SELECT 1", "2.sql: SELECT 2", "3.sql: SELECT 3"],
+            spans.Where(span => span.Recorded && _database.Equals(span.GetTagItem("db.namespace")))
+                .Select(span => $"{span.Parent?.DisplayName}: {span.GetTagItem("db.query.text")}"));
+    }
+
+    private static string Expect(string condition) => $"DO $$ BEGIN ASSERT {condition}, $m${condition}$m$; END $$";
+
+    private async Task<PgBouncer> UsePoolerAsync(string mode)
+    {
+        var pooler = await PgBouncer.StartAsync(postgres, mode);
+        _source = new($"{pooler.ConnectionString};Database={_database}");
+        return pooler;
+    }
+
+    private async Task MigrateAsync(params string[] files)
+    {
+        if (await TryMigrateAsync(files) is { } failure)
+            Assert.Fail(failure);
+    }
+
+    /// <summary>Returns the first failure, because a retry has a new session and would hide it.</summary>
+    private async Task<string?> TryMigrateAsync(params string[] files)
+    {
+        await using var store = new InProcessStore();
+        await using var replica = new Replica("node", store, election =>
+        {
+            election.Services.AddSingleton(_ => _source.Build());
+            election.AddSqlMigrations(_ => [.. files.Select((sql, i) => new SqlMigration($"{i + 1}.sql", sql))]);
+        });
+        var migrated = replica.WaitForAsync();
+        await Wait.UntilAsync(
+            () => migrated.IsCompletedSuccessfully || Failure() is not null,
+            "the first attempt ends",
+            within: TimeSpan.FromMinutes(1));
+        return Failure();
+
+        string? Failure() =>
+            replica.Log.FirstOrDefault(line => line.Contains("will be retried", StringComparison.Ordinal));
+    }
+
+    private Task<object?> CountSessionsAsync() => QueryAsync("SELECT count(DISTINCT pid) FROM sessions");
+
+    private Task<object?> QueryAsync(string sql) => postgres.QueryAsync(sql, _database);
+}
