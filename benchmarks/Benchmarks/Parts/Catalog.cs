@@ -14,6 +14,7 @@ internal static class Catalog
     [
         new IsLeaderCost(),
         new ReadmeCommands(),
+        new MigratingStarts(),
         new IdleWorkers(),
         new KilledLeaders(),
         new KilledLeaderOfMany(),

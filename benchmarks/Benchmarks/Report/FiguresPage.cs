@@ -35,6 +35,8 @@ internal static class FiguresPage
 
             {new IdleWorkersTable(findings).Section}
 
+            {new MigrationsTable(findings).Section}
+
             {cache}{new BusyJobsTable(findings).Section}{new PartitionTables(findings).Section}{firstStart}
 
             ## Environment

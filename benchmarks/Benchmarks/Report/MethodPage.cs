@@ -90,6 +90,10 @@ internal static class MethodPage
 
         {IdleWorkersTable.Method}
 
+        ## A start with migrations
+
+        {MigrationsTable.Method}
+
         ## A warm cache
 
         {CacheTable.Method}

@@ -1,0 +1,31 @@
+using System.Diagnostics;
+using AspireElection.Benchmarks.Processes;
+
+namespace AspireElection.Benchmarks.Migrations;
+
+/// <summary>Controls a process of <c>MigratingApp</c>.</summary>
+internal sealed class MigratingProcess : MeasuredProcess
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
+    private static readonly string s_assembly =
+        $"../../MigratingApp/{new DirectoryInfo(AppContext.BaseDirectory).Name}/MigratingApp.dll";
+
+    private MigratingProcess(MigrationTool tool, string folder, string connection)
+        : base($"the application with {tool}", [s_assembly, $"{tool}", folder], "ConnectionStrings__shop", connection)
+    {
+    }
+
+    /// <summary>Runs the application until it listens, stops it gracefully, and returns its startup time.</summary>
+    public static async Task<TimeSpan> RunAsync(
+        MigrationTool tool, string folder, string connection, CancellationToken stop)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        await using var app = new MigratingProcess(tool, folder, connection);
+        await app.WaitForLineAsync("listening", s_timeout).WaitAsync(stop);
+        var elapsed = Stopwatch.GetElapsedTime(startedAt);
+
+        app.Process.StandardInput.Close();
+        await app.Process.WaitForExitAsync(stop).WaitAsync(s_timeout, stop);
+        return elapsed;
+    }
+}

@@ -1,0 +1,10 @@
+namespace AspireElection.Benchmarks.Migrations;
+
+/// <summary>How <c>MigratingApp</c> migrates its database.</summary>
+internal enum MigrationTool
+{
+    OwnSqlFiles,
+    DbUp,
+    OwnContext,
+    MigrateAsync,
+}

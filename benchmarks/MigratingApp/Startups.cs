@@ -1,0 +1,56 @@
+using AspireElection.Hosting;
+using DbUp;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AspireElection.MigratingApp;
+
+/// <summary>
+/// Builds the application and migrates. Each tool has a separate method, so a process loads no other tool's assemblies.
+/// </summary>
+internal static class Startups
+{
+    private const string Shop = "shop";
+
+    public static async Task<WebApplication> WithSqlFilesAsync(WebApplicationBuilder builder, string folder)
+    {
+        builder.AddElection(Shop).UsePostgres(Shop).AddSqlMigrations(folder);
+        var app = builder.Build();
+        await app.GetElection(Shop).WaitForJobAsync("migrations");
+        return app;
+    }
+
+    public static WebApplication WithDbUp(WebApplicationBuilder builder, string folder)
+    {
+        var app = builder.Build();
+        var result = DeployChanges.To.PostgresqlDatabase(app.Configuration.GetConnectionString(Shop))
+            .WithScriptsFromFileSystem(folder)
+            .WithTransactionPerScript()
+            .Build()
+            .PerformUpgrade();
+        return result.Successful ? app : throw new InvalidOperationException("DbUp failed.", result.Error);
+    }
+
+    public static async Task<WebApplication> WithContextAsync(WebApplicationBuilder builder)
+    {
+        AddContext(builder);
+        builder.AddElection(Shop).UseDbContext<ShopContext>().AddMigrations<ShopContext>();
+        var app = builder.Build();
+        await app.GetElection(Shop).WaitForJobAsync("migrations");
+        return app;
+    }
+
+    public static async Task<WebApplication> WithMigrateAsync(WebApplicationBuilder builder)
+    {
+        AddContext(builder);
+        var app = builder.Build();
+        await using var scope = app.Services.CreateAsyncScope();
+        await scope.ServiceProvider.GetRequiredService<ShopContext>().Database.MigrateAsync();
+        return app;
+    }
+
+    private static void AddContext(WebApplicationBuilder builder) => builder.Services.AddDbContext<ShopContext>(
+        options => options.UseNpgsql(builder.Configuration.GetConnectionString(Shop)));
+}
