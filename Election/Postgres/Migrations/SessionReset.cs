@@ -5,8 +5,9 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>
-/// Removes what a migration file leaves in its session. That happens inside the file's transaction, because a pooler
-/// may lend the session to another client afterwards, and <c>DISCARD ALL</c> is not allowed there.
+/// Removes what a migration file leaves in its session. A pooler may lend the session to another client once the server
+/// has responded to the commit, so the reset is part of the file's transaction, where <c>DISCARD ALL</c> is not
+/// allowed. What the commit still needs is removed directly after it, in the same batch.
 /// </summary>
 internal sealed partial class SessionReset
 {
@@ -14,6 +15,7 @@ internal sealed partial class SessionReset
     private const string Inspect = """
         SELECT has_table_privilege('pg_catalog.pg_db_role_setting', 'SELECT')
                 AND has_table_privilege('pg_catalog.pg_prepared_statements', 'SELECT')
+                AND has_table_privilege('pg_catalog.pg_trigger', 'SELECT')
                 AND has_function_privilege('pg_catalog.pg_advisory_unlock_all()', 'EXECUTE'),
             EXISTS (SELECT FROM pg_settings
                 WHERE source = 'session' AND setting <> reset_val AND name <> 'application_name'),
@@ -25,23 +27,16 @@ internal sealed partial class SessionReset
     private const string ReadState = """
         SELECT current_user
                 || ARRAY(SELECT s FROM pg_catalog.pg_db_role_setting s WHERE setdatabase IN (0, $1::oid))::text,
-            ARRAY(SELECT name FROM pg_catalog.pg_prepared_statements WHERE from_sql)
+            ARRAY(SELECT name FROM pg_catalog.pg_prepared_statements WHERE from_sql),
+            EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgdeferrable)
         """;
 
-    private static readonly string[] Statements =
-    [
-        "RESET SESSION AUTHORIZATION",
-        "RESET ROLE",
-        "RESET ALL",
-        // Deferred triggers run now, because they may use temporary tables or change settings.
-        "SET CONSTRAINTS ALL IMMEDIATE",
-        "RESET ALL",
-        "CLOSE ALL",
-        "UNLISTEN *",
-        "DISCARD TEMP",
-        "DISCARD SEQUENCES",
-        "DISCARD PLANS",
-    ];
+    private const string Unlock = "SELECT pg_catalog.pg_advisory_unlock_all()::text";
+
+    private static readonly string[] ResetSettings = ["RESET SESSION AUTHORIZATION", "RESET ROLE", "RESET ALL"];
+
+    private static readonly string[] DiscardObjects =
+        ["CLOSE ALL", "UNLISTEN *", "DISCARD TEMP", "DISCARD SEQUENCES", "DISCARD PLANS"];
 
     private readonly NpgsqlConnection _connection;
     private readonly Login _login;
@@ -72,22 +67,28 @@ internal sealed partial class SessionReset
     /// <returns>Whether the session is equivalent to a new one.</returns>
     public async Task<bool> ResetAndCommitAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
     {
-        NpgsqlBatchCommand[] reset =
-            [.. Statements.Select(text => new NpgsqlBatchCommand(text)), ScriptSession.LimitIdleTime(idleTimeout)];
         if (!_login.MayReset)
         {
-            await _connection.RunAsync([.. reset, new("COMMIT")], cancellationToken);
+            await _connection.RunAsync(Commands([.. ResetSettings, "COMMIT", .. DiscardObjects]), cancellationToken);
             return false;
         }
 
-        var state = await ReadStateAfterAsync(reset, cancellationToken);
+        var state = await ReadStateAfterAsync(
+            [.. Commands(ResetSettings), ScriptSession.LimitIdleTime(idleTimeout)], cancellationToken);
         // DEALLOCATE ALL would also remove the statements that a pooler has prepared for other clients.
-        var deallocate = state.Prepared.Select(name => new NpgsqlBatchCommand($"DEALLOCATE {Sql.Quoted(name)}"));
-        // The file's advisory locks must protect its commit. A pooler keeps the session until the end of the batch.
-        await _connection.RunAsync(
-            [.. deallocate, new("COMMIT"), new("SELECT pg_catalog.pg_advisory_unlock_all()::text")], cancellationToken);
+        string[] discard = [.. DiscardObjects, .. state.Prepared.Select(name => $"DEALLOCATE {Sql.Quoted(name)}")];
+        // Deferred triggers may use temporary tables or change settings. Running them early with SET CONSTRAINTS would
+        // make the constraints immediate for their own statements too.
+        string[] commit = state.HasDeferrableTriggers
+            ? ["COMMIT", .. ResetSettings, .. discard]
+            : [.. discard, "COMMIT"];
+        // The file's advisory locks must protect its commit.
+        await _connection.RunAsync(Commands([.. commit, Unlock]), cancellationToken);
         return !_login.HasSessionSettings && state.Defaults == _defaults;
     }
+
+    private static NpgsqlBatchCommand[] Commands(string[] statements) =>
+        Array.ConvertAll(statements, text => new NpgsqlBatchCommand(text));
 
     /// <summary>Also matches inside quoted bodies. A false match only costs a login.</summary>
     [GeneratedRegex(
@@ -111,12 +112,12 @@ internal sealed partial class SessionReset
     {
         var states = await _connection.QueryAsync(
             [.. statements, Sql.Command(ReadState, _login.DatabaseId)],
-            row => new State(row.GetString(0), row.GetFieldValue<string[]>(1)),
+            row => new State(row.GetString(0), row.GetFieldValue<string[]>(1), row.GetBoolean(2)),
             cancellationToken);
         return states[0];
     }
 
     private sealed record Login(bool MayReset, bool HasSessionSettings, long DatabaseId);
 
-    private sealed record State(string Defaults, string[] Prepared);
+    private sealed record State(string Defaults, string[] Prepared, bool HasDeferrableTriggers);
 }

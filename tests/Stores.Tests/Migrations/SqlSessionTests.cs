@@ -28,10 +28,11 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
     public ValueTask DisposeAsync() => default;
 
     [Theory]
-    [InlineData(null)]
-    [InlineData("session")]
-    [InlineData("transaction")]
-    public async Task A_file_leaves_nothing_in_the_session_for_the_next(string? poolMode)
+    [InlineData(null, "IMMEDIATE")]
+    [InlineData("session", "DEFERRED")]
+    [InlineData("transaction", "IMMEDIATE")]
+    [InlineData("transaction", "DEFERRED")]
+    public async Task A_file_leaves_nothing_in_the_session_for_the_next(string? poolMode, string constraints)
     {
         await using var pooler = poolMode is null ? null : await UsePoolerAsync(poolMode);
         var file = $"""
@@ -44,7 +45,7 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
             {Expect("NOT EXISTS (SELECT pg_listening_channels())")};
             {Expect("NOT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND objid = 42)")};
             {Expect("nextval('numbers') % 10 = 1")};
-            CREATE TEMP TABLE staging (id int PRIMARY KEY, parent int REFERENCES staging INITIALLY DEFERRED);
+            CREATE TEMP TABLE staging (id int PRIMARY KEY, parent int REFERENCES staging INITIALLY {constraints});
             INSERT INTO staging VALUES (1, 1);
             PREPARE "Fill" AS SELECT 1;
             DECLARE pending CURSOR WITH HOLD FOR SELECT * FROM staging;
@@ -78,6 +79,17 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
             "ALTER TYPE mood ADD VALUE 'glad'",
             $"CREATE TEMP TABLE staging AS SELECT 'glad'::mood; {RecordSession}; SET search_path = ''",
             Expect("(TABLE moods) = 'glad'"));
+
+    [Fact]
+    public async Task Constraints_stay_deferred_while_a_deferred_trigger_runs() =>
+        await MigrateAsync($"""
+            CREATE TABLE tree (id int PRIMARY KEY, parent int REFERENCES tree INITIALLY DEFERRED);
+            CREATE FUNCTION plant() RETURNS trigger LANGUAGE plpgsql
+                AS 'BEGIN INSERT INTO tree VALUES (2, 1); INSERT INTO tree VALUES (1, NULL); RETURN NULL; END';
+            CREATE CONSTRAINT TRIGGER plant AFTER INSERT ON sessions INITIALLY DEFERRED
+                FOR EACH ROW EXECUTE FUNCTION plant();
+            {RecordSession}
+            """);
 
     [Theory]
     [InlineData("ALTER DATABASE {0} SET work_mem = 777")]
