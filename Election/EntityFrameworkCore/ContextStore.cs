@@ -89,7 +89,8 @@ internal sealed class ContextStore<TContext>(IServiceProvider services, string e
                 ? CloneShared(connection)
                 : () => new ContextConnection(CreateContext, address),
             options,
-            new ContextDatabase<TContext>(CreateContext, dialect, address.Database));
+            new ContextDatabase<TContext>(CreateContext, dialect, address.Database),
+            StoreSchemaLog.CreateCheck(services, SqlStore.Kind));
     }
 
     private void SynchronizeMarker(Func<DbConnection> sibling)

@@ -182,7 +182,8 @@ public static class PostgresElectionExtensions
         var (schema, behindSessionPooler) = (options.Schema, options.BehindSessionPooler);
         var storeKey = (typeof(PostgresStore), database, schema, behindSessionPooler);
         election.Services.TryAddKeyedSingleton(storeKey, (services, _) =>
-            new PostgresStore(CreateChoice(services), BootClock.Instance)
+            new PostgresStore(
+                CreateChoice(services), BootClock.Instance, StoreSchemaLog.CreateCheck(services, "postgres"))
             {
                 Schema = schema,
                 BehindSessionPooler = behindSessionPooler,

@@ -4,9 +4,9 @@ namespace AspireElection.Stores.Postgres;
 
 /// <summary>
 /// Creates the tables of all elections on demand, in the first schema of the user's search path. If the tables already
-/// exist, the user needs no CREATE permission.
+/// exist anywhere on that path, they are used, and the user needs no CREATE permission.
 /// </summary>
-internal sealed class PostgresSchema(StoreConnections connections, PostgresErrors errors)
+internal sealed class PostgresSchema(StoreConnections connections, PostgresErrors errors, SearchPathCheck? searchPath)
 {
     public const string WaitersTable = """
         election_waiters (
@@ -18,14 +18,15 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
     private const int CreateTimeoutSeconds = 30;
 
     // Each table is listed with one of its columns, which distinguishes it from a user's table with the same name.
-    private const string InspectTables = """
+    private static readonly string InspectTables = $"""
         SELECT bool_and(to_regclass(name) IS NOT NULL) FILTER (WHERE name <> 'election_waiters'),
             (SELECT relpersistence <> 'u' FROM pg_class WHERE oid = to_regclass('election_marker')),
             to_regclass('election_waiters') IS NOT NULL,
             min(to_regclass(name)::text) FILTER (WHERE NOT EXISTS (SELECT FROM pg_attribute
                 WHERE attrelid = to_regclass(name) AND attname = own)),
             current_schema(),
-            (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('election_terms'))
+            (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('election_terms')),
+            {SearchPathCheck.Columns("election_terms")}
         FROM (VALUES ('election_terms', 'released_token'), ('election_marker', 'mark'), ('node_records', 'instance_id'),
             ('election_ledger', 'token'), ('election_ledger_fence', 'incarnation'), ('election_log', 'position'),
             ('election_waiters', 'presence')) AS t (name, own)
@@ -136,6 +137,8 @@ internal sealed class PostgresSchema(StoreConnections connections, PostgresError
             throw errors.CreateException(
                 $"the table {foreign} exists and does not belong to the election; rename it, or give the election a " +
                 $"separate schema (Search Path in the connection string, or the store's Schema option)");
+        if (connections.Schema is null)
+            searchPath?.Inspect(row);
         errors.Schema = row[4] as string;
         return new Tables(row.GetBoolean(0), row.GetBoolean(2), row[4] is string, row[5] as string);
     }

@@ -73,12 +73,12 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     {
     }
 
-    internal PostgresStore(DataSourceChoice dataSource, TimeProvider clock)
+    internal PostgresStore(DataSourceChoice dataSource, TimeProvider clock, SearchPathCheck? searchPath = null)
     {
         var errors = new PostgresErrors(() => dataSource.Current.ConnectionString);
         _clock = clock;
         _connections = new StoreConnections(dataSource, errors, clock);
-        var schema = new PostgresSchema(_connections, errors);
+        var schema = new PostgresSchema(_connections, errors, searchPath);
         var pooler = new PoolerCheck(_connections, errors);
         var piggybacked = new PiggybackedHeartbeats(clock);
         _pool = new PooledStatements(_connections, schema, errors, clock);

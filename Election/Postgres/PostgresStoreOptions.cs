@@ -17,7 +17,7 @@ public sealed class PostgresStoreOptions
 
     /// <summary>
     /// The schema of the election's tables, which is created if the user has the permission. The default, null, is the
-    /// first schema of the user's search path.
+    /// first schema of the user's search path that has the tables, or else the first that exists.
     /// </summary>
     public string? Schema { get; set; }
 

@@ -15,7 +15,8 @@ internal static class SharedSqlStores
         string election,
         Func<DbConnection> createConnection,
         SqlStoreOptions options,
-        IDatabaseStore? database)
+        IDatabaseStore? database,
+        SearchPathCheck? searchPath = null)
     {
         StoreOptionsErrors.ThrowIfAny<SqlStoreOptions>(election, options.Validate());
         try
@@ -27,7 +28,7 @@ internal static class SharedSqlStores
                 {
                     if (target.IsMySqlData && services.GetService<ILoggerFactory>() is { } loggers)
                         SqlLog.UnreliableDriver(loggers.CreateLogger("AspireElection.Election"), election);
-                    return SqlStore.Create(target, options, database);
+                    return SqlStore.Create(target, options, database, searchPath);
                 });
         }
         catch (UnusableConnectionException invalid)

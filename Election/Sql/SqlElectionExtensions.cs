@@ -65,7 +65,12 @@ public static class SqlElectionExtensions
         configure?.Invoke(options);
         election.Services.TryAddSingleton<SharedRecordStores>();
         election.AddDatabaseClient(new(createConnection, createConnection, IsCreated: true));
-        return election.UseStore(services =>
-            SharedSqlStores.Get(services, election.Election, () => createConnection(services), options, null));
+        return election.UseStore(services => SharedSqlStores.Get(
+            services,
+            election.Election,
+            () => createConnection(services),
+            options,
+            database: null,
+            StoreSchemaLog.CreateCheck(services, SqlStore.Kind)));
     }
 }

@@ -14,12 +14,12 @@ internal sealed class SqlRecordStore : IRecordStore, IAsyncDisposable
     private readonly TableName _table;
     private readonly StatementRunner _runner;
 
-    public SqlRecordStore(SqlTarget target, SqlStoreOptions options)
+    public SqlRecordStore(SqlTarget target, SqlStoreOptions options, SearchPathCheck? searchPath = null)
     {
         _dialect = target.Dialect;
         _table = _dialect.Name(options.Schema, options.Table);
         var errors = new SqlErrors(target, _table);
-        _runner = new StatementRunner(target, new SessionCheck(_dialect, _table, errors), errors);
+        _runner = new StatementRunner(target, new SessionCheck(_dialect, _table, errors, searchPath), errors);
     }
 
     public async ValueTask<StoredRecord?> ReadAsync(string key, CancellationToken cancellationToken) =>

@@ -39,9 +39,10 @@ public static class SqlStore
         return Create(dataSource.CreateConnection, options);
     }
 
-    internal static RecordElectionStore Create(SqlTarget target, SqlStoreOptions options, IDatabaseStore? database) =>
+    internal static RecordElectionStore Create(
+        SqlTarget target, SqlStoreOptions options, IDatabaseStore? database, SearchPathCheck? searchPath = null) =>
         new(
-            new SqlRecordStore(target, options),
+            new SqlRecordStore(target, options, searchPath),
             new()
             {
                 Kind = Kind,

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.Jobs;
+using AspireElection.Stores;
 using AspireElection.Stores.EntityFrameworkCore;
 using AspireElection.Stores.Sql;
 using AspireElection.Telemetry;
@@ -20,6 +21,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private readonly TimeSpan _leaseDuration;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
+    private readonly SearchPathCheck _searchPath;
     private readonly bool _hasSchema;
     private readonly bool _hasSeeding;
     private readonly bool _seedsSynchronously;
@@ -37,6 +39,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
         using var scope = createContext();
         var context = scope.Context;
         Name = context.GetType().Name;
+        _searchPath = new((found, first) => ContextLog.HistoryInLaterSchema(logger, election, Name, found, first));
         _hasSchema = !Providers.IsInMemory(context.Database);
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
@@ -116,11 +119,12 @@ internal sealed class ContextMigrationStep : IMigrationStep
         {
             var watch = new MigrationSessionWatch(database.GetDbConnection(), _createContext, _leaseDuration, _clock);
             var migration = new PostgresMigration(scope.Context, _leaseDuration, watch);
-            await migration.RunAsync(token => MigrateAsync(scope.Context, token), cancellationToken);
+            await migration.RunAsync(
+                token => MigrateAsync(scope.Context, migration.LockTimeout, token), cancellationToken);
             return;
         }
 
-        await MigrateAsync(scope.Context, cancellationToken);
+        await MigrateAsync(scope.Context, lockTimeout: null, cancellationToken);
         // The store could not mark a database that did not exist yet.
         if (Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is { } sibling &&
             File.Exists(database.GetDbConnection().DataSource + SqliteSibling.Suffix))
@@ -167,7 +171,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
         Providers.IsSqlite(database) && SqliteSibling.Locate(database.GetDbConnection()) is null &&
         database.GetService<IMigrationsAssembly>().ModelSnapshot is not null && database.HasPendingModelChanges();
 
-    private async Task MigrateAsync(DbContext context, CancellationToken cancellationToken)
+    private async Task MigrateAsync(DbContext context, TimeSpan? lockTimeout, CancellationToken cancellationToken)
     {
         var database = context.Database;
         try
@@ -176,7 +180,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
-            if (MigrationTimeouts.Explain(context, failure) is { } explanation)
+            if (MigrationTimeouts.Explain(context, failure, lockTimeout) is { } explanation)
                 throw new TimeoutException(explanation, failure);
 
             throw;
@@ -185,7 +189,11 @@ internal sealed class ContextMigrationStep : IMigrationStep
 
     private async Task<bool> HasPendingAsync(CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.Start("bookkeeping");
         await using var scope = _createContext();
-        return (await scope.Context.Database.GetPendingMigrationsAsync(cancellationToken)).Any();
+        var pending = Providers.IsPostgres(scope.Context.Database)
+            ? await PostgresHistory.ReadPendingAsync(scope.Context, _searchPath, cancellationToken)
+            : await scope.Context.Database.GetPendingMigrationsAsync(cancellationToken);
+        return pending.Any();
     }
 }

@@ -51,6 +51,7 @@ internal sealed class MigrationSessionWatch(
 
     private async Task<bool> HasEndedAsync()
     {
+        using var untraced = Untraced.Start("bookkeeping");
         try
         {
             await using var scope = createContext();

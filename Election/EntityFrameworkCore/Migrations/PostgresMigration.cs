@@ -20,16 +20,15 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
     /// <summary>Npgsql's default command timeout. A concurrent index build must wait for open transactions.</summary>
     private static readonly TimeSpan LongLockTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>The lock timeout that replaces the session's while the migration runs, if any.</summary>
+    public TimeSpan? LockTimeout { get; private set; }
+
     private DatabaseFacade Database => context.Database;
 
     public async Task RunAsync(Func<CancellationToken, Task> migrate, CancellationToken cancellationToken)
     {
-        var creator = context.GetService<IRelationalDatabaseCreator>();
-        if (!await creator.ExistsAsync(cancellationToken))
-            await creator.CreateAsync(cancellationToken);
-
         var commandTimeout = Database.GetCommandTimeout();
-        await Database.OpenConnectionAsync(cancellationToken);
+        await OpenAsync(cancellationToken);
         try
         {
             var isDirect = await IsDirectAsync(cancellationToken);
@@ -43,8 +42,19 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
         }
     }
 
+    private async Task OpenAsync(CancellationToken cancellationToken)
+    {
+        using var untraced = Untraced.Start("bookkeeping");
+        var creator = context.GetService<IRelationalDatabaseCreator>();
+        if (!await creator.ExistsAsync(cancellationToken))
+            await creator.CreateAsync(cancellationToken);
+
+        await Database.OpenConnectionAsync(cancellationToken);
+    }
+
     private async Task<PostgresMigrationTransactions> ConfigureAsync(bool isDirect, CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.Start("bookkeeping");
         var pending = (await Database.GetPendingMigrationsAsync(cancellationToken)).ToList();
         if (pending.Count == 0 || HasCommandTimeout())
             return new(context, leaseDuration, lockTimeout: null);
@@ -55,8 +65,8 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
             return new(context, leaseDuration, lockTimeout: null);
 
         Database.SetCommandTimeout(LongCommandTimeout);
-        var lockTimeout = await ChooseLockTimeoutAsync(isTransactional, cancellationToken);
-        return new(context, leaseDuration, lockTimeout) { CoversSession = !isTransactional };
+        LockTimeout = await ChooseLockTimeoutAsync(isTransactional, cancellationToken);
+        return new(context, leaseDuration, LockTimeout) { CoversSession = !isTransactional };
     }
 
     private async Task<TimeSpan?> ChooseLockTimeoutAsync(bool isTransactional, CancellationToken cancellationToken)
@@ -93,6 +103,7 @@ internal sealed class PostgresMigration(DbContext context, TimeSpan leaseDuratio
 
     private async Task<object?> QueryAsync(string sql, CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.Start("bookkeeping");
         await using var command = Database.GetDbConnection().CreateCommand();
         command.CommandText = sql;
         return await command.ExecuteScalarAsync(cancellationToken);

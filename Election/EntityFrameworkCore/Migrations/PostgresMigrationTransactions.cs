@@ -52,8 +52,20 @@ internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<str
         if (value.Value is not TransactionEventData data || data.Context != _context)
             return;
 
-        if (data.EventId == RelationalEventId.TransactionStarted)
+        if (data.EventId != RelationalEventId.TransactionStarted)
+            return;
+
+        // This method is synchronous, so the migration's own statements would otherwise leave the trace too.
+        var span = Activity.Current;
+        try
+        {
+            using var untraced = Untraced.Start("bookkeeping");
             Configure(data.Transaction);
+        }
+        finally
+        {
+            Activity.Current = span;
+        }
     }
 
     public void OnCompleted()
@@ -70,6 +82,7 @@ internal sealed class PostgresMigrationTransactions : IObserver<KeyValuePair<str
         if (!CoversSession)
             return;
 
+        using var untraced = Untraced.Start("bookkeeping");
         try
         {
             await using var reset = _context.Database.GetDbConnection().CreateCommand();

@@ -23,6 +23,7 @@ internal static class SqliteMigrationLock
     public static async Task<bool> RemoveAbandonedAsync(
         DatabaseFacade database, TimeProvider clock, CancellationToken cancellationToken)
     {
+        using var untraced = Untraced.Start("bookkeeping");
         // Opening a connection would create the file, and EF Core turns on WAL only for a file that it creates.
         if (!await database.GetService<IRelationalDatabaseCreator>().ExistsAsync(cancellationToken))
             return false;

@@ -1,3 +1,4 @@
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using Npgsql;
 
@@ -16,18 +17,26 @@ internal static class AppliedMigrations
         "INSERT INTO applied_migrations (file, checksum, term, node_id) VALUES ($1, $2, $3, $4) ON CONFLICT DO " +
         "NOTHING RETURNING true";
 
+    private static readonly string Locate = $"SELECT {SearchPathCheck.Columns("applied_migrations")}";
+
     /// <summary>Returns the checksum of each applied file, keyed by file name.</summary>
     public static async Task<Dictionary<string, string>> ReadAsync(
-        NpgsqlDataSource database, CancellationToken cancellationToken)
+        NpgsqlDataSource database, SearchPathCheck? searchPath, CancellationToken cancellationToken)
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
-        return await ExistsAsync(connection, cancellationToken)
+        return await connection.QueryAsync([new(Locate)], IsFound, cancellationToken) is [true]
             ? (await connection.QueryAsync(
                 [new("SELECT file, checksum FROM applied_migrations")],
                 row => (row.GetString(0), row.GetString(1)),
                 cancellationToken))
                 .ToDictionary()
             : [];
+
+        bool IsFound(NpgsqlDataReader row)
+        {
+            searchPath?.Inspect(row);
+            return !row.IsDBNull(0);
+        }
     }
 
     /// <summary>

@@ -56,7 +56,7 @@ internal sealed partial class NonTransactionalScript(
             throw new InvalidOperationException(
                 $"{File}: an earlier attempt is still running in the database. " +
                 "The file is retried when that has ended; no action is needed.");
-        var applied = await AppliedMigrations.ReadAsync(database, cancellationToken);
+        var applied = await AppliedMigrations.ReadAsync(database, searchPath: null, cancellationToken);
         if (!applied.ContainsKey(File))
             await RunStepsAsync(connection, applied, fileSpan, cancellationToken);
     }

@@ -10,18 +10,30 @@ namespace AspireElection.Jobs;
 /// <param name="Sql">The text of the file, which runs in one transaction.</param>
 public sealed partial record SqlMigration(string File, string Sql)
 {
+    internal const string NotRenamedMarker = "-- aspire-election:not-renamed";
+
     private const string Extension = ".sql";
     private const int NumberWidth = 40;
 
     /// <summary>
-    /// A hash that detects a change after the file was applied. The no-transaction marker line is excluded, so that it
-    /// can be added to a file that some databases have already applied.
+    /// A hash that detects a change after the file was applied. The marker lines are excluded, so that they can be
+    /// added to a file that some databases have already applied.
     /// </summary>
-    internal string Checksum =>
-        Convert.ToHexStringLower(
-            SHA256.HashData(
-                Encoding.UTF8.GetBytes(
-                    Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal))));
+    internal string Checksum
+    {
+        get
+        {
+            var text = Sql.ReplaceLineEndings("\n").Replace(SqlScript.Marker + "\n", "", StringComparison.Ordinal);
+            if (HasNotRenamedMarker)
+                text = NotRenamedLine().Replace(text, "");
+            return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+        }
+    }
+
+    /// <summary>Whether the file runs even if an equal one was applied under another name.</summary>
+    /// <remarks>Every start hashes every file, so the cheaper search comes first.</remarks>
+    internal bool HasNotRenamedMarker => Sql.Contains("not-renamed", StringComparison.OrdinalIgnoreCase) &&
+        NotRenamedLine().IsMatch(Sql.ReplaceLineEndings("\n"));
 
     /// <summary>
     /// Whether invalid bytes were replaced during decoding. Such a file is rejected only if it is pending, because an
@@ -111,6 +123,11 @@ public sealed partial record SqlMigration(string File, string Sql)
             StringComparer.Ordinal)
             .ThenBy(m => m.File, StringComparer.Ordinal),
     ];
+
+    [GeneratedRegex(
+        @"(?<=^\uFEFF?)[ \t]*--[ \t]*aspire-election:[ \t]*not-renamed[ \t]*\n",
+        RegexOptions.Multiline | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex NotRenamedLine();
 
     [GeneratedRegex("[0-9]+")]
     private static partial Regex Number();

@@ -1,4 +1,5 @@
 using AspireElection.Migrations;
+using AspireElection.Stores;
 using AspireElection.Stores.Postgres;
 using AspireElection.Telemetry;
 using Microsoft.Extensions.Logging;
@@ -19,7 +20,8 @@ internal sealed class SqlMigrationStep(
     TimeSpan leaseDuration,
     ILogger logger) : IMigrationStep
 {
-    private const string UnsafeNewEnumValue = "55P04";
+    private readonly SearchPathCheck _searchPath =
+        new((found, first) => SqlFileLog.HistoryInLaterSchema(logger, election, found, first));
 
     public string Name => "SQL files";
 
@@ -40,7 +42,7 @@ internal sealed class SqlMigrationStep(
     {
         try
         {
-            var applied = await AppliedMigrations.ReadAsync(Database, cancellationToken);
+            var applied = await AppliedMigrations.ReadAsync(Database, _searchPath, cancellationToken);
             return files.All(file => applied.GetValueOrDefault(file.File) == file.Checksum);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
@@ -74,15 +76,6 @@ internal sealed class SqlMigrationStep(
         }
     }
 
-    private static string? AdviceFor(PostgresException refused) => refused.SqlState switch
-    {
-        PostgresErrorCodes.ActiveSqlTransaction or UnsafeNewEnumValue => $". {SqlScript.MarkerAdvice}.",
-        PostgresErrorCodes.LockNotAvailable =>
-            ". Another session, such as a backup, holds the lock. The file is retried; to wait longer, begin it with " +
-            "SET LOCAL lock_timeout.",
-        _ => null,
-    };
-
     private static async Task ReportAsync(JobContext context, double progress)
     {
         using var untraced = Untraced.Start("migrations");
@@ -111,12 +104,8 @@ internal sealed class SqlMigrationStep(
             .ToLookup(name => applied[name]);
         foreach (var file in pending.Where(script => script.Statements.Count > 0).Select(script => script.Migration))
         {
-            if (formerNames[file.Checksum].FirstOrDefault() is { } former)
-            {
-                throw new InvalidOperationException(
-                    $"{file.File} was already applied as {former}. Restore that name, or add a comment to the file " +
-                    "if it should run again. No file was applied.");
-            }
+            if (!file.HasNotRenamedMarker && formerNames[file.Checksum].FirstOrDefault() is { } former)
+                throw SqlFileErrors.Renamed(file, former);
         }
     }
 
@@ -125,13 +114,13 @@ internal sealed class SqlMigrationStep(
         using var untraced = Untraced.Start("migrations");
         try
         {
-            return await AppliedMigrations.ReadAsync(Database, cancellationToken);
+            return await AppliedMigrations.ReadAsync(Database, _searchPath, cancellationToken);
         }
         catch (PostgresException missing) when (missing.SqlState == PostgresErrorCodes.InvalidCatalogName)
         {
             if (await MissingDatabase.CreateAsync(Database, cancellationToken) is { ByThisNode: true } creation)
                 JobLog.DatabaseCreated(logger, election, creation.Database);
-            return await AppliedMigrations.ReadAsync(Database, cancellationToken);
+            return await AppliedMigrations.ReadAsync(Database, _searchPath, cancellationToken);
         }
     }
 
@@ -140,10 +129,8 @@ internal sealed class SqlMigrationStep(
     {
         if (files.FirstOrDefault(file => applied.TryGetValue(file.File, out var checksum) && checksum != file.Checksum)
             is { } changed)
-            throw new InvalidOperationException(
-                $"{changed.File} was changed after it had been applied. Restore it, " +
-                "and put the change into a new file.");
-        return [.. files.Where(file => !applied.ContainsKey(file.File)).Select(SqlScript.Parse)];
+            throw SqlFileErrors.Changed(changed);
+        return SqlScript.ParsePending(files, applied.ContainsKey);
     }
 
     private async Task ApplyAsync(SqlScript script, SqlFileRunner runner, CancellationToken cancellationToken)
@@ -154,9 +141,7 @@ internal sealed class SqlMigrationStep(
         }
         catch (PostgresException refused)
         {
-            var advice = script.IsTransactional ? AdviceFor(refused) : null;
-            throw new InvalidOperationException(
-                $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){advice}", refused);
+            throw SqlFileErrors.Refused(script, refused);
         }
 
         JobLog.SqlFileApplied(logger, election, script.Migration.File);

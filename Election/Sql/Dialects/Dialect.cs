@@ -53,7 +53,8 @@ internal abstract class Dialect
 
     /// <summary>
     /// Returns the name of the place in which the session finds the table, an empty string if it is unknown or cannot
-    /// vary, or null if autocommit is off. The statement is null if sessions do not differ.
+    /// vary, or null if autocommit is off. The statement is null if sessions do not differ. If a search path
+    /// decides the place, <see cref="SearchPathCheck.Columns"/> follow.
     /// </summary>
     public virtual string? DescribeSession(TableName table) => null;
 

@@ -25,7 +25,8 @@ internal sealed class PostgreSqlDialect : Dialect
     public override string DescribeSession(TableName table) => table.Schema is not null
         ? "SELECT current_database()::text"
         : "SELECT coalesce(current_database() || '.' || coalesce((SELECT nspname FROM pg_class c JOIN pg_namespace n " +
-            $"ON n.oid = c.relnamespace WHERE c.oid = to_regclass('{table}')), current_schema()), '')";
+            $"ON n.oid = c.relnamespace WHERE c.oid = to_regclass('{table}')), current_schema()), ''), " +
+            SearchPathCheck.Columns(table.Qualified);
 
     public override string InsertRecord(TableName table) => base.InsertRecord(table) + CommitDurably;
 

@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
 using System.Data.Common;
+using System.Diagnostics;
 using AspireElection.Hosting;
 using AspireElection.Migrations;
 using AspireElection.Stores.InProcess;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.EntityFrameworkCore;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
@@ -70,7 +73,9 @@ public sealed class PostgresMigrationTests(PostgresServer postgres) : IClassFixt
     }
 
     [Theory]
-    [InlineData("", "reached its lock_timeout")]
+    [InlineData("", "AddMigrations sets 2 s")]
+    [InlineData("Options=-c lock_timeout=100", "raise the lock_timeout of the role or the connection")]
+    [InlineData("Options=-c statement_timeout=1s", "SET LOCAL statement_timeout = 0")]
     [InlineData("Command Timeout=3", "The command timeout is 3 s")]
     public async Task A_blocked_migration_names_its_timeout_and_is_retried(string setting, string error)
     {
@@ -105,6 +110,31 @@ public sealed class PostgresMigrationTests(PostgresServer postgres) : IClassFixt
         Assert.Equal("0", await ShowAsync(context, "client_connection_check_interval"));
     }
 
+    [Fact]
+    public async Task A_migration_can_lift_the_statement_timeout()
+    {
+        await using var source = NpgsqlDataSource.Create($"{ConnectionString};Options=-c statement_timeout=1s");
+        await using var replica = Create<Slow>(source);
+
+        await replica.WaitForAsync();
+    }
+
+    [Fact]
+    public async Task The_trace_has_the_statements_of_the_migration_and_no_bookkeeping()
+    {
+        ConcurrentQueue<Activity> spans = [];
+        using var listener = Spans.Listen(spans.Enqueue, "AspireElection", "Npgsql");
+        await using var source = NpgsqlDataSource.Create(ConnectionString);
+        await using var replica = Create<NotAtomic>(source);
+
+        await replica.WaitForAsync();
+
+        var statements = spans.Where(span => span.Recorded && span.Parent?.DisplayName == "migrate NotAtomic")
+            .Select(span => span.GetTagItem("db.query.text")).ToList();
+        Assert.Contains(RecordTimeout, string.Join('\n', statements), StringComparison.Ordinal);
+        Assert.DoesNotMatch("SAVEPOINT|SET |pg_", string.Join('\n', statements));
+    }
+
     private static Task<string> ShowAsync(DbContext context, string setting) =>
         context.Database.SqlQuery<string>($"SELECT current_setting({setting}) AS \"Value\"").SingleAsync();
 
@@ -129,6 +159,18 @@ public sealed class PostgresMigrationTests(PostgresServer postgres) : IClassFixt
     internal sealed class Atomic(DbContextOptions options) : DbContext(options);
 
     internal sealed class NotAtomic(DbContextOptions options) : DbContext(options);
+
+    internal sealed class Slow(DbContextOptions options) : DbContext(options);
+
+    [DbContext(typeof(Slow)), Migration("20260101000000_Sleep")]
+    internal sealed class Sleep : Migration
+    {
+        protected override void Up(MigrationBuilder migrationBuilder)
+        {
+            migrationBuilder.Sql("SET LOCAL statement_timeout = 0");
+            migrationBuilder.Sql("SELECT pg_sleep(1.1)");
+        }
+    }
 
     [DbContext(typeof(Atomic)), Migration("20260101000000_Record")]
     internal sealed class InTransaction : Migration

@@ -330,6 +330,53 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM applied_migrations WHERE file = '2.sql'"));
     }
 
+    [Fact]
+    public async Task A_file_that_equals_another_services_runs_with_a_marker_that_keeps_its_checksum()
+    {
+        const string Raise = "UPDATE prices SET cents = cents + 1";
+        await MigrateAsync(Prices, Raise);
+        await QueryAsync("UPDATE applied_migrations SET file = 'billing.sql' WHERE file = '2.sql'");
+        Assert.Contains(SqlMigration.NotRenamedMarker, await FailAsync(Prices, Raise), StringComparison.Ordinal);
+
+        await MigrateAsync(Prices, $"{SqlMigration.NotRenamedMarker} \r\n{Raise}");
+        await MigrateAsync(Prices, Raise);
+
+        Assert.Equal(102, await QueryAsync("SELECT cents FROM prices"));
+    }
+
+    [Theory]
+    [InlineData("", "SET LOCAL statement_timeout = 0;")]
+    [InlineData(SqlScript.Marker, "SET statement_timeout = 0;")]
+    public async Task The_remedy_for_the_statement_timeout_of_the_role_works(string marker, string remedy)
+    {
+        await postgres.QueryAsync($"CREATE DATABASE {_database}");
+        await postgres.QueryAsync($"ALTER ROLE postgres IN DATABASE {_database} SET statement_timeout = '2s'");
+
+        Assert.Contains(remedy, await FailAsync($"{marker}\nSELECT pg_sleep(60)"), StringComparison.Ordinal);
+
+        await MigrateAsync($"{marker}\n{remedy} SELECT pg_sleep(2.1)");
+    }
+
+    [Fact]
+    public async Task Rollback_scripts_are_recorded_but_not_executed()
+    {
+        const string Drop = "DROP TABLE prices";
+        await using var source = NpgsqlDataSource.Create(ConnectionString);
+        SqlMigration[] files =
+        [
+            new("V1__prices.sql", $"-- +goose Up\n{Prices};\n-- +goose Down\n{Drop}"),
+            new("U1__prices.sql", Drop),
+            new("2.down.sql", Drop),
+        ];
+        await using var replica = new Replica(
+            "node", _store, election => election.AddSqlMigrations(_ => files).Services.AddSingleton(source));
+
+        await replica.WaitForAsync();
+
+        Assert.Equal(100, await QueryAsync("SELECT cents FROM prices"));
+        Assert.Equal(3L, await QueryAsync("SELECT count(*) FROM applied_migrations"));
+    }
+
     private async Task MigrateAsync(params string[] files)
     {
         await using var replica = CreateReplica(_store, files);

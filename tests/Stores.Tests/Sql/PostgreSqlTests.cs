@@ -53,7 +53,7 @@ public sealed class PostgreSqlTests(PooledPostgresDatabase database) : SqlTestBa
         var target = SqlTarget.Inspect(() => Database.CreateConnection($"{Direct};Maximum Pool Size=6"), null);
         var table = target.Dialect.Name(null, Table);
         var errors = new SqlErrors(target, table);
-        await using var runner = new StatementRunner(target, new SessionCheck(target.Dialect, table, errors), errors);
+        await using var runner = new StatementRunner(target, new(target.Dialect, table, errors, null), errors);
         var unblocked = new TaskCompletionSource<bool>();
         for (var abandoned = 0; abandoned < 3; abandoned++)
         {

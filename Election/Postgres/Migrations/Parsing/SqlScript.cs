@@ -13,6 +13,14 @@ internal sealed partial record SqlScript(
 
     public const string MarkerAdvice = $"To run the file outside a transaction, make '{Marker}' its first line";
 
+    /// <summary>Parses the pending files of a step. A rollback file is recorded, but has no statements.</summary>
+    public static List<SqlScript> ParsePending(IReadOnlyList<SqlMigration> files, Func<string, bool> isApplied)
+    {
+        var rollbacks = new RollbackFiles(files);
+        var pending = files.Where(file => !isApplied(file.File));
+        return [.. pending.Select(file => rollbacks.Contains(file) ? new(file, [], true) : Parse(file))];
+    }
+
     /// <exception cref="InvalidOperationException">
     /// The migration file cannot be applied as written. The message names the file.
     /// </exception>

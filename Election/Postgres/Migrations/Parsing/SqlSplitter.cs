@@ -5,23 +5,29 @@ namespace AspireElection.Jobs;
 
 /// <summary>
 /// Splits a script into statements by PostgreSQL's lexical rules, in one pass. A psql command is a statement that
-/// begins with a backslash.
+/// begins with a backslash. The statements of a down section are omitted.
 /// </summary>
 internal sealed partial class SqlSplitter
 {
     private const int MaxKeywordsLength = 200;
 
     private readonly string _sql;
+    private readonly ScriptSections _sections;
     private readonly List<SqlStatement> _statements = [];
     private readonly StringBuilder _keywords = new();
     private int _position;
     private int _start = -1;
+    private bool _isRollback;
     private int _parentheses;
     private int _blocks;
     private string _previousWord = "";
     private (int Position, int Line) _counted = (0, 1);
 
-    private SqlSplitter(string sql) => _sql = sql;
+    private SqlSplitter(string sql)
+    {
+        _sql = sql;
+        _sections = new(sql);
+    }
 
     private ReadOnlySpan<char> Rest => _sql.AsSpan(_position);
 
@@ -44,13 +50,26 @@ internal sealed partial class SqlSplitter
         if (next is ' ' or '\t' or '\n' or '\r' or '\f' or '\v' || (next == '\uFEFF' && _start < 0))
             _position++;
         else if (Rest.StartsWith("--"))
-            SkipLine();
+            ReadLineComment();
         else if (Rest.StartsWith("/*"))
             SkipComment();
         else if (next == ';' && _parentheses == 0 && _blocks == 0)
             EndStatement(_position++);
         else
             ReadContent(next);
+    }
+
+    private void ReadLineComment()
+    {
+        if (_parentheses == 0 && _blocks == 0)
+            _sections.ReadComment(_position);
+
+        // The last statement of a section needs no semicolon.
+        if (_sections.IsDown != _isRollback)
+            EndStatement(_position);
+
+        _isRollback = _sections.IsDown;
+        SkipLine();
     }
 
     private void ReadContent(char next)
@@ -152,10 +171,10 @@ internal sealed partial class SqlSplitter
         if (_start >= 0)
         {
             var statement = new SqlStatement(_sql[_start..end], _keywords.ToString(), LineOf(_start));
-            _statements.Add(
-                statement.Is("COPY") && statement.Has("FROM STDIN")
-                    ? statement with { CopyData = ReadCopyData() }
-                    : statement);
+            if (statement.Is("COPY") && statement.Has("FROM STDIN"))
+                statement = statement with { CopyData = ReadCopyData() };
+            if (!_isRollback)
+                _statements.Add(statement);
         }
 
         (_start, _previousWord) = (-1, "");

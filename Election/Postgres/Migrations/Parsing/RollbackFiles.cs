@@ -1,0 +1,29 @@
+using System.Text.RegularExpressions;
+
+namespace AspireElection.Jobs;
+
+/// <summary>Recognizes the files with which other migration tools undo a migration.</summary>
+/// <param name="files">All files of the step, including those that were applied.</param>
+internal sealed partial class RollbackFiles(IEnumerable<SqlMigration> files)
+{
+    private HashSet<string?> Versions => field ??= [.. files.Select(file => FlywayVersion(file, 'V'))];
+
+    public bool Contains(SqlMigration file) =>
+        file.File.EndsWith(".down.sql", StringComparison.OrdinalIgnoreCase) ||
+        (FlywayVersion(file, 'U') is { } version && Versions.Contains(version));
+
+    /// <summary>To Flyway, <c>1.1</c>, <c>01_1</c> and <c>1.1.0</c> are the same version.</summary>
+    private static string? FlywayVersion(SqlMigration file, char prefix)
+    {
+        var name = FlywayName().Match(file.File);
+        if (!name.Success || char.ToUpperInvariant(name.Value[0]) != prefix)
+            return null;
+
+        var numbers = name.Groups["version"].Value.Split('.', '_').Select(number => number.TrimStart('0'));
+        return string.Join('.', numbers).TrimEnd('.');
+    }
+
+    /// <summary>The name of an embedded resource may begin with its folder.</summary>
+    [GeneratedRegex(@"(?<=\A|[./\\])[UuVv](?<version>[0-9]+([._][0-9]+)*)__")]
+    private static partial Regex FlywayName();
+}

@@ -1,0 +1,38 @@
+using Npgsql;
+
+namespace AspireElection.Jobs;
+
+/// <summary>
+/// Creates the errors of SQL files. An edit that helps one database is rejected by those that have applied the file,
+/// so each remedy says if it depends on that.
+/// </summary>
+internal static class SqlFileErrors
+{
+    private const string UnsafeNewEnumValue = "55P04";
+
+    public static InvalidOperationException Refused(SqlScript script, PostgresException refused) => new(
+        $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){AdviceFor(script, refused)}", refused);
+
+    public static InvalidOperationException Changed(SqlMigration file) => new(
+        $"{file.File} was changed after it had been applied. Restore it, and put the change into a new file. If " +
+        "the applied file is another service's, rename this one, or give each service a separate schema.");
+
+    public static InvalidOperationException Renamed(SqlMigration file, string former) => new(
+        $"{file.File} was already applied as {former}. Restore that name. If that is another service's file, or it " +
+        $"should run again, make '{SqlMigration.NotRenamedMarker}' its first line, which keeps the checksum. " +
+        "No file was applied.");
+
+    private static string? AdviceFor(SqlScript script, PostgresException refused) => refused.SqlState switch
+    {
+        PostgresErrorCodes.QueryCanceled =>
+            ". If it needs more time, raise the statement_timeout of the role or the connection, or, if no database " +
+            $"has applied the file, add {(script.IsTransactional ? "SET LOCAL" : "SET")} statement_timeout = 0; as " +
+            "its first statement.",
+        _ when !script.IsTransactional => null,
+        PostgresErrorCodes.ActiveSqlTransaction or UnsafeNewEnumValue => $". {SqlScript.MarkerAdvice}.",
+        PostgresErrorCodes.LockNotAvailable =>
+            ". Another session, such as a backup, holds the lock. The file is retried; to wait longer, begin it with " +
+            "SET LOCAL lock_timeout, if no database has applied it.",
+        _ => null,
+    };
+}

@@ -1,0 +1,15 @@
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Jobs;
+
+/// <summary>The log messages about the table <c>applied_migrations</c>.</summary>
+internal static partial class SqlFileLog
+{
+    [LoggerMessage(
+        131,
+        LogLevel.Warning,
+        "Election '{Election}': applied_migrations is in the schema '{Found}', although the search path begins with " +
+        "'{First}', so the files that it lists are skipped. If it is another deployment's, remove the former from " +
+        "the search path. Otherwise, move the table to the latter with ALTER TABLE applied_migrations SET SCHEMA")]
+    public static partial void HistoryInLaterSchema(ILogger logger, string election, string found, string first);
+}
