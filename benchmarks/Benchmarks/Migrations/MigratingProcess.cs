@@ -7,13 +7,19 @@ namespace AspireElection.Benchmarks.Migrations;
 internal sealed class MigratingProcess : MeasuredProcess
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
-    private static readonly string s_assembly =
-        $"../../MigratingApp/{new DirectoryInfo(AppContext.BaseDirectory).Name}/MigratingApp.dll";
+    private static readonly string s_assembly = PathOf("MigratingApp");
+    private static readonly string[] s_tools = ["dbup-postgresql", "Microsoft.EntityFrameworkCore"];
 
     private MigratingProcess(MigrationTool tool, string folder, string connection)
         : base($"the application with {tool}", [s_assembly, $"{tool}", folder], "ConnectionStrings__shop", connection)
     {
     }
+
+    /// <summary>The name and version of each tool that this library is compared with.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> ToolVersions =>
+        from tool in s_tools
+        let version = FileVersionInfo.GetVersionInfo(PathOf(tool)).ProductVersion
+        select KeyValuePair.Create(tool, version.Split('+')[0]);
 
     /// <summary>Runs the application until it listens, stops it gracefully, and returns its startup time.</summary>
     public static async Task<TimeSpan> RunAsync(
@@ -27,5 +33,11 @@ internal sealed class MigratingProcess : MeasuredProcess
         app.Process.StandardInput.Close();
         await app.Process.WaitForExitAsync(stop).WaitAsync(s_timeout, stop);
         return elapsed;
+    }
+
+    private static string PathOf(string assembly)
+    {
+        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
+        return Path.GetFullPath($"../../MigratingApp/{configuration}/{assembly}.dll", AppContext.BaseDirectory);
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Reflection;
+using AspireElection.Benchmarks.Migrations;
 using Hangfire;
 using k8s;
 using Medallion.Threading.Postgres;
@@ -23,7 +24,7 @@ internal static class MachineFacts
         System(),
         File.ReadAllText("/proc/sys/kernel/osrelease").Trim(),
         Environment.Version.ToString(),
-        servers.Concat(Peers()).ToDictionary(),
+        servers.Concat(Peers()).Concat(MigratingProcess.ToolVersions).ToDictionary(),
         commit,
         loadBefore,
         Load());
