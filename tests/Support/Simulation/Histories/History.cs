@@ -1,4 +1,5 @@
 using AspireElection.Stores.Records;
+using AspireElection.Tests.Simulation;
 
 namespace AspireElection.Tests.Histories;
 
@@ -61,6 +62,9 @@ internal sealed class History
     public List<(long At, bool Notified)> DataLosses { get; } = [];
 
     public int ThreadId { get; }
+
+    /// <summary>If set, the work that a step queues to the thread pool runs as part of that step.</summary>
+    public PrivatePoolQueue? Pool { get; init; }
 
     public Plan Plan => _plan;
 
@@ -358,6 +362,9 @@ internal sealed class History
                         stepsInInstant = 0;
                     next.Fire();
                 }
+
+                while (Pool?.TryRunNext() == true)
+                    Steps++;
             }
             catch (Exception exception)
             {

@@ -197,7 +197,9 @@ internal sealed class Node
         if (_plan.CreateCandidate is { } create)
         {
             _candidates.Add(Candidate = create(this, store, options, random));
-            _ = Candidate.StartAsync();
+            // A wait for the migrations starts the candidate itself.
+            if (!Candidate.Loop.IsStarted)
+                _ = Candidate.StartAsync();
             return;
         }
 

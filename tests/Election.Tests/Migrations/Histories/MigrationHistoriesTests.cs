@@ -1,0 +1,15 @@
+using AspireElection.Tests.Partitions.Histories;
+
+namespace AspireElection.Tests.Migrations.Histories;
+
+/// <summary>Runs the migrations of two builds through random faults. See <see cref="Seeds"/> for more seeds.</summary>
+public sealed class MigrationHistoriesTests
+{
+    [Fact]
+    public void Random_histories_of_migrations_satisfy_every_invariant() =>
+        Seeds.Run(12, seed => MigrationHistory.Run(seed));
+
+    [Fact]
+    public void A_history_of_migrations_replays_identically() =>
+        Seeds.Run(3, seed => Assert.Equal(MigrationHistory.Run(seed), MigrationHistory.Run(seed)));
+}

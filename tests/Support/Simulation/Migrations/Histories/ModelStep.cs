@@ -1,0 +1,43 @@
+using AspireElection.Jobs;
+using AspireElection.Migrations;
+using AspireElection.Tests.Histories;
+
+namespace AspireElection.Tests.Migrations.Histories;
+
+/// <summary>A migration step that applies one change to the model database, in one transaction.</summary>
+internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change change, SeededRandom random)
+    : IMigrationStep
+{
+    private static readonly TimeSpan QueryTime = TimeSpan.FromMilliseconds(5);
+
+    public string Name => $"step-{change.Step}";
+
+    public string Version => $"v{change.Version}";
+
+    public string? VersionedName => change.Kind == StepKind.Versioned ? Name : null;
+
+    public string? SkipReason => null;
+
+    public async Task<bool?> IsUpToDateAsync(CancellationToken cancellationToken)
+    {
+        if (change.Kind != StepKind.Checked)
+            return null;
+
+        await Task.Delay(QueryTime, process.Host.Clock, cancellationToken);
+        return rollout.Database.Has(change);
+    }
+
+    public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
+    {
+        var startedAt = rollout.Now;
+        using var running = rollout.Safety.OnStepStarted(process, change, context.Leadership);
+        var duration = rollout.Database.Has(change) ? QueryTime : change.Duration;
+        await Task.Delay(duration, process.Host.Clock, change.IsCancelable ? cancellationToken : default);
+        if (change.IsBroken || random.NextBool(rollout.Database.FailureRate))
+            throw new InvalidOperationException($"The database rejected {change}.");
+
+        rollout.Note($"{process} has applied {change}");
+        rollout.Database.Apply(change);
+        process.LastSuccessStartedAt[change] = startedAt;
+    }
+}

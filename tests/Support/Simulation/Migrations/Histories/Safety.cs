@@ -1,0 +1,77 @@
+namespace AspireElection.Tests.Migrations.Histories;
+
+/// <summary>Checks what must hold during any faults, whenever a step or work starts or a wait returns.</summary>
+internal sealed class Safety(Rollout rollout)
+{
+    private readonly List<RunningStep> _running = [];
+    private readonly HashSet<Change> _reliedOn = [];
+
+    /// <summary>The step counts as running until the result is disposed.</summary>
+    public IDisposable OnStepStarted(RolloutProcess process, Change change, Leadership lease)
+    {
+        rollout.Note($"{process} starts {change} in term {lease.Token}");
+        var step = new RunningStep(process, lease, rollout.Now - process.Host.Clock.InTrueTime(lease.Age.Ticks));
+        if (_running.Find(other => other.HoldsLease) is { } holder && step.HoldsLease && !MayOverlap(holder, step))
+            rollout.History.Fail(Promises.AttemptsDoNotOverlap, $"{process} migrates beside {holder.Process}");
+
+        if (process.PassiveSince < step.LeasedAt - TimeSpan.TicksPerMillisecond)
+            rollout.History.Fail(Promises.PassiveNodesDoNotMigrate, $"{process} started {change}");
+
+        var mayRepeat = process.HasRequestedRun || !step.HoldsLease || rollout.History.StateLosses.Count > 0;
+        if (change.Kind == StepKind.Versioned && _reliedOn.Contains(change) && !mayRepeat)
+            rollout.History.Fail(Promises.VersionedStepsRunOnce, $"{process} repeated {change}");
+
+        _running.Add(step);
+        return new Undo(() => _running.Remove(step));
+    }
+
+    public void OnSchemaUsed(RolloutProcess process, string user)
+    {
+        foreach (var change in process.Build.Changes)
+        {
+            _reliedOn.Add(change);
+            if (!rollout.Database.HadSince(change, 0))
+                rollout.History.Fail(Promises.MigrationsComeFirst, $"{user} on {process} did not wait for {change}");
+        }
+    }
+
+    public void OnWaitReturned(RolloutProcess process)
+    {
+        rollout.Note($"the wait of {process} returns");
+        OnSchemaUsed(process, "the caller");
+        var couldRunSteps = process.IsActiveSince(process.StartedAt);
+        foreach (var change in process.Build.Changes)
+        {
+            var couldKnow = change.Kind == StepKind.Checked || (change.Kind == StepKind.Unchecked && couldRunSteps);
+            if (couldKnow && !rollout.Database.HadSince(change, process.StartedAt))
+                rollout.History.Fail(Promises.WaitsCheckTheDatabase, $"{process} is ready without {change}");
+        }
+    }
+
+    public void OnRequestServed(RolloutProcess process, long requestedAt)
+    {
+        // Standby drops the requests of a node.
+        if (!process.IsActiveSince(requestedAt))
+            return;
+
+        foreach (var change in process.Build.Changes)
+        {
+            if (process.LastSuccessStartedAt.GetValueOrDefault(change, -1) < requestedAt)
+                rollout.History.Fail(Promises.RunAgainRepeatsAll, $"{process} did not repeat {change}");
+        }
+    }
+
+    /// <summary>A lease that the store has lost does not hold, although its owner may still trust it.</summary>
+    private bool MayOverlap(RunningStep one, RunningStep other)
+    {
+        // A grant can take almost a lease duration to reach its candidate.
+        var grantedAfter = Math.Min(one.LeasedAt, other.LeasedAt) - rollout.Ticks(1);
+        return rollout.History.DataLosses.Exists(loss => loss.At >= grantedAfter) ||
+            Math.Max(one.Process.Host.LostLocksAt, other.Process.Host.LostLocksAt) >= grantedAfter;
+    }
+
+    private sealed record RunningStep(RolloutProcess Process, Leadership Lease, long LeasedAt)
+    {
+        public bool HoldsLease => Process.Host.IsAlive && Lease.IsTrusted;
+    }
+}
