@@ -11,6 +11,9 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long a leader with failing migrations keeps its term if no build has a recorded success.</summary>
+    private static readonly TimeSpan FirstDeploymentGrace = TimeSpan.FromSeconds(30);
+
     private ElectionContext Context => node.Context;
 
     public Task StartAsync(Leadership leadership)
@@ -27,7 +30,7 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
             while (!await migrator.Migrated.CompletesWithinAsync(CheckInterval, Context.Clock, leadership.Stopping))
             {
                 leadership.Stopping.ThrowIfCancellationRequested();
-                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership.Stopping))
+                if (migrator.HasFailed && node.Loop.HasOtherCandidate && await ShouldYieldAsync(leadership))
                 {
                     await YieldAsync();
                     return;
@@ -45,11 +48,17 @@ internal sealed class LeaderMigrations(Candidate node, Migrator migrator)
 
     /// <summary>
     /// Whether a leader whose migrations failed should yield. On a first deployment all candidates have the same
-    /// migrations, so a change of leader would not help.
+    /// migrations, so a change of leader would not help. But a store that has lost its data looks the same, and then a
+    /// follower of the previous build could work.
     /// </summary>
-    private async Task<bool> ShouldYieldAsync(CancellationToken cancellationToken) =>
-        (await migrator.Reader.ReadAsync(null, cancellationToken)).Job.Versions is { Count: > 0 } versions &&
-        !versions.Contains(migrator.Version);
+    private async Task<bool> ShouldYieldAsync(Leadership leadership)
+    {
+        var record = await migrator.Reader.ReadAsync(null, leadership.Stopping);
+        if (record.Job.Versions.Count == 0)
+            return leadership.Age >= FirstDeploymentGrace;
+
+        return !record.Job.Versions.Contains(migrator.Version);
+    }
 
     /// <summary>Yields leadership until the migrator, which keeps retrying, succeeds.</summary>
     private async Task YieldAsync()

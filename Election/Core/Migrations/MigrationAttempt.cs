@@ -6,82 +6,97 @@ namespace AspireElection.Migrations;
 /// <summary>
 /// One attempt to migrate: acquires the migration lease, runs the steps, records the result and releases the lease.
 /// </summary>
-/// <param name="migrator">The migrator that owns the <c>migrations</c> job.</param>
-/// <param name="isShared">
-/// Whether a migration record shows a run by another node that makes this attempt unnecessary.
-/// </param>
-/// <param name="repeatsAll">Whether versioned migration steps that have succeeded run again.</param>
-/// <param name="log">Logs why the migration attempt is waiting.</param>
-internal sealed class MigrationAttempt(
-    Migrator migrator, Func<MigrationRecord, bool> isShared, bool repeatsAll, WaitLog log)
+internal sealed class MigrationAttempt(MigrationContext context, MigrationNeed need, WaitLog log)
 {
-    /// <summary>The result of an attempt that ended before it ran a step, because the node entered standby.</summary>
-    public const string Withdrawn = "this node entered standby";
+    private const string Interrupted = "the migration lease was lost";
 
-    private readonly TaskCompletionSource<string?> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _hasLease;
+    private readonly TaskCompletionSource<AttemptOutcome> _outcome =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private bool _isClaimed;
     private volatile bool _isMigrating;
 
-    /// <returns>Null if the migrations have succeeded, otherwise the error.</returns>
-    public async Task<string?> RunAsync(MigrationElection election, CancellationToken stopping)
+    public async Task<AttemptOutcome> RunAsync(MigrationElection election, CancellationToken stopping)
     {
         await using var candidate = election.CreateCandidate();
         candidate.AddWork(MigrateAsync);
         await candidate.StartAsync(stopping);
         // The loop below logs, so a shutdown must not depend on it to cancel the steps.
         using var whenStopping = stopping.UnsafeRegister(_ => candidate.StopAsync(CancellationToken.None), null);
-        var polls = migrator.CreatePollBackoff();
-        while (!await _result.Task.CompletesWithinAsync(polls.Next(), candidate.Context.Clock, stopping))
+        var polls = context.CreatePollBackoff();
+        while (!await _outcome.Task.CompletesWithinAsync(polls.Next(), candidate.Context.Clock, stopping))
         {
             stopping.ThrowIfCancellationRequested();
-            if (Volatile.Read(ref _hasLease) == 1)
-            {
-                if (_isMigrating)
-                    log.Report("this node is migrating");
-                continue;
-            }
+            if (_isMigrating)
+                log.Report("this node is migrating");
 
-            // Claim the attempt, so that a lease that is granted now starts no step.
-            if (!migrator.MayMigrate && Interlocked.Exchange(ref _hasLease, 1) == 0)
-                return Withdrawn;
-            if (isShared(await migrator.Reader.ReadAsync(log, stopping)))
-                return null;
+            if (Volatile.Read(ref _isClaimed))
+                continue;
+
+            if (!context.MayMigrate && TryClaim())
+                return new AttemptOutcome.Withdrawn();
+
+            var record = await context.Reader.ReadAsync(log, stopping);
+            if (FindOutcomeWithoutRun(record) is { } outcome && TryClaim())
+                return outcome;
+
             if (!candidate.IsLeader)
-                log.Report(
-                    candidate.Leader is { } holder
-                        ? $"{holder.NodeId} holds the migration lease"
-                        : "this node is acquiring the migration lease");
+                log.Report(DescribeWait(candidate.Leader));
         }
 
-        return await _result.Task;
+        return await _outcome.Task;
+    }
+
+    private static string DescribeWait(Leader? holder) =>
+        holder is null ? "this node is acquiring the migration lease" : $"{holder.NodeId} holds the migration lease";
+
+    /// <summary>
+    /// Either the polling loop or the first term decides the outcome. A lease that is granted later starts no step, so
+    /// after a lost lease the next attempt waits for its backoff.
+    /// </summary>
+    private bool TryClaim() => !Interlocked.Exchange(ref _isClaimed, true);
+
+    private AttemptOutcome? FindOutcomeWithoutRun(MigrationRecord record)
+    {
+        if (need.FindSharedState(record, context.Progress) is { } shared)
+            return new AttemptOutcome.Succeeded(shared);
+
+        return context.MayMigrate ? null : new AttemptOutcome.Withdrawn();
     }
 
     private async Task MigrateAsync(Leadership leadership)
     {
-        // The candidate campaigns again if it loses the migration lease, but a new migration attempt must wait for the
-        // backoff.
-        if (Interlocked.Exchange(ref _hasLease, 1) == 1)
+        if (!TryClaim())
             return;
-        const string Interrupted = "the migration lease was lost";
+
         try
         {
-            var record = await migrator.Reader.ReadAsync(null, leadership.Stopping, holdsLease: true);
-            if (isShared(record) || !migrator.MayMigrate)
-            {
-                _result.SetResult(isShared(record) ? null : Withdrawn);
-                return;
-            }
-
-            var job = migrator.CreateJob(leadership, record, repeatsAll);
-            _isMigrating = true;
-            var end = await job.RunAsync(RunReason.Schedule);
-            _result.SetResult(end?.Outcome == RunOutcome.Done ? null : end?.Text ?? Interrupted);
-            // What a step has left behind must be canceled before the lease is released.
-            await job.TokenCanceled;
+            var record = await context.Reader.ReadAsync(null, leadership.Stopping, holdsLease: true);
+            if (FindOutcomeWithoutRun(record) is { } outcome)
+                _outcome.SetResult(outcome);
+            else
+                await RunStepsAsync(leadership, record);
         }
         finally
         {
-            _result.TrySetResult(Interrupted);
+            _outcome.TrySetResult(new AttemptOutcome.Failed(Interrupted));
         }
+    }
+
+    private async Task RunStepsAsync(Leadership leadership, MigrationRecord record)
+    {
+        context.Job.NextRun = new(record, need.RepeatsAll, context.Types);
+        var term = new TermContext(context.Work, leadership);
+        var journal = new JobJournal(context.Slot.Definition, term, record.Job);
+        var job = new ScheduledJob(context.Slot, term, journal, position: 0, existed: null);
+        _isMigrating = true;
+        var end = await job.RunAsync(RunReason.Schedule);
+        if (end?.Outcome == RunOutcome.Done)
+            _outcome.SetResult(new AttemptOutcome.Succeeded(MigrationState.Verified));
+        else
+            _outcome.SetResult(new AttemptOutcome.Failed(end?.Text ?? Interrupted));
+
+        // What a step has left behind must be canceled before the lease is released.
+        await job.TokenCanceled;
     }
 }

@@ -51,6 +51,16 @@ internal sealed class MigrationJob(
         return all;
     }
 
+    /// <summary>Whether a node that runs no steps must keep waiting, although its build has succeeded once.</summary>
+    public async Task<bool> IsKnownToBePendingAsync(MigrationRecord record, CancellationToken cancellationToken)
+    {
+        // After the store has lost its data, a leader records the success of its build again, but not of each step.
+        if (record.IsComplete && !record.Own.Versions.Contains(Version))
+            record = record with { Steps = [.. steps.Select(IdOf)] };
+
+        return await IsUpToDateAsync(record, cancellationToken) == false;
+    }
+
     /// <summary>Logs the mismatch of each step that has one, and returns the first.</summary>
     public string? ReportMismatch() => steps.Select(step => step.ReportMismatch()).ToList().Find(text => text != null);
 

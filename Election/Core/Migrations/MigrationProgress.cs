@@ -5,6 +5,13 @@ internal sealed class MigrationProgress(TypeReloader types)
 {
     private readonly TaskCompletionSource _migrated = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _verified = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _mustVerify = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The state that this process needs. A leader and a waiting caller check the database.</summary>
+    public MigrationState Goal => MustVerify.IsCompleted ? MigrationState.Verified : MigrationState.Migrated;
+
+    /// <summary>Completes when the goal becomes <see cref="MigrationState.Verified"/>.</summary>
+    public Task MustVerify => _mustVerify.Task;
 
     public MigrationState State
     {
@@ -31,6 +38,8 @@ internal sealed class MigrationProgress(TypeReloader types)
         if (state == MigrationState.Verified)
             _verified.TrySetResult();
     }
+
+    public void RequireVerification() => _mustVerify.TrySetResult();
 
     public void Fail(Exception exception) => _verified.TrySetException(exception);
 

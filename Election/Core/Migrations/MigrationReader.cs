@@ -22,16 +22,29 @@ internal sealed class MigrationReader(
     public async Task<MigrationRecord> ReadAsync(
         WaitLog? log, CancellationToken cancellationToken, bool holdsLease = false)
     {
+        var record = await PeekAsync(log, cancellationToken, holdsLease);
+        await AdvanceAsync(record);
+        return record;
+    }
+
+    /// <summary>Lets work start if the record shows that this build's migrations have succeeded.</summary>
+    public async Task AdvanceAsync(MigrationRecord record)
+    {
+        if (progress.State == MigrationState.Pending && record.Job.Versions.Contains(version))
+            await _advance.Value;
+    }
+
+    /// <summary>Reads the record without advancing the state of this process.</summary>
+    public async Task<MigrationRecord> PeekAsync(
+        WaitLog? log, CancellationToken cancellationToken, bool holdsLease = false)
+    {
         using var call = context.Threads.Isolate(cancellationToken);
         var backoff = new Backoff(TimeSpan.FromMilliseconds(100), context.Times.RetryPeriod, context.Random);
         while (true)
         {
             try
             {
-                var record = await ReadOrCreateAsync(holdsLease, call.Token);
-                if (progress.State == MigrationState.Pending && record.Job.Versions.Contains(version))
-                    await _advance.Value;
-                return record;
+                return await ReadOrCreateAsync(holdsLease, call.Token);
             }
             catch (Exception exception)
             {

@@ -13,22 +13,19 @@ internal sealed class Migrator
 {
     private static readonly JobRetry Retry = new() { MaxDelay = TimeSpan.FromSeconds(30) };
 
-    private readonly Candidate _node;
     private readonly ElectionContext _context;
     private readonly MigrationJob _job;
     private readonly MigrationElection _election;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly TypeReloader _types;
+    private readonly MigrationContext _shared;
     private readonly MigrationProgress _progress;
     private readonly MigrationWatch _watch;
-    private readonly TaskCompletionSource _mustVerify = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly MigrationWaiters _waiters;
+    private readonly MigrationRequests _requests = new();
+    private readonly TaskCompletionSource _started = new();
     private readonly Lock _gate = new();
-    private TaskCompletionSource _runAgain = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource? _requestsServed;
     private volatile string? _mismatch;
     private Task? _loop;
-    private IDisposable? _suspension;
-    private int _waiters;
 
     /// <param name="node">The candidate in the main election.</param>
     /// <param name="work">What all work of the node shares.</param>
@@ -38,27 +35,29 @@ internal sealed class Migrator
     public Migrator(
         Candidate node, WorkContext work, JobDefinition job, MigrationElection election, IDatabaseStore? database)
     {
-        (_node, _context, _job, _election) = (node, node.Context, (MigrationJob)job.Job, election);
-        (Work, Slot) = (work with { Clock = _context.Clock }, new WorkSlot(job));
-        _types = new TypeReloader(_context, _job.Clients, _stopping.Token);
-        _progress = new MigrationProgress(_types);
-        _watch = new MigrationWatch(node, this, _types);
-        Reader = new MigrationReader(_context, election.Name, _job.Version, database, _progress);
-        Migrated.ContinueWith(_ => CountWaiters(0), TaskScheduler.Default);
+        _context = node.Context;
+        _job = (MigrationJob)job.Job;
+        _election = election;
+        var types = new TypeReloader(_context, _job.Clients, _stopping.Token);
+        _progress = new MigrationProgress(types);
+        var reader = new MigrationReader(_context, election.Name, _job.Version, database, _progress);
+        _shared = new(node, work with { Clock = _context.Clock }, new WorkSlot(job), _job, reader, _progress, types);
+        _watch = new MigrationWatch(_shared);
+        _waiters = new MigrationWaiters(node.Loop, Migrated);
     }
 
-    public WorkContext Work { get; }
+    public WorkContext Work => _shared.Work;
 
-    public WorkSlot Slot { get; }
+    public WorkSlot Slot => _shared.Slot;
 
-    public MigrationReader Reader { get; }
+    public MigrationReader Reader => _shared.Reader;
 
     public string Version => _job.Version;
 
     public MigrationState State => _progress.State;
 
-    /// <summary>The state that this process needs. A leader and a waiting caller check the database.</summary>
-    public MigrationState Goal => _mustVerify.Task.IsCompleted ? MigrationState.Verified : MigrationState.Migrated;
+    /// <inheritdoc cref="MigrationProgress.Goal"/>
+    public MigrationState Goal => _progress.Goal;
 
     /// <inheritdoc cref="MigrationProgress.Migrated"/>
     public Task Migrated => _progress.Migrated;
@@ -66,10 +65,8 @@ internal sealed class Migrator
     /// <inheritdoc cref="MigrationProgress.Verified"/>
     public Task Verified => _progress.Verified;
 
-    public bool HasStarted => Volatile.Read(ref _loop) is not null;
-
-    /// <summary>False on an observer, and while this node is on standby.</summary>
-    public bool MayMigrate => !_context.Node.IsPassive;
+    /// <inheritdoc cref="MigrationContext.MayMigrate"/>
+    public bool MayMigrate => _shared.MayMigrate;
 
     /// <summary>Whether a migration attempt of this process has failed since its last success.</summary>
     public bool HasFailed => LastError is not null;
@@ -83,7 +80,7 @@ internal sealed class Migrator
     public string? Failure => Verified.IsCompleted ? _mismatch : LastError;
 
     /// <summary>Starts following the migrations of other nodes.</summary>
-    public void Watch() => _ = DetachedTask.Start(() => _context.Threads.Start(() => _watch.RunAsync(_stopping.Token)));
+    public void Watch() => _ = DetachedTask.Start(() => _context.Threads.Start(WatchAsync));
 
     /// <summary>
     /// Returns <see cref="Migrated"/>, for work that a follower does too. The node keeps campaigning, and migrates only
@@ -99,8 +96,9 @@ internal sealed class Migrator
     public void Start(MigrationState goal)
     {
         if (goal == MigrationState.Verified)
-            _mustVerify.TrySetResult();
+            _progress.RequireVerification();
 
+        _started.TrySetResult();
         lock (_gate)
         {
             if (!_stopping.IsCancellationRequested)
@@ -108,46 +106,29 @@ internal sealed class Migrator
         }
     }
 
-    /// <summary>
-    /// Migrates for a waiting caller. The node does not campaign during the wait, because it could not work as the
-    /// leader. After a canceled wait, it campaigns again only once its version has succeeded.
-    /// </summary>
+    /// <summary>Migrates for a waiting caller. The node does not campaign meanwhile.</summary>
     /// <param name="sufficient">The state in which there is no need to wait.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the migrations.</param>
     public async Task WaitAsync(MigrationState sufficient, CancellationToken cancellationToken)
     {
         if (State >= sufficient)
             return;
-        CountWaiters(1);
-        try
-        {
-            Start(MigrationState.Verified);
-            await Verified.WaitAsync(cancellationToken);
-        }
-        finally
-        {
-            CountWaiters(-1);
-        }
+
+        using var waiter = _waiters.Add();
+        Start(MigrationState.Verified);
+        await Verified.WaitAsync(cancellationToken);
     }
 
     /// <summary>Runs all migration steps now, or after the current attempt.</summary>
     public void RunAgain()
     {
-        lock (_gate)
-        {
-            _requestsServed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            Volatile.Read(ref _runAgain).TrySetResult();
-        }
-
+        _requests.Add();
         Start(MigrationState.Verified);
     }
 
     /// <summary>Waits until the runs that <see cref="RunAgain"/> has requested have succeeded.</summary>
-    public Task WaitForRequestsAsync(CancellationToken cancellationToken)
-    {
-        lock (_gate)
-            return _requestsServed?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
-    }
+    public Task WaitForRequestsAsync(CancellationToken cancellationToken) =>
+        _requests.Served.WaitAsync(cancellationToken);
 
     /// <summary>Cancels the current migration attempt and releases the migration lease.</summary>
     public async Task StopAsync()
@@ -160,37 +141,11 @@ internal sealed class Migrator
         _progress.Cancel(_stopping.Token);
     }
 
-    /// <summary>
-    /// Creates the polling backoff used while another node migrates. It starts short, because most runs have nothing to
-    /// do.
-    /// </summary>
-    public Backoff CreatePollBackoff() =>
-        new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(500), _context.Random);
-
-    /// <summary>Creates the job that runs the steps and records the run, under the migration lease.</summary>
-    public ScheduledJob CreateJob(Leadership leadership, MigrationRecord record, bool repeatsAll)
+    private async Task WatchAsync()
     {
-        _job.NextRun = new(record, repeatsAll, _types);
-        var term = new TermContext(Work, leadership);
-        var journal = new JobJournal(Slot.Definition, term, record.Job);
-        return new ScheduledJob(Slot, term, journal, position: 0, existed: null);
-    }
-
-    private void CountWaiters(int change)
-    {
-        lock (_gate)
-        {
-            _waiters += change;
-            if (_waiters > 0)
-            {
-                _suspension ??= _node.Loop.SuspendCampaign();
-            }
-            else if (Migrated.IsCompleted)
-            {
-                _suspension?.Dispose();
-                _suspension = null;
-            }
-        }
+        var mustMigrate = await _watch.RunAsync(_started.Task, _stopping.Token);
+        if (mustMigrate)
+            Start(MigrationState.Migrated);
     }
 
     private async Task RunAsync()
@@ -206,7 +161,7 @@ internal sealed class Migrator
                 LastError = null;
                 if (reached == MigrationState.Migrated)
                 {
-                    await _mustVerify.Task.WaitAsync(_stopping.Token);
+                    await _progress.MustVerify.WaitAsync(_stopping.Token);
                     continue;
                 }
 
@@ -214,8 +169,8 @@ internal sealed class Migrator
                     MismatchCheck = _context.Threads.StartLongRunning(ReportMismatchAsync);
 
                 await _progress.AdvanceAsync(reached);
-                CompleteRequests();
-                await _runAgain.Task.WaitAsync(_stopping.Token);
+                _requests.OnRunSucceeded();
+                await _requests.Arrived.WaitAsync(_stopping.Token);
             }
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
@@ -223,8 +178,7 @@ internal sealed class Migrator
             // Fail the callers that wait for the migrations, which would otherwise wait forever for a loop that has
             // ended.
             _progress.Fail(exception);
-            lock (_gate)
-                (_requestsServed ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).SetException(exception);
+            _requests.Fail(exception);
         }
     }
 
@@ -232,50 +186,55 @@ internal sealed class Migrator
     private async Task<MigrationState> MigrateAsync(CancellationToken stopping)
     {
         var log = CreateLog();
-        var record = await Reader.ReadAsync(log, stopping);
-        if (!_runAgain.Task.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
+        // Each advance reloads the database's types. A waiting caller needs only the one that follows the check.
+        var record = await (_waiters.IsEmpty ? Reader.ReadAsync(log, stopping) : Reader.PeekAsync(log, stopping));
+        if (!_requests.Arrived.IsCompleted && await NeedsNoRunAsync(record, log, stopping))
             return MigrationState.Verified;
-        // A migration run that started before this point proves nothing, because the database may have been replaced
-        // since.
-        var baseline = record.IsComplete ? record.LastTerm : long.MaxValue;
-        var repeatsAll = false;
-        var reached = MigrationState.Verified;
+
+        await Reader.AdvanceAsync(record);
+        var need = new MigrationNeed(Version, record.IsComplete ? record.LastTerm : long.MaxValue);
         for (var failures = 1; MayMigrate; failures++)
         {
-            repeatsAll |= TakeRunAgain();
-            if (await new MigrationAttempt(this, IsShared, repeatsAll, log).RunAsync(_election, stopping)
-                is not { } error)
-                return reached;
-            if (error == MigrationAttempt.Withdrawn)
-                break;
-            LastError = error;
-            var retryAt = _context.Clock.After(Retry.GetDelay(failures));
-            while (MayMigrate && _context.Clock.GetTimestamp() < retryAt &&
-                !await _runAgain.Task.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
+            if (_requests.TryTake())
+                need = need with { RepeatsAll = true };
+
+            switch (await new MigrationAttempt(_shared, need, log).RunAsync(_election, stopping))
             {
-                stopping.ThrowIfCancellationRequested();
-                log.Report($"the last attempt failed and will be retried: {error}");
-                if (IsShared(await Reader.ReadAsync(null, stopping)))
-                    return reached;
+                case AttemptOutcome.Succeeded success:
+                    return success.Reached;
+                case AttemptOutcome.Withdrawn:
+                    return MigrationState.Pending;
+                case AttemptOutcome.Failed failure:
+                    LastError = failure.Error;
+                    break;
             }
+
+            if (await WaitForRetryAsync(Retry.GetDelay(failures), need, log, stopping) is { } shared)
+                return shared;
         }
 
         return MigrationState.Pending;
+    }
 
-        bool IsShared(MigrationRecord latest)
+    /// <summary>Waits for the delay, a request, standby or another node's success.</summary>
+    /// <returns>The state that another node's success provides, or null.</returns>
+    private async Task<MigrationState?> WaitForRetryAsync(
+        TimeSpan delay, MigrationNeed need, WaitLog log, CancellationToken stopping)
+    {
+        var retryAt = _context.Clock.After(delay);
+        while (MayMigrate && _context.Clock.GetTimestamp() < retryAt)
         {
-            if (repeatsAll)
-                return false;
+            if (await _requests.Arrived.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
+                break;
 
-            if (latest.HasSucceededSince(baseline, Version))
-                return true;
-
-            // A follower that only needs the schema is also served by a run that was already in progress.
-            if (Goal == MigrationState.Migrated && State == MigrationState.Migrated)
-                reached = MigrationState.Migrated;
-
-            return reached == MigrationState.Migrated;
+            stopping.ThrowIfCancellationRequested();
+            log.Report($"the last attempt failed and will be retried: {LastError}");
+            var record = await Reader.ReadAsync(null, stopping);
+            if (need.FindSharedState(record, _progress) is { } shared)
+                return shared;
         }
+
+        return null;
     }
 
     /// <summary>
@@ -285,24 +244,33 @@ internal sealed class Migrator
     /// </summary>
     private async Task<bool> NeedsNoRunAsync(MigrationRecord record, WaitLog log, CancellationToken stopping)
     {
-        if (!Migrated.IsCompleted || record.Job.State?.Status is not (LeaderJobStatus.Done or LeaderJobStatus.Running))
+        var hasSucceeded = Migrated.IsCompleted || record.Job.Versions.Contains(Version);
+        if (!hasSucceeded || record.Job.State?.Status is not (LeaderJobStatus.Done or LeaderJobStatus.Running))
             return false;
+
         var check = _job.IsUpToDateAsync(record, stopping);
-        while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping) &&
-            !stopping.IsCancellationRequested)
+        while (!await check.CompletesWithinAsync(Retry.InitialDelay, _context.Clock, stopping))
+        {
+            stopping.ThrowIfCancellationRequested();
+            // Work that needs only an earlier success must not depend on the database.
+            await Reader.AdvanceAsync(record);
             log.Report("the database has not responded yet");
-        return await check.WaitAsync(stopping) == true;
+        }
+
+        return await check == true;
     }
 
     /// <summary>Waits until another node has migrated. The result is pending if this node left standby.</summary>
     private async Task<MigrationState> ObserveAsync(CancellationToken stopping)
     {
-        var (log, polls) = (CreateLog(), CreatePollBackoff());
-        TakeRunAgain();
+        var log = CreateLog();
+        var polls = _shared.CreatePollBackoff();
+        // A passive node drops its requests, because it runs no steps.
+        _requests.TryTake();
         while (!MayMigrate)
         {
             var record = await Reader.ReadAsync(log, stopping);
-            if (Migrated.IsCompleted && await _job.IsUpToDateAsync(record, stopping) != false)
+            if (Migrated.IsCompleted && !await _job.IsKnownToBePendingAsync(record, stopping))
                 return MigrationState.Verified;
             var role = _context.Node.IsObserver ? "an observer and never migrates" : "on standby and does not migrate";
             log.Report(
@@ -326,28 +294,6 @@ internal sealed class Migrator
         }
 
         return Task.CompletedTask;
-    }
-
-    private void CompleteRequests()
-    {
-        lock (_gate)
-        {
-            // A request that has arrived during the run needs another.
-            if (_runAgain.Task.IsCompleted)
-                return;
-
-            _requestsServed?.SetResult();
-            _requestsServed = null;
-        }
-    }
-
-    /// <summary>Returns whether a run of all steps was requested, and clears the request.</summary>
-    private bool TakeRunAgain()
-    {
-        if (!_runAgain.Task.IsCompleted)
-            return false;
-        Volatile.Write(ref _runAgain, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        return true;
     }
 
     private WaitLog CreateLog() => new(_job.Name, _context.Election, _context.Clock, _context.Logger);

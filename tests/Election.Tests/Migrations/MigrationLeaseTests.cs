@@ -3,6 +3,7 @@ using AspireElection.Jobs;
 using AspireElection.Migrations;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Simulation;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Migrations;
 
@@ -163,6 +164,45 @@ public sealed class MigrationLeaseTests : SimulatedHostTests
             await next.UntilLoggedAsync("resigns so that another node can lead, because its migrations failed");
             Assert.DoesNotContain("next works", _journal.Lines);
         });
+
+    [Fact]
+    public void A_leader_whose_migrations_fail_resigns_after_30_seconds_if_the_store_has_no_success() =>
+        Run(async () =>
+        {
+            await using var next = await CreateReplica("next", Breakable, options =>
+                options.LeaseDuration = Replica.DefaultLeaseDuration)
+                .LeadAsync();
+            await using var old = await CreateReplica("survivor", Healthy, options =>
+                options.LeaseDuration = Replica.DefaultLeaseDuration)
+                .StartAsync();
+
+            await World.DelayAsync(TimeSpan.FromSeconds(29));
+            Assert.True(next.Node.IsLeader);
+
+            await _journal.UntilAsync("survivor works");
+        });
+
+    [Fact]
+    public void A_start_with_nothing_pending_reloads_the_types_once() => Run(async () =>
+    {
+        var reloads = 0;
+        await using (var first = CreateReplica("first", AddMigrations))
+            await first.WaitForAsync();
+
+        reloads = 0;
+        await using var second = CreateReplica("second", AddMigrations);
+        await second.WaitForAsync();
+
+        Assert.Equal(1, reloads);
+
+        void AddMigrations(ElectionBuilder election) =>
+            election.Services.AddKeyedSingleton<ILeaderJob>(Replica.Election, (services, _) =>
+            {
+                var scopes = services.GetRequiredService<IServiceScopeFactory>();
+                var step = new ServiceMigrationStep<IServiceProvider>(scopes, (_, _) => Task.CompletedTask, "v1");
+                return new MigrationJob([step], clients: [_ => Task.FromResult(++reloads)], findCaches: () => []);
+            });
+    });
 
     [Fact]
     public void A_leader_whose_migrations_succeeded_earlier_runs_its_jobs_while_the_database_is_unavailable() =>

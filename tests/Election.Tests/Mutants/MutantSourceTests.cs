@@ -12,6 +12,7 @@ public sealed class MutantSourceTests
                 .. SimulatedStoreMutants.Etcd, .. SimulatedStoreMutants.Files, .. RaftMutants.All,
                 .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
                 .. PartitionMutants.All.Select(m => m.Tested.Mutant), .. WorkMutants.All.Select(m => m.Mutant),
+                .. MigrationMutants.All,
             ]));
 
     [Fact]

@@ -1,4 +1,6 @@
 using AspireElection.Tests.Histories;
+using AspireElection.Tests.Migrations.Histories;
+using Xunit.Sdk;
 
 namespace AspireElection.Tests.Mutants;
 
@@ -27,6 +29,25 @@ internal static class MutationEntryPoint
                 storeKind.Length == 0 ? Exploration.KindOf(seed) : Enum.Parse<StoreKind>(storeKind),
                 worldMutant) is { } failure)
                 return $"{failure.Checker}|{seed}|{failure.Message.ReplaceLineEndings(" ")}";
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the first failure in the histories of migrations as <c>checker|seed|message</c>.</summary>
+    public static string? FirstMigrationFailure(ulong count)
+    {
+        for (var seed = 0ul; seed < count; seed++)
+        {
+            try
+            {
+                MigrationHistory.Run(seed);
+            }
+            catch (FailException failure)
+            {
+                var parts = failure.Message.Split(Environment.NewLine)[0].Split(": ", 2);
+                return $"{parts[0]}|{seed}|{parts[1]}";
+            }
         }
 
         return null;

@@ -7,9 +7,19 @@ public sealed class MigrationHistoriesTests
 {
     [Fact]
     public void Random_histories_of_migrations_satisfy_every_invariant() =>
-        Seeds.Run(12, seed => MigrationHistory.Run(seed));
+        Seeds.Run(6, seed => MigrationHistory.Run(seed));
 
     [Fact]
     public void A_history_of_migrations_replays_identically() =>
         Seeds.Run(3, seed => Assert.Equal(MigrationHistory.Run(seed), MigrationHistory.Run(seed)));
+
+    [Theory]
+    [InlineData(355)]
+    [InlineData(585)]
+    [InlineData(698)]
+    [InlineData(1008)]
+    [InlineData(1181)]
+    [InlineData(1303)]
+    public void A_history_of_migrations_that_once_failed_satisfies_every_invariant(int seed) =>
+        MigrationHistory.Run((ulong)seed);
 }

@@ -1,0 +1,14 @@
+namespace AspireElection.Migrations;
+
+/// <summary>How a <see cref="MigrationAttempt"/> ended.</summary>
+internal abstract record AttemptOutcome
+{
+    /// <summary>The steps succeeded on this node, or another node's run made them unnecessary.</summary>
+    public sealed record Succeeded(MigrationState Reached) : AttemptOutcome;
+
+    /// <summary>A step failed, or the migration lease was lost.</summary>
+    public sealed record Failed(string Error) : AttemptOutcome;
+
+    /// <summary>The node entered standby before it ran a step.</summary>
+    public sealed record Withdrawn : AttemptOutcome;
+}

@@ -1,0 +1,28 @@
+namespace AspireElection.Tests.Mutants;
+
+/// <summary>Defects of the migrator, which the histories of migrations must detect.</summary>
+internal static class MigrationMutants
+{
+    public static IReadOnlyList<Mutant> All { get; } =
+    [
+        new("any build's success counts", "a new build works on the old schema",
+            In("MigrationReader", "record.Job.Versions.Contains(version)", "record.Job.Versions.Count > 0")),
+        new("a migration lease for each node", "two nodes migrate concurrently",
+            In("MigrationElection", "new Candidate(name,", "new Candidate(name + node.Id.NodeId,")),
+        new("an earlier run is shared", "a replica becomes ready on a replaced database",
+            In("Migrator", "record.IsComplete ? record.LastTerm : long.MaxValue", "0")),
+        new("a failing leader keeps its term", "the old build's work never resumes",
+            In("LeaderMigrations", "if (migrator.HasFailed &&", "if (false &&")),
+        new("no retry", "a wait never returns after a transient failure",
+            In("Migrator", "Retry.GetDelay(failures)", "TimeSpan.FromDays(1)")),
+        new("standby is ignored", "a build that is not live changes the schema",
+            In("MigrationContext", "Node.IsPassive", "Node.IsObserver")),
+        new("a request joins the run in progress", "the wait after Run again returns too early",
+            In("MigrationRequests", "if (Arrived.IsCompleted) return;", "")),
+        new("every run repeats all steps", "a step that is not idempotent is applied twice",
+            In("MigrationAttempt", "need.RepeatsAll", "true")),
+    ];
+
+    private static Edit In(string type, string original, string replacement) =>
+        new($"Core/Migrations/{type}.cs", original, replacement);
+}
