@@ -20,6 +20,7 @@ public sealed class MigrationHistoriesTests
     [InlineData(1008)]
     [InlineData(1181)]
     [InlineData(1303)]
+    [InlineData(2590)]
     public void A_history_of_migrations_that_once_failed_satisfies_every_invariant(int seed) =>
         MigrationHistory.Run((ulong)seed);
 }

@@ -39,5 +39,6 @@ internal sealed class ModelStep(Rollout rollout, RolloutProcess process, Change 
         rollout.Note($"{process} has applied {change}");
         rollout.Database.Apply(change);
         process.LastSuccessStartedAt[change] = startedAt;
+        process.HasFinishedWithoutLease = change == process.Build.Changes[^1] && !context.Leadership.IsTrusted;
     }
 }

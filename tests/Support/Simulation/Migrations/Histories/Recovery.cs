@@ -50,7 +50,8 @@ internal sealed class Recovery(Rollout rollout)
             return false;
 
         var needsSchema = rollout.Partitions > 0 || candidates.Exists(process => process.HasWaited);
-        return !needsSchema || rollout.History.DataLosses.Count > 0;
+        var mayLackRecord = rollout.History.DataLosses.Count > 0 || candidates.Exists(p => p.HasFinishedWithoutLease);
+        return !needsSchema || mayLackRecord;
     }
 
     private string? FindStopping() =>

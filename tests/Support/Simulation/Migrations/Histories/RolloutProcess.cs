@@ -49,6 +49,9 @@ internal sealed class RolloutProcess
 
     public bool HasWaited { get; private set; }
 
+    /// <summary>Whether the last step succeeded after the lease had ended, too late to record the success.</summary>
+    public bool HasFinishedWithoutLease { get; set; }
+
     public bool HasRequestedRun { get; private set; }
 
     public Dictionary<Change, long> LastSuccessStartedAt { get; } = [];
