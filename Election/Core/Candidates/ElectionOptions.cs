@@ -205,7 +205,8 @@ public sealed class ElectionOptions
     /// </summary>
     /// <remarks>
     /// The warm-up runs two terms of a separate in-memory election while the host's nodes wait in the queue. It runs
-    /// once per host, takes a fraction of a second on one core and emits no logs or telemetry.
+    /// once per host, takes a fraction of a second on one core and emits no logs or telemetry. With migrations, it
+    /// also compiles the parser of their record while the store connects.
     /// </remarks>
     public bool WarmUp { get; set; } = true;
 

@@ -24,6 +24,7 @@ internal sealed class WarmUp(ElectionRuntime runtime) : IDisposable
 
     private readonly CancellationTokenSource _stop = new();
     private ElectionOptions? _template;
+    private Task? _jobRecords;
 
     /// <summary>The number of warm-up terms completed so far.</summary>
     public int CompletedTerms { get; private set; }
@@ -36,6 +37,18 @@ internal sealed class WarmUp(ElectionRuntime runtime) : IDisposable
     /// timers fire no more often than that election's.
     /// </summary>
     public void Register(ElectionOptions options) => _template ??= options.WarmUp ? options : null;
+
+    /// <summary>
+    /// Compiles the parsers of job records while the store connects. A start that waits for its migrations would
+    /// otherwise do that after its first read. The thread pool is left to the store's client.
+    /// </summary>
+    public void PrepareJobRecords() => _jobRecords ??= runtime.Threads.StartLongRunning(static () =>
+    {
+        _ = JobState.FromJson("{}");
+        _ = PastRun.FromJson("[{}]");
+        _ = JobRecord.ParseVersions("[]");
+        return Task.CompletedTask;
+    });
 
     /// <summary>Starts the warm-up in the background if any election enables it.</summary>
     public void Start()
