@@ -64,6 +64,13 @@ internal sealed partial class SessionReset
     public static bool IsInsufficientFor(SqlScript script) =>
         script.Statements.Any(statement => LastingState().IsMatch(statement.Text));
 
+    /// <summary>
+    /// False if a file, applied or not, may define a function, trigger or policy that keeps state in the session. Any
+    /// later file can use it without showing that in its own text.
+    /// </summary>
+    public static bool AllowsSharing(IEnumerable<SqlMigration> files) =>
+        !files.Any(file => IndirectState().IsMatch(file.Sql));
+
     /// <returns>Whether the session is equivalent to a new one.</returns>
     public async Task<bool> ResetAndCommitAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
     {
@@ -94,10 +101,8 @@ internal sealed partial class SessionReset
     [GeneratedRegex(
         """
         \b(
-            # A custom setting, such as app.tenant, is empty after a reset, but undefined in a new session.
-            SET \s+ ((LOCAL|SESSION) \s+)? [\w"]+ \. | (set_config|current_setting) \s* \( (?! \s* '\w+')
             # This setting cannot be changed once the session has used a temporary table.
-            | temp_buffers
+            temp_buffers
             # Libraries stay loaded, and keep their connections.
             | LOAD \s* ' | dblink_connect
             # A PL/pgSQL function keeps the types that its variables had when the session first called it.
@@ -107,6 +112,18 @@ internal sealed partial class SessionReset
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
         | RegexOptions.ExplicitCapture)]
     private static partial Regex LastingState();
+
+    [GeneratedRegex(
+        """
+        # A custom setting, such as app.tenant, is empty after a reset, but undefined in a new session.
+        \b SET \s+ ((LOCAL|SESSION) \s+)? [\w"]+ \. [\w".]+ \s* (=|TO\b)
+        | \b (set_config|current_setting) \s* \( (?! \s* '\w+')
+        # A variable keeps its column's type even if the table is re-created.
+        | % \s* TYPE \b
+        """,
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
+        | RegexOptions.ExplicitCapture)]
+    private static partial Regex IndirectState();
 
     private async Task<State> ReadStateAfterAsync(NpgsqlBatchCommand[] statements, CancellationToken cancellationToken)
     {

@@ -15,7 +15,7 @@ internal static class SqlFileErrors
 
     public static InvalidOperationException Changed(SqlMigration file) => new(
         $"{file.File} was changed after it had been applied. Restore it, and put the change into a new file. If " +
-        "the applied file is another service's, rename this one, or give each service a separate schema.");
+        "the applied file is another service's, and no database has applied this one, rename this one.");
 
     public static InvalidOperationException Renamed(SqlMigration file, string former) => new(
         $"{file.File} was already applied as {former}. Restore that name. If that is another service's file, or it " +

@@ -12,4 +12,8 @@ internal static partial class SqlFileLog
         "'{First}', so the files that it lists are skipped. If it is another deployment's, remove the former from " +
         "the search path. Otherwise, move the table to the latter with ALTER TABLE applied_migrations SET SCHEMA")]
     public static partial void HistoryInLaterSchema(ILogger logger, string election, string found, string first);
+
+    [LoggerMessage(
+        135, LogLevel.Information, "Election '{Election}': recorded the rollback script {File} without executing it")]
+    public static partial void RollbackSkipped(ILogger logger, string election, string file);
 }

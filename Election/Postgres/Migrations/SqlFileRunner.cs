@@ -8,7 +8,8 @@ namespace AspireElection.Jobs;
 /// Chooses the session for each file of one migration run. A login takes longer than a typical file, so transactional
 /// files share a session for as long as a reset makes it equivalent to a new one.
 /// </summary>
-internal sealed class SqlFileRunner(NpgsqlDataSource database, Term term, TimeSpan leaseDuration) : IAsyncDisposable
+internal sealed class SqlFileRunner(NpgsqlDataSource database, Term term, TimeSpan leaseDuration, bool mayShareSessions)
+    : IAsyncDisposable
 {
     private readonly ScriptConnections _connections = new(database, leaseDuration);
     private DedicatedSession? _session;
@@ -27,7 +28,8 @@ internal sealed class SqlFileRunner(NpgsqlDataSource database, Term term, TimeSp
 
         var fileSpan = Activity.Current;
         using var untraced = Untraced.Start("migrations");
-        var needsSeparateSession = _connections.HasInitializer || SessionReset.IsInsufficientFor(script);
+        var needsSeparateSession =
+            !mayShareSessions || _connections.HasInitializer || SessionReset.IsInsufficientFor(script);
         if (needsSeparateSession)
             await CloseSessionAsync();
 

@@ -67,7 +67,8 @@ internal sealed class SqlMigrationStep(
         var scripts = ParsePending(await ReadAppliedAsync(cancellationToken));
         if (scripts.Count > 0)
             await MigrationSessions.TerminateOlderAsync(Database, context.Term, cancellationToken);
-        await using var runner = new SqlFileRunner(Database, context.Term, leaseDuration);
+        var mayShareSessions = SessionReset.AllowsSharing(files);
+        await using var runner = new SqlFileRunner(Database, context.Term, leaseDuration, mayShareSessions);
         foreach (var (index, script) in scripts.Index())
         {
             await ElectionTelemetry.TraceStepAsync(
@@ -144,6 +145,9 @@ internal sealed class SqlMigrationStep(
             throw SqlFileErrors.Refused(script, refused);
         }
 
-        JobLog.SqlFileApplied(logger, election, script.Migration.File);
+        if (script.IsRollback)
+            SqlFileLog.RollbackSkipped(logger, election, script.Migration.File);
+        else
+            JobLog.SqlFileApplied(logger, election, script.Migration.File);
     }
 }

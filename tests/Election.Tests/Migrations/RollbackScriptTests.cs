@@ -14,6 +14,7 @@ public sealed class RollbackScriptTests
     [InlineData("A;\n-- +goose Down\nDO $$\n-- +goose Up\n$$; DROP", "A")]
     [InlineData("A '\n-- +goose Down\n'; B $f$\n-- migrate:down\n$f$; /*\n-- +migrate Down\n*/ C", "ABC")]
     [InlineData("A BEGIN ATOMIC\n-- +goose Down\nSELECT 1; END; B", "AB")]
+    [InlineData("-- migrate:up\nA;\n-- Migrate: down-sample\nB;\n-- migrate:down\n-- migrate: up to 9\nDROP", "AB")]
     [InlineData("A; -- +goose Down\nB;\n-- migrate:down is not used\n-- migrate:downtime\n-- Down\nC", "ABC")]
     public void Only_the_statements_of_a_down_section_are_omitted(string sql, string initials) =>
         Assert.All(["\n", "\r\n", "\r"], ending =>
@@ -27,6 +28,7 @@ public sealed class RollbackScriptTests
     [InlineData("1_orders.DOWN.SQL", 0)]
     [InlineData("U1.1__orders.sql", 0)]
     [InlineData("Undo.u01_1__drop_orders.sql", 0)]
+    [InlineData("u1.1__users.sql", 1)]
     [InlineData("U1.10__users.sql", 1)]
     [InlineData("menu1.1__orders.sql", 1)]
     [InlineData("2_scale_down.sql", 1)]

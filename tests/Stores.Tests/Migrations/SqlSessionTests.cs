@@ -81,6 +81,28 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
             Expect("(TABLE moods) = 'glad'"));
 
     [Fact]
+    public async Task A_custom_setting_that_a_function_sets_is_undefined_in_the_next_file() =>
+        await MigrateAsync(
+            """
+            CREATE FUNCTION sign_in() RETURNS text LANGUAGE sql AS $$ SELECT set_config('app.user', 'x', true) $$;
+            CREATE FUNCTION author() RETURNS text LANGUAGE sql AS $$ SELECT current_setting('app.user', true) $$
+            """,
+            "SELECT sign_in()",
+            Expect("author() IS NULL"));
+
+    [Fact]
+    public async Task A_function_uses_the_column_type_of_a_table_that_was_re_created() =>
+        await MigrateAsync(
+            """
+            CREATE TABLE prices (amount int);
+            CREATE FUNCTION price() RETURNS numeric LANGUAGE plpgsql
+                AS 'DECLARE amount prices.amount%TYPE := 1.5; BEGIN RETURN amount; END'
+            """,
+            "SELECT price()",
+            "DROP TABLE prices; CREATE TABLE prices (amount numeric)",
+            Expect("price() = 1.5"));
+
+    [Fact]
     public async Task Constraints_stay_deferred_while_a_deferred_trigger_runs() =>
         await MigrateAsync($"""
             CREATE TABLE tree (id int PRIMARY KEY, parent int REFERENCES tree INITIALLY DEFERRED);

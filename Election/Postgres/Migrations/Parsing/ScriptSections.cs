@@ -27,7 +27,7 @@ internal sealed partial class ScriptSections(string sql)
     }
 
     [GeneratedRegex(
-        @"\G(?<=(\A|[\r\n])[ \t\uFEFF]*)--+[ \t]*(\+(goose|migrate)[ \t]+|migrate:[ \t]*)(up|(?<down>down))\b" +
+        @"\G(?<=(\A|[\r\n])[ \t\uFEFF]*)--+[ \t]*(\+(goose|migrate)[ \t]+|migrate:)(up|(?<down>down))(?![\w-])" +
         @"([ \t]+(notransaction|transaction:\w+))*[ \t]*(?<prose>\S)?",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Marker();

@@ -13,12 +13,14 @@ internal sealed partial record SqlScript(
 
     public const string MarkerAdvice = $"To run the file outside a transaction, make '{Marker}' its first line";
 
+    public bool IsRollback { get; private init; }
+
     /// <summary>Parses the pending files of a step. A rollback file is recorded, but has no statements.</summary>
     public static List<SqlScript> ParsePending(IReadOnlyList<SqlMigration> files, Func<string, bool> isApplied)
     {
         var rollbacks = new RollbackFiles(files);
         var pending = files.Where(file => !isApplied(file.File));
-        return [.. pending.Select(file => rollbacks.Contains(file) ? new(file, [], true) : Parse(file))];
+        return [.. pending.Select(file => rollbacks.Contains(file) ? Rollback(file) : Parse(file))];
     }
 
     /// <exception cref="InvalidOperationException">
@@ -44,6 +46,8 @@ internal sealed partial record SqlScript(
             throw new InvalidOperationException($"{migration.File}: {invalid.Message}. No file was applied.", invalid);
         }
     }
+
+    private static SqlScript Rollback(SqlMigration file) => new(file, [], IsTransactional: true) { IsRollback = true };
 
     /// <summary>
     /// Whether the statement is pg_dump output that does not apply here. The text is already decoded and is sent as
