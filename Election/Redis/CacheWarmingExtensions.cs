@@ -19,8 +19,9 @@ public static class CacheWarmingExtensions
     /// </summary>
     /// <remarks>
     /// The cache uses <see cref="CacheWarmingOptions{T}.ConnectionName"/>, else the host's Redis client, else that of
-    /// the election. Without any, the host fails to start with an <see cref="InvalidOperationException"/>. Invalid
-    /// options fail it with an <see cref="OptionsValidationException"/>.
+    /// the election. Without any, an in-process or test election keeps the value in memory, and any other host fails to
+    /// start with an <see cref="InvalidOperationException"/>. Invalid options fail it with an
+    /// <see cref="OptionsValidationException"/>.
     /// </remarks>
     /// <typeparam name="T">The type of the value, which is stored as at most 32 MiB of JSON.</typeparam>
     /// <param name="election">The election builder.</param>

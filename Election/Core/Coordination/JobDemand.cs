@@ -10,12 +10,19 @@ namespace AspireElection.Jobs;
 /// </summary>
 internal sealed class JobDemand(Candidate node, string job)
 {
+    /// <summary>In a failover, a candidate acquires the free lease within this time.</summary>
+    private static readonly TimeSpan FailoverTime = TimeSpan.FromSeconds(5);
+
     private ElectionContext Context => node.Context;
 
     private Workload Workload => node.Work.Prepare();
 
     /// <summary>A node on standby never migrates, and serves its requests on the existing schema.</summary>
     public bool AwaitsMigrations => Workload.Migrator is { State: MigrationState.Pending } && !node.Standby;
+
+    /// <summary>Whether there is no leader by intent: in a test, or in a deployment on standby.</summary>
+    public bool ExpectsNoLeader => StoreCapabilities.Of(node.Store).IsLeftLeaderless?.Invoke() ??
+        (node.Standby && node.Leader is null && node.Loop.Observer.FreeFor >= FailoverTime);
 
     public Task Migrated => Workload.Migrator?.Migrated ?? Task.CompletedTask;
 

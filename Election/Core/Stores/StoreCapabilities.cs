@@ -80,6 +80,9 @@ internal sealed record StoreCapabilities
     /// <summary>Whether no node leads until a test chooses one.</summary>
     public bool IsLedByTest { get; init; }
 
+    /// <summary>Returns whether the test has chosen no running node. Null unless <see cref="IsLedByTest"/>.</summary>
+    public Func<bool>? IsLeftLeaderless { get; init; }
+
     /// <summary>Whether a test writes the plans of partitioned services, so that no node may.</summary>
     public bool PlansPartitions { get; init; }
 

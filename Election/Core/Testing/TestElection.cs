@@ -53,6 +53,7 @@ public sealed class TestElection : StoreBehind
         {
             JobClock = jobClock,
             IsLedByTest = true,
+            IsLeftLeaderless = () => Volatile.Read(ref _leader) is null or { Role: Role.Stopped },
             LeaseEndsWithProcess = true,
             MaxPartitions = PartitionElections.MaxPartitions,
             PlansPartitions = true,

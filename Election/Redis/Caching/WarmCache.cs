@@ -73,8 +73,9 @@ public sealed class WarmCache<T>
     /// </summary>
     /// <remarks>
     /// It works on any replica, also before the host has started and while the job is paused. Concurrent calls share a
-    /// load. A replica loads for itself if it cannot use the shared value, or if there is none and no run will come;
-    /// the caller then receives any exception of the loader. After a failure, the previous copy stays.
+    /// load. A replica loads for itself if it cannot use the shared value, if there is none and no run will come, or
+    /// if a test or a deployment on standby has no leader.
+    /// The caller then receives any exception of the loader. After a failure, the previous copy stays.
     /// </remarks>
     /// <param name="cancellationToken">Cancels this caller's wait, but not the load.</param>
     /// <returns>The new value, which is never null.</returns>
@@ -82,7 +83,9 @@ public sealed class WarmCache<T>
     /// <exception cref="TimeoutException">
     /// No new value arrived within <see cref="CacheWarmingOptions{T}.ReadTimeout"/>.
     /// </exception>
-    /// <exception cref="StoreUnavailableException">The election's store did not accept the request.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The election's store did not accept the request. The replica repeats it in the background.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The token was canceled, or the host is stopping.</exception>
     public ValueTask<T> RefreshAsync(CancellationToken cancellationToken = default) =>
         _replica is null ? new(_fixed!.Value) : new(ValueOfAsync(_replica.RefreshAsync().AbandonOn(cancellationToken)));

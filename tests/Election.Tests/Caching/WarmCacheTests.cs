@@ -63,7 +63,7 @@ public sealed class WarmCacheTests : SimulatedHostTests
 
         var values = await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => ReadAsync(replica)));
 
-        Assert.InRange(World.Clock.GetElapsedTime(startedAt).TotalSeconds, 8, 9);
+        Assert.InRange(World.Clock.GetElapsedTime(startedAt).TotalSeconds, 3, 3.1);
         Assert.Equal(["alone 1"], values.Distinct());
         Assert.Equal(0, (await CacheOf(replica).GetEntryAsync()).Term);
         await replica.UntilLoggedAsync("for itself, because there is no leader");
@@ -196,7 +196,7 @@ public sealed class WarmCacheTests : SimulatedHostTests
     [Fact]
     public void A_host_without_Redis_or_with_a_short_maximum_age_does_not_start() => Run(async () =>
     {
-        await using var withoutRedis = new Replica("one", Store, election => Add(election, null));
+        await using var withoutRedis = new Replica("one", new InterceptedStore(Store), election => Add(election, null));
         await using var expiring = new Replica("two", Test, election => Add(election, Period));
 
         var missing = await Assert.ThrowsAsync<InvalidOperationException>(withoutRedis.StartAsync);

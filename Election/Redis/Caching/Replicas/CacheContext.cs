@@ -31,6 +31,9 @@ internal sealed record CacheContext<T>(
     /// <summary>Whether this replica may call the loader for itself now.</summary>
     public bool MayLoad => Definition.HasLoader && !Job.AwaitsMigrations;
 
+    /// <summary>Whether this replica loads for itself without waiting for a run, because no leader will come.</summary>
+    public bool LoadsWithoutLeader => MayLoad && Job.ExpectsNoLeader;
+
     /// <inheritdoc cref="JobDemand.RequestRunAsync"/>
     public async Task<long> RequestRunAsync(JobObservation? unlessSince = null)
     {

@@ -1,3 +1,4 @@
+using AspireElection.Jobs;
 using AspireElection.Timing;
 
 namespace AspireElection.Caching;
@@ -10,6 +11,7 @@ internal sealed class CacheFollower<T>(
     private readonly ScheduleGapWarning<T> _gapWarning = new(cache);
     private Task<bool> _subscription = Task.FromResult(false);
     private CacheVersion? _loadedFor;
+    private volatile bool _isJobOffByIntent;
     private long _currentAt = cache.Clock.GetTimestamp();
 
     /// <summary>Why the copy has not been current for two periods, or null.</summary>
@@ -37,7 +39,8 @@ internal sealed class CacheFollower<T>(
             if (_subscription is { IsCompleted: true, Result: false })
                 _subscription = SubscribeAsync();
 
-            var (found, _) = await check.RunAsync();
+            var (found, job) = await check.RunAsync();
+            _isJobOffByIntent = job?.Outlook == RunOutlook.Suspended || cache.Job.ExpectsNoLeader;
             OnFetched(found);
             _gapWarning.Check();
 
@@ -83,6 +86,7 @@ internal sealed class CacheFollower<T>(
     private string? FindWhyBehind(FetchResult found) => found.State switch
     {
         SharedValueState.Missing when cache.Definition.HasLoader && cache.Copy.Latest is null => null,
+        SharedValueState.Missing when _isJobOffByIntent && cache.Copy.Age < cache.Definition.Period * 2 => null,
         SharedValueState.Unusable when HasCopyOf(found.Version!) => null,
         _ => found.Reason,
     };

@@ -11,25 +11,32 @@ internal sealed class CacheRefresher<T>
 {
     /// <summary>A burst of calls becomes one request, however fast the store and the load are.</summary>
     private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan RepeatDelay = TimeSpan.FromSeconds(2);
 
     private readonly CacheContext<T> _cache;
     private readonly CacheFetcher<T> _fetcher;
     private readonly LocalLoader<T> _local;
     private readonly NextCall<long> _request;
     private readonly NextCall<CheckResult> _poll;
+    private readonly NextCall<bool> _repeat;
+    private volatile bool _hasLastRequestFailed;
+    private long _repeatUntil;
 
     public CacheRefresher(CacheContext<T> cache, CacheFetcher<T> fetcher, LocalLoader<T> local)
     {
         _cache = cache;
         _fetcher = fetcher;
         _local = local;
-        _request = new(() => cache.RequestRunAsync(), () => cache.Clock.PauseAsync(GatherTime, cache.Stopping));
+        _request = new(StoreRequestAsync, () => cache.Clock.PauseAsync(GatherTime, cache.Stopping));
         _poll = new(PollAsync, () => cache.Clock.PauseAsync(RunPatience<T>.PollInterval, cache.Stopping));
+        _repeat = new(RepeatAsync, () => cache.Clock.PauseAsync(RepeatDelay, cache.Stopping));
     }
 
     /// <param name="obstacle">Why it is useless to wait for a run, if the caller knows.</param>
     public async Task<WarmCacheEntry<T>> RunAsync(string? obstacle)
     {
+        // By then, a value from before this call has expired.
+        Volatile.Write(ref _repeatUntil, _cache.Clock.After(_cache.Definition.MaxAge));
         var patience = new RunPatience<T>(_cache);
         if (obstacle is not null)
             return await LoadLocallyAsync(await RequestAsync(patience), obstacle, patience);
@@ -44,6 +51,35 @@ internal sealed class CacheRefresher<T>
             entry = await WaitForRunAsync(await RequestAsync(patience), patience);
         });
         return entry!;
+    }
+
+    /// <summary>The caller has committed its edit, so a request that fails is repeated in the background.</summary>
+    private async Task<long> StoreRequestAsync()
+    {
+        try
+        {
+            var request = await _cache.RequestRunAsync();
+            _hasLastRequestFailed = false;
+            return request;
+        }
+        catch (Exception) when (!_cache.Stopping.IsCancellationRequested)
+        {
+            _hasLastRequestFailed = true;
+            _ = _repeat.JoinAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Returns false if the refresh is no longer needed. The election or the job logs a failure.</summary>
+    private async Task<bool> RepeatAsync()
+    {
+        _cache.Stopping.ThrowIfCancellationRequested();
+        if (!_hasLastRequestFailed || _cache.Clock.GetTimestamp() >= Volatile.Read(ref _repeatUntil))
+            return false;
+
+        var request = await _request.JoinAsync();
+        await WaitForRunAsync(request, new RunPatience<T>(_cache));
+        return true;
     }
 
     private async Task<long> RequestAsync(RunPatience<T> patience)
@@ -64,6 +100,9 @@ internal sealed class CacheRefresher<T>
             var nextCopy = _cache.Copy.Next;
             if (FindCopy(request) is { } entry)
                 return entry;
+
+            if (_cache.LoadsWithoutLeader)
+                return await LoadWithoutLeaderAsync(request, patience);
 
             await WaitAsync(Task.WhenAny(nextCopy, poll), patience, reason ?? "the run has not ended");
             if (!poll.IsCompleted || FindCopy(request) is not null)
@@ -107,6 +146,13 @@ internal sealed class CacheRefresher<T>
 
     private WarmCacheEntry<T>? FindCopy(long request) =>
         _cache.Copy.Usable is { } entry && entry.Version.Request >= request ? entry : null;
+
+    private async Task<WarmCacheEntry<T>> LoadWithoutLeaderAsync(long request, RunPatience<T> patience)
+    {
+        // A value of an earlier release names no request, and would replace a load that began without knowing it.
+        await _fetcher.FetchAsync().CompletesWithinAsync(RunPatience<T>.ResponseTime, _cache.Clock, _cache.Stopping);
+        return await LoadLocallyAsync(request, RunPatience<T>.NoLeader, patience);
+    }
 
     private async Task<WarmCacheEntry<T>> LoadLocallyAsync(long request, string reason, RunPatience<T> patience)
     {

@@ -40,8 +40,11 @@ internal sealed class ColdRead<T>(
     {
         _patience.ExpectStart();
         var checking = check.RunAsync();
-        while (!await _arrival.CompletesWithinAsync(RunPatience<T>.PollInterval, cache.Clock, cache.Stopping))
+        while (!cache.LoadsWithoutLeader)
         {
+            if (await _arrival.CompletesWithinAsync(RunPatience<T>.PollInterval, cache.Clock, cache.Stopping))
+                return null;
+
             cache.Stopping.ThrowIfCancellationRequested();
             // A check that hangs must not extend the wait.
             if (checking.IsCompleted)
@@ -57,7 +60,7 @@ internal sealed class ColdRead<T>(
                 throw _patience.CreateTimeout("has no value", last.Value.Reason);
         }
 
-        return null;
+        return RunPatience<T>.NoLeader;
     }
 
     private string? FindObstacle(CheckResult last)

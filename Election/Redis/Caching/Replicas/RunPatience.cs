@@ -6,6 +6,8 @@ namespace AspireElection.Caching;
 /// <summary>The limits of one wait for the leader's load, which a read and a refresh share.</summary>
 internal sealed class RunPatience<T>(CacheContext<T> cache)
 {
+    public const string NoLeader = "there is no leader";
+
     private readonly long _endsAt = cache.Clock.After(cache.Definition.Options.ReadTimeout);
     private long _startExpectedBy;
 
@@ -37,7 +39,7 @@ internal sealed class RunPatience<T>(CacheContext<T> cache)
 
         return cache.Node.Leader is { } leader
             ? $"the leader, {leader.NodeId}, has not started the job. Its build may not have it"
-            : "there is no leader";
+            : NoLeader;
     }
 
     /// <param name="failure">What has happened to the cache, such as "has no value".</param>

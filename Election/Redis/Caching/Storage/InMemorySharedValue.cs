@@ -4,7 +4,7 @@ using AspireElection.Timing;
 
 namespace AspireElection.Caching;
 
-/// <summary>Replaces Redis for the hosts that share a <see cref="Testing.TestElection"/> and have no client.</summary>
+/// <summary>Replaces Redis for the hosts that share an in-process or test election and have no client.</summary>
 internal sealed class InMemorySharedValue(TimeProvider clock) : ISharedValue
 {
     private static readonly ConditionalWeakTable<IElectionStore, ConcurrentDictionary<string, InMemorySharedValue>>

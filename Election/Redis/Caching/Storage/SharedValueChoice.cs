@@ -1,6 +1,7 @@
 using AspireElection.Hosting;
 using AspireElection.Jobs;
 using AspireElection.Stores;
+using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Redis;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
@@ -37,7 +38,7 @@ internal static class SharedValueChoice
                 return new RedisSharedValue(new(connect, keyPrefix ?? own?.KeyPrefix ?? ""), election, name, logger);
             }
 
-            if (store is not null && StoreCapabilities.Of(store).IsLedByTest)
+            if (store is InProcessStore || (store is not null && StoreCapabilities.Of(store).IsLedByTest))
                 return InMemorySharedValue.Of(store, election, name, clock);
 
             throw new InvalidOperationException(
