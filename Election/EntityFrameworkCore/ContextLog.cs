@@ -37,7 +37,7 @@ internal static partial class ContextLog
         LogLevel.Warning,
         "Election '{Election}': the history table of {Context} is in the schema '{Found}', although the search path " +
         "begins with '{First}', so the migrations that it lists are skipped. Call MigrationsHistoryTable(name, " +
-        "schema): with the former if the table is this deployment's, and with the latter if it is another's")]
+        "schema): with '{Found}' if the table is this deployment's, and with '{First}' if it is another's")]
     public static partial void HistoryInLaterSchema(
         ILogger logger, string election, string context, string found, string first);
 }

@@ -9,8 +9,8 @@ internal static partial class SqlFileLog
         131,
         LogLevel.Warning,
         "Election '{Election}': applied_migrations is in the schema '{Found}', although the search path begins with " +
-        "'{First}', so the files that it lists are skipped. If it is another deployment's, remove the former from " +
-        "the search path. Otherwise, move the table to the latter with ALTER TABLE applied_migrations SET SCHEMA")]
+        "'{First}', so the files that it lists are skipped. If it is another deployment's, remove '{Found}' from " +
+        "the search path, with all replicas stopped. Otherwise, run ALTER TABLE applied_migrations SET SCHEMA {First}")]
     public static partial void HistoryInLaterSchema(ILogger logger, string election, string found, string first);
 
     [LoggerMessage(

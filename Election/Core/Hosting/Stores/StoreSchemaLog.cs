@@ -17,8 +17,8 @@ internal static partial class StoreSchemaLog
         129,
         LogLevel.Warning,
         "The {Store} store uses the tables in the schema '{Found}', although the search path begins with '{First}', " +
-        "so it may share its elections with another deployment. Set the store's Schema option: to the former to " +
-        "keep these tables, or, with all replicas stopped, to the latter for separate ones. Each deployment in one " +
+        "so it may share its elections with another deployment. Set the store's Schema option: to '{Found}' to " +
+        "keep these tables, or, with all replicas stopped, to '{First}' for separate ones. Each deployment in one " +
         "database also needs its own election name")]
     private static partial void TablesInLaterSchema(ILogger logger, string store, string found, string first);
 }
