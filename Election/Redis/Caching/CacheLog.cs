@@ -25,7 +25,7 @@ internal static partial class CacheLog
 
     [LoggerMessage(125, LogLevel.Warning,
         "Election '{Election}': the value of the cache '{Cache}' loses data in JSON, so each replica loads it for " +
-        "itself. {Difference} To share it regardless, set AllowLossyJson")]
+        "itself, and AddWarmCache readers get no new value. {Difference}")]
     public static partial void LosesData(ILogger logger, string election, string cache, string difference);
 
     [LoggerMessage(126, LogLevel.Warning,
@@ -45,4 +45,9 @@ internal static partial class CacheLog
         "{Milliseconds:0} ms")]
     public static partial void FirstLoad(
         ILogger logger, string election, string cache, long term, int bytes, double milliseconds);
+
+    [LoggerMessage(132, LogLevel.Warning,
+        "Election '{Election}': readers of the cache '{Cache}' get the default of {Member} instead of its loaded " +
+        "value, because it has [JsonIgnore]. If they need it, select the data into a record without that attribute")]
+    public static partial void IgnoresMember(ILogger logger, string election, string cache, string member);
 }

@@ -35,7 +35,8 @@ public sealed class CacheWarmingOptions<T>
 
     /// <summary>
     /// Whether to share a value that JSON changes, for example by dropping a derived type or a string comparer. Every
-    /// replica then serves the changed value. With the default, false, each replica loads such a value for itself.
+    /// replica then serves the changed value, and one that JSON cannot write or parse fails the job. With the default,
+    /// false, each replica loads such a value for itself.
     /// </summary>
     public bool AllowLossyJson { get; set; }
 

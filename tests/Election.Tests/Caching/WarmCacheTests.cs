@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json.Serialization;
 using AspireElection.Caching;
 using AspireElection.Hosting;
 using AspireElection.Jobs;
@@ -230,6 +232,40 @@ public sealed class WarmCacheTests : SimulatedHostTests
         await leader.UntilLoggedAsync("the value of the cache 'basket' loses data");
     });
 
+    [Fact]
+    public void A_follower_gets_an_unwritable_row_and_shares_again_after_its_removal() => Run(async () =>
+    {
+        Till[] rows = [new(null), new(IPAddress.Loopback)];
+        await using var leader = await Create("leader", Add).StartAsync();
+        await Test.LeadAsync(leader.Node);
+        await using var follower = await Create("follower", Add).StartAsync();
+        var cache = follower.Host.Services.GetRequiredService<WarmCache<Till[]>>();
+
+        Assert.Equal(rows, await cache.RefreshAsync());
+        await leader.UntilLoggedAsync("the type IPAddress in Till.Address");
+
+        rows = [new(null)];
+        Assert.Equal(rows, await cache.RefreshAsync());
+        Assert.NotEqual(0, (await cache.GetEntryAsync()).Term);
+
+        void Add(ElectionBuilder election) =>
+            election.AddCacheWarming("tills", Period, (_, _) => Task.FromResult(rows));
+    });
+
+    [Fact]
+    public void An_ignored_column_is_reported_once() => Run(async () =>
+    {
+        await using var leader = await Create("leader", election => election.AddCacheWarming(
+            "till", Period, (_, _) => Task.FromResult(new Till(null, IsLocked: true)))).StartAsync();
+        await Test.LeadAsync(leader.Node);
+        var cache = leader.Host.Services.GetRequiredService<WarmCache<Till>>();
+
+        await cache.RefreshAsync();
+        await cache.RefreshAsync();
+
+        Assert.Single(leader.Log, line => line.Contains("the default of Till.IsLocked", StringComparison.Ordinal));
+    });
+
     private static WarmCache<string> CacheOf(Replica replica) =>
         replica.Host.Services.GetRequiredService<WarmCache<string>>();
 
@@ -260,6 +296,8 @@ public sealed class WarmCacheTests : SimulatedHostTests
             return _result(value);
         }
     }
+
+    private sealed record Till(IPAddress? Address, [property: JsonIgnore] bool IsLocked = false);
 
     private sealed class Basket
     {

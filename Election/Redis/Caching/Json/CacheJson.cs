@@ -9,15 +9,41 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
     /// <summary>A transfer delays other commands of the client, which may include lease renewals.</summary>
     private const int MaxMebibytes = 32;
 
+    private const int MaxBytes = MaxMebibytes * 1024 * 1024;
+
     private JsonTypeInfo<T> Contract => field ??= cache.Options.JsonTypeInfo ?? ReflectedContract.Extended<T>();
 
     /// <summary>The contract for a value with a field or a non-public setter that JSON does not support.</summary>
     private JsonTypeInfo<T> Fallback => cache.Options.JsonTypeInfo ?? ReflectedContract.Plain<T>();
 
-    /// <exception cref="InvalidOperationException">The value is too large.</exception>
+    /// <exception cref="InvalidOperationException">The value is too large, or must be shared and cannot.</exception>
     public EncodedValue<T> Encode(T value)
     {
-        var (json, contract) = Serialize(value);
+        using var json = new LimitedStream(cache.Name);
+        JsonTypeInfo<T>? contract = null;
+        try
+        {
+            contract = Contract;
+            contract = Serialize(json, value);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException && !json.IsFull)
+        {
+            // The application's getters and converters can throw any exception.
+            var part = contract is null ? Members.NameOf(typeof(T)) : UnwritablePart.Describe(value, contract);
+            var problem = $"JSON cannot write {part}: it throws {error.GetType().Name}. " +
+                "Select the data into records without cycles, or add a JSON converter.";
+            if (cache.Options.AllowLossyJson)
+                throw new InvalidOperationException($"The cache '{cache.Name}' cannot be shared. {problem}", error);
+
+            // A release that ignores the version's mark must fail to parse the body, so that it loads for itself.
+            return new("unshared"u8.ToArray(), value, problem);
+        }
+
+        return Verify(value, json.GetBuffer().AsMemory(0, (int)json.Length), contract);
+    }
+
+    private EncodedValue<T> Verify(T value, ReadOnlyMemory<byte> json, JsonTypeInfo<T> contract)
+    {
         if (cache.Options.AllowLossyJson)
             return new(json, Parse(json), Difference: null);
 
@@ -31,8 +57,11 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
             return new(json, value, $"{error.Message} Select the data into records, arrays and dictionaries.");
         }
 
-        var difference = CopyComparison.FindDifference(value, copy, contract);
-        return new(json, difference is null ? copy : value, difference);
+        var comparison = new CopyComparison(contract.Options);
+        if (comparison.FindDifference(value, copy, contract) is { } difference)
+            return new(json, value, $"{difference} To share it regardless, set AllowLossyJson.");
+
+        return new(json, copy, Difference: null) { IgnoredLosses = comparison.IgnoredLosses };
     }
 
     /// <exception cref="JsonException">The JSON is invalid or incomplete. The message contains no data.</exception>
@@ -69,23 +98,20 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
             : "The JSON is invalid, or a constructor, setter or converter rejects it.";
     }
 
-    private (ReadOnlyMemory<byte> Json, JsonTypeInfo<T> Contract) Serialize(T value)
+    /// <summary>Returns the contract that wrote the value.</summary>
+    private JsonTypeInfo<T> Serialize(LimitedStream json, T value)
     {
         try
         {
-            return (Serialize(value, Contract), Contract);
+            JsonSerializer.Serialize(json, value, Contract);
+            return Contract;
         }
         catch (Exception error) when (error is NotSupportedException or JsonException && Contract != Fallback)
         {
-            return (Serialize(value, Fallback), Fallback);
+            json.SetLength(0);
+            JsonSerializer.Serialize(json, value, Fallback);
+            return Fallback;
         }
-    }
-
-    private ReadOnlyMemory<byte> Serialize(T value, JsonTypeInfo<T> contract)
-    {
-        using var json = new LimitedStream(cache.Name);
-        JsonSerializer.Serialize(json, value, contract);
-        return json.GetBuffer().AsMemory(0, (int)json.Length);
     }
 
     private T? Deserialize(ReadOnlySpan<byte> json)
@@ -105,14 +131,21 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
     /// <summary>Ends the serialization at the limit. A derived stream's other overloads call this one.</summary>
     private sealed class LimitedStream(string name) : MemoryStream
     {
+        public bool IsFull { get; private set; }
+
         public override void Write(byte[] buffer, int offset, int count)
         {
-            if (Length + count > MaxMebibytes * 1024 * 1024)
+            if (Length + count > MaxBytes)
             {
+                IsFull = true;
                 throw new InvalidOperationException(
                     $"The value of the cache '{name}' exceeds the size limit of {MaxMebibytes} MiB of JSON. " +
                     "Load less, or split it into several caches.");
             }
+
+            // The base class would double its buffer beyond the limit.
+            if (Length + count > Capacity && Capacity > MaxBytes / 2)
+                Capacity = MaxBytes;
 
             base.Write(buffer, offset, count);
         }

@@ -14,61 +14,106 @@ internal sealed class CompletenessCheck(JsonSerializerOptions options)
 
     public static string? FindMissing(ReadOnlyMemory<byte> json, JsonTypeInfo contract)
     {
-        using var document = JsonDocument.Parse(json, new() { MaxDepth = contract.Options.MaxDepth });
-        return new CompletenessCheck(contract.Options).Check(document.RootElement, contract);
+        // A JsonDocument would take several times the JSON's size from the array pool, which retains it.
+        var reader = new Utf8JsonReader(json.Span, new JsonReaderOptions { MaxDepth = contract.Options.MaxDepth });
+        reader.Read();
+        return new CompletenessCheck(contract.Options).Check(ref reader, contract);
     }
 
-    private static Type? FindDerivedType(JsonElement json, JsonPolymorphismOptions? polymorphism)
-    {
-        if (polymorphism is null || !json.TryGetProperty(polymorphism.TypeDiscriminatorPropertyName, out var name))
-            return null;
+    private static bool ReadName(ref Utf8JsonReader json) =>
+        json.Read() && json.TokenType == JsonTokenType.PropertyName;
 
-        object discriminator = name.ValueKind == JsonValueKind.Number ? name.GetInt32() : name.ToString();
-        return polymorphism.DerivedTypes.FirstOrDefault(type => discriminator.Equals(type.TypeDiscriminator))
-            .DerivedType;
+    /// <summary>Reads ahead in a copy of the reader.</summary>
+    private static Type? FindDerivedType(Utf8JsonReader json, JsonPolymorphismOptions polymorphism)
+    {
+        while (ReadName(ref json))
+        {
+            if (!json.ValueTextEquals(polymorphism.TypeDiscriminatorPropertyName))
+            {
+                json.Skip();
+                continue;
+            }
+
+            json.Read();
+            object? name = json.TokenType == JsonTokenType.Number ? json.GetInt32() : json.GetString();
+            return polymorphism.DerivedTypes.FirstOrDefault(type => Equals(name, type.TypeDiscriminator)).DerivedType;
+        }
+
+        return null;
     }
 
-    private string? Check(JsonElement json, Type type) =>
-        json.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? Check(json, ContractOf(type)) : null;
-
-    private string? Check(JsonElement json, JsonTypeInfo contract)
+    private string? Check(ref Utf8JsonReader json, Type? type)
     {
-        if (json.ValueKind == JsonValueKind.Array && contract.Kind == JsonTypeInfoKind.Enumerable)
-            return CheckItems(json.EnumerateArray(), contract);
+        if (type is not null && json.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray)
+            return Check(ref json, ContractOf(type));
 
-        if (json.ValueKind != JsonValueKind.Object)
-            return null;
+        json.Skip();
+        return null;
+    }
 
-        if (options.ReferenceHandler is not null && json.TryGetProperty("$ref", out _))
-            return null;
-
-        if (FindDerivedType(json, contract.PolymorphismOptions) is { } derived)
+    /// <summary>Moves from a value's first token to its last, unless a property is missing.</summary>
+    private string? Check(ref Utf8JsonReader json, JsonTypeInfo contract)
+    {
+        var polymorphism = json.TokenType == JsonTokenType.StartObject ? contract.PolymorphismOptions : null;
+        if (polymorphism is not null && FindDerivedType(json, polymorphism) is { } derived)
             contract = ContractOf(derived);
 
-        return contract.Kind switch
+        switch (json.TokenType, contract.Kind)
         {
-            JsonTypeInfoKind.Object => CheckObject(json, contract),
-            JsonTypeInfoKind.Dictionary => CheckItems(json.EnumerateObject().Select(entry => entry.Value), contract),
-            JsonTypeInfoKind.Enumerable when json.TryGetProperty("$values", out var items) => Check(items, contract),
-            _ => null,
-        };
+            case (JsonTokenType.StartArray, JsonTypeInfoKind.Enumerable):
+                return CheckItems(ref json, contract);
+            case (JsonTokenType.StartObject, JsonTypeInfoKind.Object):
+                return CheckObject(ref json, contract);
+            case (JsonTokenType.StartObject, JsonTypeInfoKind.Dictionary):
+                return CheckValues(ref json, contract.ElementType);
+            case (JsonTokenType.StartObject, JsonTypeInfoKind.Enumerable):
+                // The items are in "$values", and the other metadata is scalar.
+                return CheckValues(ref json, contract.Type);
+            default:
+                json.Skip();
+                return null;
+        }
     }
 
-    private string? CheckItems(IEnumerable<JsonElement> items, JsonTypeInfo contract) =>
-        items.Select(item => Check(item, contract.ElementType!)).FirstOrDefault(missing => missing is not null);
+    private string? CheckItems(ref Utf8JsonReader json, JsonTypeInfo contract)
+    {
+        while (json.Read() && json.TokenType != JsonTokenType.EndArray)
+        {
+            if (Check(ref json, contract.ElementType) is { } missing)
+                return missing;
+        }
 
-    private string? CheckObject(JsonElement json, JsonTypeInfo contract)
+        return null;
+    }
+
+    private string? CheckValues(ref Utf8JsonReader json, Type? type)
+    {
+        while (ReadName(ref json))
+        {
+            json.Read();
+            if (Check(ref json, type) is { } missing)
+                return missing;
+        }
+
+        return null;
+    }
+
+    private string? CheckObject(ref Utf8JsonReader json, JsonTypeInfo contract)
     {
         var properties = PropertiesOf(contract);
         Span<bool> isPresent = stackalloc bool[properties.Count];
-        foreach (var member in json.EnumerateObject())
+        while (ReadName(ref json))
         {
-            if (!properties.TryGetValue(member.Name, out var expected))
-                continue;
+            // A reference was checked at the object's first occurrence.
+            if (options.ReferenceHandler is not null && json.ValueTextEquals("$ref"u8))
+                isPresent.Fill(true);
 
-            isPresent[expected.Index] = true;
-            var property = expected.Property;
-            if (property.CustomConverter is null && Check(member.Value, property.PropertyType) is { } missing)
+            if (properties.TryGetValue(json.GetString()!, out var expected))
+                isPresent[expected.Index] = true;
+
+            json.Read();
+            var type = expected?.Property is { CustomConverter: null } property ? property.PropertyType : null;
+            if (Check(ref json, type) is { } missing)
                 return missing;
         }
 

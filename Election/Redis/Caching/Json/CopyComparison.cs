@@ -11,16 +11,22 @@ namespace AspireElection.Caching;
 internal sealed class CopyComparison(JsonSerializerOptions options)
 {
     private readonly UnwrittenFields _fields = new();
+    private readonly IgnoredFields _ignored = new();
     private readonly Dictionary<JsonTypeInfo, Compared[]> _properties = [];
     private readonly Dictionary<object, object> _visited = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>With IgnoreCycles, the loaded objects around the current one, which JSON writes as null.</summary>
+    private readonly HashSet<object> _ancestors = new(ReferenceEqualityComparer.Instance);
+
+    public IReadOnlyList<string> IgnoredLosses => _ignored.Lost;
+
     /// <summary>Returns what the copy has lost and the remedy, without any data, or null.</summary>
-    public static string? FindDifference(object? loaded, object? copy, JsonTypeInfo contract) =>
-        new CopyComparison(contract.Options).Compare(loaded, copy, contract, Members.NameOf(contract.Type));
+    public string? FindDifference(object? loaded, object? copy, JsonTypeInfo contract) =>
+        Compare(loaded, copy, contract, Members.NameOf(contract.Type));
 
     private static string Changed(string place) =>
         $"{place} is not restored as it was loaded. Make it a public property that is always written and has a " +
-        "public setter or a constructor parameter, or mark it with [JsonIgnore] if no reader needs it.";
+        "public setter or a constructor parameter. With [JsonIgnore], readers get its default instead.";
 
     /// <summary>Chooses between differences, so that the result does not depend on the order of the rows.</summary>
     private static string? Least(string? left, string? right) =>
@@ -52,6 +58,9 @@ internal sealed class CopyComparison(JsonSerializerOptions options)
         if (ReferenceEquals(loaded, copy) || loaded is JsonElement or JsonNode)
             return null;
 
+        if (loaded is not null && _ancestors.Contains(loaded))
+            return null;
+
         if (loaded is null || copy is null)
             return Changed(place);
 
@@ -75,11 +84,20 @@ internal sealed class CopyComparison(JsonSerializerOptions options)
             // The getters and enumerators worked when the loaded value was written.
             return Changed($"A member of {Members.NameOf(copy.GetType())}");
         }
+        finally
+        {
+            _ancestors.Remove(loaded);
+        }
     }
 
     /// <summary>Ends a cycle, which can only have been written with a reference handler.</summary>
-    private bool Visit(object loaded, object copy) =>
-        options.ReferenceHandler is null || _visited.TryAdd(copy, loaded) || _visited[copy] != loaded;
+    private bool Visit(object loaded, object copy)
+    {
+        if (options.ReferenceHandler == ReferenceHandler.IgnoreCycles)
+            return _ancestors.Add(loaded);
+
+        return options.ReferenceHandler is null || _visited.TryAdd(copy, loaded) || _visited[copy] != loaded;
+    }
 
     private JsonTypeInfo? Narrow(JsonTypeInfo? declared, Type actual)
     {
@@ -108,12 +126,15 @@ internal sealed class CopyComparison(JsonSerializerOptions options)
         if (contract.Kind == JsonTypeInfoKind.Dictionary)
             return CompareEntries(left, right, item, place);
 
+        var knownLosses = _ignored.Lost.Count;
         var difference = CompareItems(left.Cast<object?>(), right.Cast<object?>(), item, place);
         var isUnordered = copy.GetType().Name.Contains("HashSet", StringComparison.Ordinal) ||
             copy.GetType().Namespace == "System.Collections.Frozen";
         if (difference is null || !isUnordered)
             return difference;
 
+        // The first pass paired unrelated items.
+        _ignored.Lost.RemoveRange(knownLosses, _ignored.Lost.Count - knownLosses);
         return CompareItems(Sort(left, item), Sort(right, item), item, place) is null ? null : difference;
     }
 
@@ -122,6 +143,9 @@ internal sealed class CopyComparison(JsonSerializerOptions options)
         var properties = PropertiesOf(contract);
         if (loaded is ITuple && properties.Length == 0)
             return $"{Members.NameOf(contract.Type)} loses its fields. Set IncludeFields in the JSON contract.";
+
+        if (TypeOf(loaded) == copy.GetType())
+            _ignored.Compare(loaded, copy);
 
         foreach (var (property, type, place) in properties)
         {
@@ -142,7 +166,7 @@ internal sealed class CopyComparison(JsonSerializerOptions options)
     }
 
     private string? CompareFields(object loaded, object copy, JsonTypeInfo? contract) =>
-        TypeOf(loaded) == copy.GetType() && _fields.FindLost(loaded, copy, contract) is { } field
+        TypeOf(loaded) == copy.GetType() && _fields.FindLost(loaded, copy, contract, _ancestors) is { } field
             ? Changed($"{Members.NameOf(copy.GetType())}.{Members.NameOf(field)}")
             : null;
 

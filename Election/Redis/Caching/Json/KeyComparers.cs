@@ -12,6 +12,12 @@ internal static class KeyComparers
 {
     private static readonly ConcurrentDictionary<Type, PropertyInfo?> Properties = new();
 
+    private static readonly string[] DelegateComparers =
+    [
+        Comparer<object>.Create((_, _) => 0).GetType().Name,
+        EqualityComparer<object>.Create((_, _) => true).GetType().Name,
+    ];
+
     /// <summary>Returns the collection's comparer, or null if it has none or an equivalent of the default.</summary>
     public static object? Of(object collection)
     {
@@ -23,7 +29,8 @@ internal static class KeyComparers
             return isSorted ? comparer : null;
 
         // The namespace has the default comparers, and the reference comparer of EF Core's navigations.
-        var isDefault = comparer?.GetType().Namespace == "System.Collections.Generic";
+        var isDefault = comparer?.GetType() is { Namespace: "System.Collections.Generic" } type &&
+            !DelegateComparers.Contains(type.Name);
         return isDefault ? null : comparer;
     }
 
@@ -55,6 +62,7 @@ internal static class KeyComparers
     [DynamicDependency("Comparer", typeof(Dictionary<,>))]
     [DynamicDependency("Comparer", typeof(HashSet<>))]
     [DynamicDependency("Comparer", typeof(SortedDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(SortedList<,>))]
     [DynamicDependency("Comparer", typeof(SortedSet<>))]
     [DynamicDependency("Comparer", typeof(ConcurrentDictionary<,>))]
     [DynamicDependency("Comparer", typeof(FrozenDictionary<,>))]

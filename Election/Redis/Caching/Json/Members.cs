@@ -36,6 +36,10 @@ internal static class Members
         return bare.Equals(property, StringComparison.OrdinalIgnoreCase);
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The contract also lists ignored properties.")]
+    public static PropertyInfo? PropertyOf(FieldInfo field) =>
+        field.DeclaringType!.GetProperties(Declared).FirstOrDefault(property => Backs(field, property.Name));
+
     /// <summary>Whether the field is declared like one that is computed on first use.</summary>
     public static bool IsLazy(FieldInfo field) =>
         field is { IsPrivate: true, IsInitOnly: false } &&

@@ -22,6 +22,9 @@ internal static class ReflectedContract
         TypeInfoResolver = JsonSerializerOptions.Web.TypeInfoResolver!.WithAddedModifier(Extend),
     };
 
+    /// <summary>Omits computed properties, which may depend on the clock or on a constructor's links.</summary>
+    private static JsonSerializerOptions StoredOnly => field ??= CreateStoredOnly();
+
     public static JsonTypeInfo<T> Plain<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
 
     /// <summary>Adds public fields to the web defaults, and restores what an entity encapsulates.</summary>
@@ -37,6 +40,20 @@ internal static class ReflectedContract
             // For example, a field and a property have the same name in JSON.
             return Plain<T>();
         }
+    }
+
+    private static JsonSerializerOptions CreateStoredOnly()
+    {
+        var options = new JsonSerializerOptions(Options)
+        {
+            TypeInfoResolver = Options.TypeInfoResolver!.WithAddedModifier(contract =>
+            {
+                foreach (var property in contract.Properties.Where(property => !Members.IsAssigned(property)))
+                    property.Get = null;
+            }),
+        };
+        options.MakeReadOnly();
+        return options;
     }
 
     private static void Extend(JsonTypeInfo contract)
@@ -85,11 +102,11 @@ internal static class ReflectedContract
         if (property.AttributeProvider is PropertyInfo { CanWrite: true } writable)
         {
             var storage = FindField(property);
-            return Setter(writable.PropertyType, owner => storage?.GetValue(owner), writable.SetValue);
+            return Setter(property, writable.PropertyType, owner => storage?.GetValue(owner), writable.SetValue);
         }
 
         var field = property.AttributeProvider as FieldInfo ?? FindField(property);
-        return field is null ? null : Setter(field.FieldType, field.GetValue, field.SetValue);
+        return field is null ? null : Setter(property, field.FieldType, field.GetValue, field.SetValue);
     }
 
     private static FieldInfo? FindField(JsonPropertyInfo property)
@@ -106,15 +123,22 @@ internal static class ReflectedContract
             Members.Backs(field, name) && !Members.IsGenerated(field) && !Members.IsLazy(field);
     }
 
-    /// <summary>Keeps the type and the comparer of a collection that the constructor created.</summary>
-    private static Action<object, object?> Setter(Type type, Func<object, object?> get, Action<object, object?> set)
+    /// <summary>Keeps a constructor's collection if it has the parsed items, or else its type and comparer.</summary>
+    private static Action<object, object?> Setter(
+        JsonPropertyInfo property, Type type, Func<object, object?> get, Action<object, object?> set)
     {
         if (!Members.IsCollection(type))
             return set;
 
+        // An unassigned ImmutableArray throws when it is read.
+        var unassigned = Array.CreateInstance(type, 1).GetValue(0);
         return (owner, parsed) =>
         {
             var initial = get(owner);
+            var isComparable = property.CustomConverter is null && !Equals(initial, unassigned);
+            if (isComparable && BuiltCollection.Matches(initial, parsed, property.PropertyType, StoredOnly))
+                return;
+
             var comparer = initial is null ? null : KeyComparers.Of(initial);
             if (parsed is null || (comparer is null && type.IsInstanceOfType(parsed)))
             {

@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -12,7 +11,7 @@ internal sealed class UnwrittenFields
 {
     private readonly Dictionary<(Type, JsonTypeInfo?), FieldInfo[]> _fields = [];
 
-    public FieldInfo? FindLost(object loaded, object copy, JsonTypeInfo? contract)
+    public FieldInfo? FindLost(object loaded, object copy, JsonTypeInfo? contract, HashSet<object> cut)
     {
         var type = copy.GetType();
         if (!_fields.TryGetValue((type, contract), out var fields))
@@ -21,14 +20,25 @@ internal sealed class UnwrittenFields
             _fields[(type, contract)] = fields;
         }
 
-        return Array.Find(fields, field => IsLost(field, field.GetValue(loaded), field.GetValue(copy)));
+        foreach (var field in fields)
+        {
+            if (field.GetValue(loaded) is not { } expected)
+                continue;
+
+            var isCutCycle = cut.Contains(expected) && IsWritten(field, contract);
+            if (!isCutCycle && IsLost(field, expected, field.GetValue(copy)))
+                return field;
+        }
+
+        return null;
     }
 
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "The contract also lists ignored properties.")]
+    private static bool IsWritten(FieldInfo field, JsonTypeInfo? contract) =>
+        contract is not null && contract.Properties.Any(listed => Members.Backs(field, Members.NameOf(listed)));
+
     private static bool IsChecked(FieldInfo field, JsonTypeInfo? contract)
     {
-        var property = field.DeclaringType!.GetProperties(Members.Declared)
-            .FirstOrDefault(property => Members.Backs(field, property.Name));
+        var property = Members.PropertyOf(field);
         var condition = Members.IgnoreCondition(field) ?? Members.IgnoreCondition(property);
         if (condition is not (null or JsonIgnoreCondition.Never))
             return false;
@@ -45,9 +55,8 @@ internal sealed class UnwrittenFields
         return field.IsPublic || (listed is null && property?.GetMethod is not { IsPublic: true });
     }
 
-    private static bool IsLost(FieldInfo field, object? loaded, object? copy) => (loaded, copy) switch
+    private static bool IsLost(FieldInfo field, object loaded, object? copy) => (loaded, copy) switch
     {
-        (null, _) => false,
         (_, null) when field.IsPublic => true,
         (Delegate, _) => false,
         (ValueType, _) when field.IsPublic => !loaded.Equals(copy),

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using AspireElection.Jobs;
 using AspireElection.Timing;
 
@@ -6,6 +7,7 @@ namespace AspireElection.Caching;
 /// <summary>The cache's job: loads the value on the leader, writes it, and notifies the replicas.</summary>
 internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics)
 {
+    private readonly ConcurrentDictionary<string, bool> _loggedMembers = new();
     private long _writes;
     private long _loggedTerm;
     private string? _loggedDifference;
@@ -55,6 +57,12 @@ internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics
             CacheLog.LosesData(cache.Logger, cache.Election, cache.Name, difference);
 
         _loggedDifference = encoded.Difference;
+        foreach (var member in encoded.IgnoredLosses)
+        {
+            if (_loggedMembers.TryAdd(member, true))
+                CacheLog.IgnoresMember(cache.Logger, cache.Election, cache.Name, member);
+        }
+
         return encoded;
     }
 

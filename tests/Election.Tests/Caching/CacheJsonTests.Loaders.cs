@@ -1,0 +1,146 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace AspireElection.Tests.Caching;
+
+public sealed partial class CacheJsonTests
+{
+    private static Comparer<int> Descending => Comparer<int>.Create((left, right) => right.CompareTo(left));
+
+    [Fact]
+    public void An_unwritable_value_is_served_as_loaded_and_its_type_is_named()
+    {
+        Lossy<Box<IPAddress?>[]>("IPAddress in Box<IPAddress>.Value", [new(null), new(IPAddress.Loopback)]);
+        Lossy("Dictionary<Rate, Int32>", new Dictionary<Rate, int> { [Euro] = 1 });
+        Lossy("Double", new Dictionary<string, double> { ["secret"] = double.NaN });
+        Lossy("cycle through Employee in Employee.Manager", LoadTeam());
+    }
+
+    [Fact]
+    public void The_body_of_an_unwritable_value_is_not_JSON()
+    {
+        var body = Json<Employee>().Encode(LoadTeam()).Json;
+
+        Assert.ThrowsAny<JsonException>(() => JsonDocument.Parse(body));
+    }
+
+    [Fact]
+    public void The_size_limit_and_an_unwritable_value_with_AllowLossyJson_are_errors()
+    {
+        var rows = Enumerable.Repeat(new string('a', 1024), 33 * 1024);
+
+        Assert.Throws<InvalidOperationException>(() => Json<IEnumerable<string>>().Encode(rows));
+        Assert.Throws<InvalidOperationException>(() => Json<Employee>(allowLossy: true).Encode(LoadTeam()));
+    }
+
+    [Fact]
+    public void A_tree_and_an_index_that_a_constructor_built_are_kept()
+    {
+        var site = new Site([new("home", null), .. Enumerable.Range(0, 20).Select(id => new Article($"{id}", "home"))]);
+
+        SharedAsLoaded(site, value => value.Roots[0].Children.Count);
+        SharedAsLoaded(site, value => value.All.IndexOf(value.BySlug["7"]));
+        SharedAsLoaded(site, value => value.All.Count(value.Leaves.Contains));
+    }
+
+    [Fact]
+    public void Default_items_that_the_loader_changed_are_restored()
+    {
+        Action<List<string>>[] edits =
+            [list => list.Clear(), list => list.Reverse(), list => list.Add("fr"), list => list[0] = "fr"];
+        foreach (var edit in edits)
+        {
+            var tenant = new Tenant();
+            edit(tenant.Languages);
+            SharedAsLoaded(tenant, value => string.Join(',', value.Languages));
+        }
+    }
+
+    [Fact]
+    public void A_cycle_that_IgnoreCycles_cuts_is_shared()
+    {
+        JsonSerializerOptions options = new(JsonSerializerOptions.Web)
+        {
+            ReferenceHandler = ReferenceHandler.IgnoreCycles,
+        };
+
+        var team = Shared(LoadTeam(), (JsonTypeInfo<Employee>)options.GetTypeInfo(typeof(Employee)));
+
+        Assert.Null(team.Reports.Single().Manager);
+    }
+
+    [Fact]
+    public void A_comparer_from_a_delegate_is_shared_only_if_a_constructor_sets_it()
+    {
+        Lossy("comparer", new SortedList<int, int>(Descending) { [1] = 1, [2] = 2 });
+        Lossy("comparer", new HashSet<int>(EqualityComparer<int>.Create((x, y) => x % 2 == y % 2, x => x % 2)) { 1 });
+        SharedAsLoaded(new Tenant { Discounts = { [10] = 1, [50] = 5 } }, value => value.Discounts.Keys[0]);
+    }
+
+    [Fact]
+    public void An_ignored_column_is_named_only_if_it_loses_its_value()
+    {
+        var encoded = Json<Settings[]>().Encode([new(), new() { Ignored = "a" }, new() { Ignored = "b" }]);
+
+        Assert.Null(encoded.Difference);
+        Assert.Equal("Settings.Ignored", Assert.Single(encoded.IgnoredLosses));
+        Assert.Empty(Json<Settings>().Encode(new()).IgnoredLosses);
+    }
+
+    private static void SharedAsLoaded<T>(T loaded, Func<T, object> read) =>
+        Assert.Equal(read(loaded), read(Shared(loaded)));
+
+    private static Employee LoadTeam()
+    {
+        var manager = new Employee();
+        manager.Reports.Add(new() { Manager = manager });
+        return manager;
+    }
+
+    private sealed class Employee
+    {
+        public Employee? Manager { get; set; }
+
+        public List<Employee> Reports { get; set; } = [];
+    }
+
+    private sealed class Tenant
+    {
+        public List<string> Languages { get; } = ["en", "de"];
+
+        public SortedList<int, int> Discounts { get; } = new(Descending);
+    }
+
+    private sealed record Article(string Slug, string? Parent)
+    {
+        [JsonIgnore]
+        public List<Article> Children { get; } = [];
+
+        public bool IsLeaf => Children.Count == 0;
+    }
+
+    private sealed class Site
+    {
+        public Site(List<Article> all)
+        {
+            All = all;
+            BySlug = all.ToDictionary(article => article.Slug);
+            Roots = all.FindAll(article => article.Parent is null);
+            foreach (var article in all.Except(Roots))
+                BySlug[article.Parent!].Children.Add(article);
+
+            Leaves = [.. all.Where(article => article.IsLeaf)];
+        }
+
+        public List<Article> All { get; }
+
+        public List<Article> Roots { get; }
+
+        public Dictionary<string, Article> BySlug { get; }
+
+        public ImmutableHashSet<Article> Leaves { get; }
+    }
+}
