@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Data.Common;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -90,6 +91,37 @@ public sealed partial class CacheJsonTests
         Assert.Empty(Json<Settings>().Encode(new()).IgnoredLosses);
     }
 
+    [Fact]
+    public void An_ignored_property_that_is_computed_on_first_use_is_not_named()
+    {
+        var article = new Article("home", null);
+        Assert.Equal("/home", article.Path);
+
+        Assert.Empty(Json<Article>().Encode(article).IgnoredLosses);
+    }
+
+    [Fact]
+    public void A_sorted_index_with_a_comparer_keeps_its_links()
+    {
+        var site = new Site([new("home", null), new("news", "home")]);
+
+        SharedAsLoaded(site, value => value.NewestFirst[0].Children.Count);
+        SharedAsLoaded(site, value => value.NewestFirst.Keys.First());
+    }
+
+    [Fact]
+    public void A_default_entry_that_the_loader_changed_is_restored() =>
+        SharedAsLoaded(new Tenant { Quotas = { ["users"] = 9 } }, value => value.Quotas["users"]);
+
+    [Fact]
+    public void A_deferred_query_that_fails_is_a_failed_load()
+    {
+        var outage = new InvalidOperationException("The failure is transient.", new QueryException());
+        var rows = Enumerable.Range(0, 3).Select(id => id < 2 ? id : throw outage);
+
+        Assert.Same(outage, Record.Exception(() => Json<IEnumerable<int>>().Encode(rows)));
+    }
+
     private static void SharedAsLoaded<T>(T loaded, Func<T, object> read) =>
         Assert.Equal(read(loaded), read(Shared(loaded)));
 
@@ -99,6 +131,8 @@ public sealed partial class CacheJsonTests
         manager.Reports.Add(new() { Manager = manager });
         return manager;
     }
+
+    private sealed class QueryException : DbException;
 
     private sealed class Employee
     {
@@ -112,12 +146,17 @@ public sealed partial class CacheJsonTests
         public List<string> Languages { get; } = ["en", "de"];
 
         public SortedList<int, int> Discounts { get; } = new(Descending);
+
+        public SortedDictionary<string, int> Quotas { get; } = new() { ["users"] = 5 };
     }
 
     private sealed record Article(string Slug, string? Parent)
     {
         [JsonIgnore]
         public List<Article> Children { get; } = [];
+
+        [JsonIgnore]
+        public string Path => field ??= $"/{Slug}";
 
         public bool IsLeaf => Children.Count == 0;
     }
@@ -128,6 +167,7 @@ public sealed partial class CacheJsonTests
         {
             All = all;
             BySlug = all.ToDictionary(article => article.Slug);
+            NewestFirst = new(all.Index().ToDictionary(), Descending);
             Roots = all.FindAll(article => article.Parent is null);
             foreach (var article in all.Except(Roots))
                 BySlug[article.Parent!].Children.Add(article);
@@ -140,6 +180,8 @@ public sealed partial class CacheJsonTests
         public List<Article> Roots { get; }
 
         public Dictionary<string, Article> BySlug { get; }
+
+        public SortedDictionary<int, Article> NewestFirst { get; }
 
         public ImmutableHashSet<Article> Leaves { get; }
     }

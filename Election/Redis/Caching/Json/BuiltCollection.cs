@@ -23,7 +23,8 @@ internal static class BuiltCollection
                 return false;
 
             var item = options.GetTypeInfo(contract.Kind == JsonTypeInfoKind.Dictionary ? typeof(object) : itemType);
-            var isUnordered = IsOrderedByHash(built.GetType());
+            // Parsing sorts with the default comparer, which may not be the constructor's.
+            var isUnordered = IsOrderedByHash(built.GetType()) || KeyComparers.IsSorted(parsed);
             return Serialize(left, item, isUnordered).SequenceEqual(Serialize(right, item, isUnordered));
         }
         catch (Exception error) when (error is not OutOfMemoryException)

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -26,7 +27,7 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
             contract = Contract;
             contract = Serialize(json, value);
         }
-        catch (Exception error) when (error is not OutOfMemoryException && !json.IsFull)
+        catch (Exception error) when (error is not OutOfMemoryException && !json.IsFull && !IsFailedQuery(error))
         {
             // The application's getters and converters can throw any exception.
             var part = contract is null ? Members.NameOf(typeof(T)) : UnwritablePart.Describe(value, contract);
@@ -41,6 +42,10 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
 
         return Verify(value, json.GetBuffer().AsMemory(0, (int)json.Length), contract);
     }
+
+    /// <summary>A deferred query runs while it is written. If it fails, readers must keep the last value.</summary>
+    private static bool IsFailedQuery(Exception? error) =>
+        error is not null && (error is DbException || IsFailedQuery(error.InnerException));
 
     private EncodedValue<T> Verify(T value, ReadOnlyMemory<byte> json, JsonTypeInfo<T> contract)
     {

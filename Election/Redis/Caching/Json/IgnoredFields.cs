@@ -34,7 +34,8 @@ internal sealed class IgnoredFields
             if (!isIgnored)
                 continue;
 
-            var isComputedOnUse = property is { CanWrite: false } && Members.IsLazy(field);
+            var isSetByAccessor = !field.IsInitOnly && field.Name == $"<{property?.Name}>k__BackingField";
+            var isComputedOnUse = property is { CanWrite: false } && (isSetByAccessor || Members.IsLazy(field));
             if (!isComputedOnUse)
                 yield return new(field, $"{Members.NameOf(type)}.{property?.Name ?? field.Name}");
         }

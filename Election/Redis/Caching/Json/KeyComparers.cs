@@ -24,15 +24,17 @@ internal static class KeyComparers
         var comparer = Properties.GetOrAdd(collection.GetType(), FindProperty)?.GetValue(collection);
 
         // A sorted collection compares strings by culture by default.
-        var isSorted = collection.GetType().Name.Contains("Sorted", StringComparison.Ordinal);
         if (StringComparer.Ordinal.Equals(comparer))
-            return isSorted ? comparer : null;
+            return IsSorted(collection) ? comparer : null;
 
         // The namespace has the default comparers, and the reference comparer of EF Core's navigations.
         var isDefault = comparer?.GetType() is { Namespace: "System.Collections.Generic" } type &&
             !DelegateComparers.Contains(type.Name);
         return isDefault ? null : comparer;
     }
+
+    public static bool IsSorted(object collection) =>
+        collection.GetType().Name.Contains("Sorted", StringComparison.Ordinal);
 
     public static bool Match(object loaded, object copy)
     {
