@@ -120,7 +120,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
     /// </summary>
     private static bool ShowsGap(PageState shown) => GapPattern().IsMatch(shown.Transition);
 
-    [GeneratedRegex(@" took over after [0-9.a-z ]+ m?s")]
+    [GeneratedRegex(@" took over [0-9.a-z ]+ m?s")]
     private static partial Regex GapPattern();
 
     [Fact]

@@ -10,7 +10,8 @@ namespace AspireElection.Tests.Page;
 /// </summary>
 public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelper output)
 {
-    private const string Gap = "(?:at least |(?<upTo>up to ))?(?<value>[0-9.]+) (?<unit>m?s)";
+    private const string Gap =
+        "(?:less than )?(?<min>[0-9.]+ m?s)(?: (?:to|after its session ended, and at most) (?<max>[0-9.]+ m?s))?";
 
     private static readonly TimeSpan s_tolerance = TimeSpan.FromSeconds(0.5);
     private static readonly TimeSpan s_maxUnprobedGap = TimeSpan.FromSeconds(1.5);
@@ -113,21 +114,31 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     }
 
     /// <summary>
-    /// Asserts that the leaderless time on the page matches the measured time. The page shows only an upper bound if
+    /// Asserts that the leaderless time on the page matches the measured time. The page shows a range from near zero if
     /// the failover was over before one of its probes of the leader could fail.
     /// </summary>
     private static void AssertAgrees(Match gap, TimeSpan measured)
     {
-        var value = double.Parse(gap.Groups["value"].Value, CultureInfo.InvariantCulture);
-        var shown = TimeSpan.FromSeconds(gap.Groups["unit"].Value == "ms" ? value / 1000 : value);
-        if (gap.Groups["upTo"].Success)
-            Assert.InRange(measured, TimeSpan.Zero, shown < s_maxUnprobedGap ? shown : s_maxUnprobedGap);
-        else
+        var shown = ParseDuration(gap.Groups["min"].Value);
+        if (!gap.Groups["max"].Success || shown >= TimeSpan.FromSeconds(1))
+        {
             Assert.InRange(shown - measured, -s_tolerance, s_tolerance);
+            return;
+        }
+
+        var max = ParseDuration(gap.Groups["max"].Value);
+        Assert.InRange(measured, TimeSpan.Zero, max < s_maxUnprobedGap ? max : s_maxUnprobedGap);
     }
 
-    /// <summary>Matches text such as "worker-2 took over after at least 7.3 s".</summary>
-    [GeneratedRegex(@" (?:took over|became leader again) after " + Gap)]
+    private static TimeSpan ParseDuration(string text)
+    {
+        var parts = text.Split(' ');
+        var value = double.Parse(parts[0], CultureInfo.InvariantCulture);
+        return TimeSpan.FromSeconds(parts[1] == "ms" ? value / 1000 : value);
+    }
+
+    /// <summary>Matches text such as "worker-2 took over after 1.0 s to 10.0 s".</summary>
+    [GeneratedRegex(@" (?:took over|became leader again) (?:after )?" + Gap)]
     private static partial Regex GapInTransition();
 
     [GeneratedRegex(@"No leader for \*\*" + Gap + @"\*\*")]

@@ -116,7 +116,7 @@ public sealed class TransitionTests
                 IsAtLeast = true,
                 Steps = [new("silence", 2000)],
             };
-            Assert.Equal("1.50 to 3.50 s", transition.GapDescription);
+            Assert.Equal("1.5 s to 3.5 s", GapText.ForLog(transition));
         }
         finally
         {
@@ -145,7 +145,7 @@ public sealed class TransitionTests
             Assert.Matches(
                 "^Election 'jobs': the previous leader node-2 stopped renewing its lease; " +
                 $@"node-1 acquired a new lease with term {first.Candidate.Leadership!.Token}\. " +
-                @"There was no leader for 1\.[0-9]+ to 1[0-9]\.[0-9]+ s$",
+                @"There was no leader for 1\.[0-9]+ s to 1[0-9]\.[0-9]+ s$",
                 Assert.Single(log.Lines));
         });
 

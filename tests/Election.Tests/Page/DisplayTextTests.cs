@@ -26,7 +26,7 @@ public sealed class DisplayTextTests
     [InlineData("stopped", 2500.0, "a", "a shut down and handed over; b took over after 2.5 s")]
     [InlineData("expired", 120.0, "a", "a stopped renewing its lease; b took over after 120 ms")]
     [InlineData("died", 30.0, "a", "the process of a exited; b took over after 30 ms")]
-    [InlineData("disconnected", 150.0, "a", "the connection of a closed; b took over after 150 ms")]
+    [InlineData("disconnected", 150.0, "a", "a lost its connection to the store; b took over after 150 ms")]
     [InlineData("lost", null, "a", "a lost the lease; b took over after an unknown time")]
     [InlineData("resigned", 12.0, "b", "b resigned; b became leader again after 12 ms")]
     [InlineData("unknown", null, null, "the previous leader is unknown; b took over after an unknown time")]
@@ -40,7 +40,7 @@ public sealed class DisplayTextTests
     }
 
     [Fact]
-    public void Lower_bound_of_the_leaderless_time_is_shown_as_at_least_in_every_text()
+    public void Both_bounds_of_the_leaderless_time_are_shown_in_every_text()
     {
         var snapshot = Led(
             "b",
@@ -53,13 +53,13 @@ public sealed class DisplayTextTests
             });
         var timeline = LeadershipTimeline.Build(snapshot, new FixedClock());
         Assert.Equal(
-            "a stopped renewing its lease; b took over after at least 7.3 s",
+            "a stopped renewing its lease; b took over after 7.3 s to 9.3 s",
             TransitionText.Describe(timeline.Transitions[0]));
         Assert.EndsWith(
-            "last failover at least 7.3 s, after a stopped renewing its lease",
+            "last failover 7.3 s to 9.3 s, after a stopped renewing its lease",
             HealthOf(snapshot),
             StringComparison.Ordinal);
-        Assert.Contains("No leader for **at least 7.3 s**", Report(snapshot), StringComparison.Ordinal);
+        Assert.Contains("No leader for **7.3 s to 9.3 s**", Report(snapshot), StringComparison.Ordinal);
         Assert.Equal(
             TimeSpan.FromSeconds(7.3), Assert.Single(timeline.Segments, s => s.Kind == SegmentKind.Leaderless).Length);
     }

@@ -125,6 +125,23 @@ public sealed class LeaderLivenessTests
     }
 
     [Fact]
+    public void Leaderless_time_starts_when_the_page_killed_the_leader_whatever_its_probes_report()
+    {
+        var history = new ObservedHistory();
+        var stored = Change(6, "b", "14:03", 3, "disconnected", 5, "a") with
+        {
+            IsAtLeast = true,
+            Steps = [new("silence", 10_000)],
+        };
+        history.MarkKilled(5, stored.At.AddMilliseconds(-40));
+        history.MarkResponsive(5);
+        history.MarkUnresponsive(5, stored.At.AddSeconds(-1));
+
+        var shown = history.Merge([stored])[0];
+        Assert.Equal((40.0, false, 37.0), (shown.LeaderlessMs!.Value, shown.IsAtLeast, shown.Steps[0].Ms));
+    }
+
+    [Fact]
     public void Leaderless_time_is_exact_if_the_page_saw_the_previous_leader_stop_responding()
     {
         var history = new ObservedHistory();

@@ -59,7 +59,8 @@ public sealed class DisconnectTests(PostgresServer server) : PostgresFacts(serve
             () => string.Concat(log.Lines).Contains("There was no leader", StringComparison.Ordinal),
             "the failover is logged");
         Assert.Matches(
-            @"node-1 lost its database session; node-2 acquired .* There was no leader for \d+\.\d\d s after that",
+            "node-1 lost its database session; node-2 acquired .* There was no leader for .* m?s after its session " +
+            @"ended, and at most \d+\.\d s after its last renewal",
             string.Concat(log.Lines));
         await host.StopAsync(TestCancellation);
     }

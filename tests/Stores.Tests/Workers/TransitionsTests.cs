@@ -21,7 +21,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
     [InlineData("redis", "died")]
     [InlineData("redis", "disconnected")]
     [InlineData("redis", "expired")]
-    [InlineData("postgres", "expired")]
+    [InlineData("postgres", "disconnected")]
     public async Task A_resignation_and_a_kill_are_recorded_with_their_reason_and_leaderless_time(
         string kind, string reason)
     {
@@ -38,7 +38,7 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
                 election,
                 id,
                 $"--replace-dead {reason == "died"} --replace-disconnected " +
-                $"{reason == "disconnected" || kind == "postgres"}"));
+                $"{reason == "disconnected"}"));
         await Task.WhenAll(processes.Select(p => p.WaitUntilListeningAsync()));
         await Wait.UntilAsync(async () => (await store.ListAsync(election, default)).Count == 3, "three members");
         var first = (await WaitForTransitionsAsync(store, election, 1))[0];
@@ -54,13 +54,14 @@ public sealed class TransitionsTests(PostgresServer postgres, RedisServer redis,
         AssertPlausible(second, "grant", "first job");
 
         await Task.WhenAll(workers.Values.Select(w => WaitForObservedTermAsync(w, second.Term)));
-        if (reason == "disconnected")
+        var watchesConnection = kind == "redis" && reason == "disconnected";
+        if (watchesConnection)
             await UntilSeenConnectedAsync(connection, election, second.Term);
         Signal.Send(workers[second.Node].Id, Signal.Kill);
         var third = (await WaitForTransitionsAsync(store, election, 3))[2];
         // The other follower may hand the lease to the successor before the successor itself detects the closed
         // connection.
-        Assert.Contains(third.Reason, reason == "disconnected" ? [reason, "released"] : (string[])[reason]);
+        Assert.Contains(third.Reason, watchesConnection ? [reason, "released"] : (string[])[reason]);
         Assert.Equal((second.Term, second.Node), (third.PreviousTerm, third.PreviousNode));
         AssertPlausible(
             third, kind == "redis" && reason == "expired" ? ["silence", "grant", "first job"] : ["grant", "first job"]);

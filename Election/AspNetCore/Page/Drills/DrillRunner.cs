@@ -26,8 +26,10 @@ internal sealed class DrillRunner(
     {
         var snapshot = monitors.SnapshotOf(submission.Election);
         var leader = snapshot.Leader;
+        var leaseDuration = snapshot.LeaseDuration;
         var target = FindTarget(submission, snapshot);
         var previous = leader ?? snapshot.Vacancy?.PreviousLeader;
+        var isLeader = leader is not null && target?.Id == new CandidateId(leader.NodeId, leader.Incarnation);
         if (list.TryAdd(new DrillRun
         {
             StartedAt = clock.GetUtcNow(),
@@ -51,17 +53,14 @@ internal sealed class DrillRunner(
             MarkRejected(
                 drill, submission.Node is null ? "not sent: there is no leader" : "not sent: the member has left");
         else if (settings.LocalCandidate?.Invoke(submission.Election) is { } localNode)
-            await RunLocallyAsync(drill, localNode, node, snapshot.LeaseDuration);
+            await RunLocallyAsync(drill, localNode, node, leaseDuration);
         else if (NodeClient.DrillUrl(address) is not { } baseUrl)
             MarkRejected(drill, $"not sent: {NodeErrors.NotLoopback(address)}");
         else if (await nodes.VerifyAsync(baseUrl, drill.Election, node, lifetime.ApplicationStopping) is { } error)
             MarkRejected(drill, $"not sent: {error}");
         else
             await InjectFaultAsync(
-                drill,
-                command => SendCommandAsync(baseUrl, drill, command, node),
-                leader is { } l && node == new CandidateId(l.NodeId, l.Incarnation),
-                snapshot.LeaseDuration);
+                drill, command => SendCommandAsync(baseUrl, drill, command, node, isLeader), isLeader, leaseDuration);
         return drill;
     }
 
@@ -148,13 +147,21 @@ internal sealed class DrillRunner(
     /// Sends a command to a worker and returns an error, or null if the worker accepted it or may have. A killed worker
     /// can exit before it responds.
     /// </summary>
-    private async Task<string?> SendCommandAsync(Uri baseUrl, DrillRun drill, string command, CandidateId node)
+    private async Task<string?> SendCommandAsync(
+        Uri baseUrl, DrillRun drill, string command, CandidateId node, bool isLeader)
     {
         try
         {
             var status = await nodes.SendCommandAsync(
                 baseUrl, drill.Election, command, node, settings.Admin.Workers!, lifetime.ApplicationStopping);
-            return status == HttpStatusCode.Accepted ? null : NodeErrors.Rejection(status);
+            if (status != HttpStatusCode.Accepted)
+                return NodeErrors.Rejection(status);
+
+            // A worker kills itself as soon as its response has been received.
+            if (isLeader && drill.Kind == DrillKind.Kill)
+                monitors.RecordKill(drill.Election, drill.PreviousTerm);
+
+            return null;
         }
         catch (HttpRequestException exception) when (exception.HttpRequestError == HttpRequestError.ConnectionError)
         {

@@ -8,8 +8,6 @@ namespace AspireElection.Dashboard.Timeline;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TransitionText
 {
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-
     /// <summary>Whether the previous leader handed over deliberately instead of failing.</summary>
     public static bool IsGraceful(Transition transition) => transition.IsHandover;
 
@@ -19,8 +17,8 @@ public static class TransitionText
     public static bool IsFailover(Transition transition) => transition.Reason != "first";
 
     /// <summary>
-    /// Formats the leaderless time as <c>7.3 s</c>, as <c>at least 7.3 s</c>, or as <c>up to 2.0 s</c> if the lower
-    /// bound is close to zero. Returns null if the time is unknown.
+    /// Formats the leaderless time as <c>7.3 s</c>, as <c>1.0 s to 10.0 s</c>, or as <c>at least 7.3 s</c> if no upper
+    /// bound is recorded. Returns null if the time is unknown.
     /// </summary>
     public static string? Gap(PlacedTransition placed)
     {
@@ -28,8 +26,8 @@ public static class TransitionText
             return null;
         if (!placed.IsAtLeast)
             return ShortDuration(gap);
-        if (gap < Second && placed.MaxGap is { } max)
-            return $"up to {ShortDuration(max)}";
+        if (placed.MaxGap is { } max && max > gap)
+            return GapText.Range(gap.TotalMilliseconds, max.TotalMilliseconds);
         return $"at least {ShortDuration(gap)}";
     }
 
@@ -43,7 +41,7 @@ public static class TransitionText
         if (!IsFailover(transition))
             return $"{transition.Node} became the first leader on record";
         var verb = transition.Node == transition.PreviousNode ? "became leader again" : "took over";
-        return $"{DescribeEnding(transition)}; {transition.Node} {verb} after {Gap(placed) ?? "an unknown time"}";
+        return $"{DescribeEnding(transition)}; {transition.Node} {verb} {DescribeDelay(placed)}";
     }
 
     /// <summary>
@@ -51,9 +49,12 @@ public static class TransitionText
     /// </summary>
     public static string ShortDuration(TimeSpan length) => length.TotalMilliseconds switch
     {
-        0 => "0 ms",
-        < 1 => "less than 1 ms",
-        >= 1000 and < 59_950 => FormattableString.Invariant($"{length.TotalSeconds:0.0} s"),
+        < 59_950 and var milliseconds => GapText.Duration(milliseconds),
         var milliseconds => DisplayFormat.Milliseconds(milliseconds),
     };
+
+    private static string DescribeDelay(PlacedTransition placed) =>
+        placed is { IsAtLeast: true, Transition.FollowsSessionEnd: true, Gap: { } min, MaxGap: { } max }
+            ? GapText.AfterSessionEnd(min.TotalMilliseconds, max.TotalMilliseconds)
+            : $"after {Gap(placed) ?? "an unknown time"}";
 }

@@ -79,6 +79,13 @@ internal sealed class ElectionMonitor(
         return reads;
     }
 
+    /// <summary>Records that a failover test has just killed the leader of a term.</summary>
+    public void RecordKill(long term)
+    {
+        lock (_gate)
+            _history.MarkKilled(term, clock.GetUtcNow());
+    }
+
     /// <summary>Records the result of probing the leader of a term.</summary>
     public void RecordProbe(long term, DateTimeOffset sentAt, ProbeResult result)
     {

@@ -78,6 +78,10 @@ internal sealed class ElectionMonitors : BackgroundService
     public void RecordProbe(string election, long term, DateTimeOffset sentAt, ProbeResult result) =>
         _monitors.First(w => w.Snapshot.Election == election).RecordProbe(term, sentAt, result);
 
+    /// <inheritdoc cref="ElectionMonitor.RecordKill"/>
+    public void RecordKill(string election, long term) =>
+        _monitors.First(w => w.Snapshot.Election == election).RecordKill(term);
+
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(_monitors.Select(w => w.RunAsync(_storeOf(w.Snapshot.Election), stoppingToken)));
 }

@@ -4,25 +4,24 @@ namespace AspireElection.Dashboard.Watching;
 
 /// <summary>
 /// The history of an election as the election page has observed it. It retains entries that the store has lost, and
-/// refines each leaderless time with the time at which the previous leader stopped responding to probes.
+/// refines each leaderless time with the time at which the previous leader was killed or stopped responding to probes.
 /// </summary>
 internal sealed class ObservedHistory
 {
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<long, DateTimeOffset> _ends = [];
+    private readonly Dictionary<long, DateTimeOffset> _kills = [];
     private IReadOnlyList<Transition> _observed = [];
 
     /// <summary>The newest term whose history entry the store has lost, or 0 if nothing was lost.</summary>
     public long LostUpToTerm { get; private set; }
 
     /// <summary>Records when the leader of a term stopped responding.</summary>
-    public void MarkUnresponsive(long term, DateTimeOffset at)
-    {
-        _ends[term] = at;
-        if (_ends.Count > Transition.Kept)
-            _ends.Remove(_ends.Keys.Min());
-    }
+    public void MarkUnresponsive(long term, DateTimeOffset at) => Record(_ends, term, at);
+
+    /// <summary>Records when a failover test killed the leader of a term, which is more exact than any probe.</summary>
+    public void MarkKilled(long term, DateTimeOffset at) => Record(_kills, term, at);
 
     /// <summary>Records that the leader of a term is responding.</summary>
     public void MarkResponsive(long term) => _ends.Remove(term);
@@ -43,21 +42,37 @@ internal sealed class ObservedHistory
         return _observed = [.. lost.Concat(stored.Select(RefineGap)).OrderBy(t => t.Term).TakeLast(Transition.Kept)];
     }
 
+    private static void Record(Dictionary<long, DateTimeOffset> times, long term, DateTimeOffset at)
+    {
+        times[term] = at;
+        if (times.Count > Transition.Kept)
+            times.Remove(times.Keys.Min());
+    }
+
     /// <summary>
     /// Makes the leaderless time of a leader change exact if the election page saw the previous leader stop responding.
     /// The new leader can record only a lower and an upper bound.
     /// </summary>
     private Transition RefineGap(Transition transition)
     {
-        if (transition is not { IsAtLeast: true, LeaderlessMs: { } min } ||
-            !_ends.TryGetValue(transition.PreviousTerm, out var end))
+        if (transition is not { IsAtLeast: true, LeaderlessMs: { } min })
+            return transition;
+        var term = transition.PreviousTerm;
+        if (!_kills.TryGetValue(term, out var end) && !_ends.TryGetValue(term, out end))
             return transition;
         var max = min + transition.SilenceMs;
         var gap = (transition.At - end).TotalMilliseconds;
         // The leader change and the failed probe are timed by different clocks, so a leaderless time outside the
         // recorded bounds is ignored.
-        return gap >= min - Tolerance.TotalMilliseconds && gap <= max + Tolerance.TotalMilliseconds
-            ? transition with { LeaderlessMs = Math.Round(Math.Max(gap, min)), IsAtLeast = false }
-            : transition;
+        if (gap < min - Tolerance.TotalMilliseconds || gap > max + Tolerance.TotalMilliseconds)
+            return transition;
+
+        var silence = Math.Max(gap - min, 0);
+        return transition with
+        {
+            LeaderlessMs = Math.Round(min + silence),
+            IsAtLeast = false,
+            Steps = [.. transition.Steps.Select(step => step.Name == "silence" ? step with { Ms = silence } : step)],
+        };
     }
 }

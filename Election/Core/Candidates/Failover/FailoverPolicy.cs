@@ -82,15 +82,10 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
     public Succession SuccessionAt(Grant grant)
     {
         var seen = observer.GetSuccession(grant);
-        var hasDied = seen.EndReason is null && HasExited(seen.Previous);
         var wasAbandoned = seen.Previous?.Term == Interlocked.Read(ref _abandonedTerm);
-        var succession = seen with
-        {
-            EndReason = hasDied ? "died" : seen.EndReason,
-            WasHandedOver = grant.PreviousTermReleased == true && !wasAbandoned,
-            FollowsOutage = context.Health.MayHaveEndedTerm,
-        };
-        return succession with { FailoverReason = GetFailoverReason(succession) };
+        seen = seen with { WasHandedOver = grant.PreviousTermReleased == true && !wasAbandoned };
+        seen = seen with { EndReason = GetObservedEnd(seen) };
+        return FailoverRule.Apply(seen, context.Health.HadOutage, context.Times.LeaseDuration);
     }
 
     public void Doubt() => context.Node.Doubt();
@@ -126,23 +121,19 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
             ElectionLog.GuaranteeWeakened(context.Logger, context.Election, context.Store.Kind, limitation);
     }
 
-    private string? GetFailoverReason(Succession succession)
+    private string? GetObservedEnd(Succession seen)
     {
-        if (succession.Previous is null)
-            return null;
+        if (seen.EndReason is not (null or "died"))
+            return seen.EndReason;
 
         // On a store that is polled, a leader that has handed over often exits before its successor notices.
         var isPolled = StoreCapabilities.Of(context.Store).IsHeldAsync is not null;
-        if (isPolled && succession.WasHandedOver)
+        if (isPolled && seen.WasHandedOver)
             return null;
 
-        if (succession.EndReason is { } observed)
-            return observed;
-
-        if (succession.WasHandedOver || succession.Released)
-            return null;
-
-        return succession.SinceSessionEnded > TimeSpan.Zero ? "disconnected" : "expired";
+        // The same happens on any store if the successor campaigns late, for example after standby.
+        var wasReleasedEarlier = seen.Released && seen.Leaderless > context.Times.RetryPeriod;
+        return !wasReleasedEarlier && HasExited(seen.Previous) ? "died" : seen.EndReason;
     }
 
     /// <summary>Whether this node watches leaders' processes, and knows that this leader's has exited.</summary>

@@ -84,11 +84,12 @@ internal sealed class LastLeaderTracker(ElectionContext context)
             Previous = _leader,
             Released = endedAt is not null && (wasReleased ?? _released),
             Leaderless = Clock.GetElapsedTime(endedAt ?? _trustEndsAt),
+            SinceLastAlive = Clock.GetElapsedTime(_lastAliveAt),
             IsLowerBound = endedAt is null || wasCutOff,
             Uncertainty = endedAt switch
             {
                 // The leader may have stopped at any time between its last sign of life and the end of its trust.
-                null => Clock.GetElapsedTime(_lastAliveAt, _trustEndsAt),
+                null => Clock.GetElapsedTime(LastRenewalAt, _trustEndsAt),
                 _ when wasCutOff => context.Times.LeaseDuration,
                 _ => null,
             },
@@ -96,6 +97,9 @@ internal sealed class LastLeaderTracker(ElectionContext context)
     }
 
     private TimeProvider Clock => context.Clock;
+
+    /// <summary>A node that starts or reconnects sees a lease later than it was renewed.</summary>
+    private long LastRenewalAt => Math.Min(_lastAliveAt, _trustEndsAt - context.Times.TrustDuration.ToTicksOf(Clock));
 
     /// <summary>An upper bound on how much the reported expiry of one lease varies between observations.</summary>
     private long ExpiryTolerance => TimeSpan.FromMilliseconds(50).ToTicksOf(Clock);

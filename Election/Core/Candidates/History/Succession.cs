@@ -16,21 +16,21 @@ internal sealed record Succession
     /// <summary>Whether the previous term was released, and not by a follower that saw its process exit.</summary>
     public bool WasHandedOver { get; init; }
 
-    /// <summary>Whether this node could not reach the store around the end of the previous term.</summary>
+    /// <summary>Whether the end of the previous term is attributed to a store outage.</summary>
     public bool FollowsOutage { get; init; }
 
     /// <summary>Whether the store reported that the previous lease ended without being released.</summary>
     public bool CutOff { get; init; }
 
     /// <summary>
-    /// The transition reason if the previous term was seen to end early (<c>died</c> or <c>disconnected</c>);
-    /// otherwise, null.
+    /// The transition reason if the previous term was seen to end early (<c>died</c> or <c>disconnected</c>), or was
+    /// this node's and failed (<c>expired</c> or <c>lost</c>); otherwise, null.
     /// </summary>
     public string? EndReason { get; init; }
 
     /// <summary>
-    /// Why the observed leader failed: <c>died</c>, <c>disconnected</c> or <c>expired</c>. Null if it handed over, or
-    /// if this node has not observed one.
+    /// Why the observed leader failed: <c>died</c>, <c>disconnected</c>, <c>expired</c> or <c>lost</c>. Null if it
+    /// handed over, or if this node has not observed one.
     /// </summary>
     public string? FailoverReason { get; init; }
 
@@ -50,6 +50,12 @@ internal sealed record Succession
     /// have stopped before its trust window ended.
     /// </summary>
     public bool IsLowerBound { get; init; }
+
+    /// <summary>Whether the failover is measured from the end of the previous leader's database session.</summary>
+    public bool FollowsSessionEnd { get; init; }
+
+    /// <summary>The time since this node last saw the previous leader acquire or renew its lease.</summary>
+    public TimeSpan SinceLastAlive { get; init; }
 
     /// <inheritdoc cref="Grant.SinceSessionEnded"/>
     public TimeSpan SinceSessionEnded { get; init; }

@@ -3,9 +3,6 @@ namespace AspireElection.History;
 /// <summary>Describes how the term before a leader change ended, for the log and the election page.</summary>
 internal static class TermEndText
 {
-    private const string LostInOutage = "lost its lease during a store outage";
-    private const string StoppedRenewing = "stopped renewing its lease";
-
     /// <summary>Returns a clause that stands alone, for example <c>node-1 resigned</c>.</summary>
     public static string Describe(Transition transition)
     {
@@ -39,9 +36,11 @@ internal static class TermEndText
     public static string ForLog(Transition transition) => transition.Reason switch
     {
         "died" => "exited",
-        _ when transition.FollowsOutage => LostInOutage,
-        "lost" => "lost its lease",
-        _ => StoppedRenewing,
+        _ when transition.FollowsOutage => "lost its lease during a store outage",
+        "disconnected" when transition.FollowsSessionEnd => "lost its database session",
+        "disconnected" => "lost its connection to the store",
+        "lost" => "lost the lease",
+        _ => "stopped renewing its lease",
     };
 
     /// <summary>Returns what happened to the previous leader, or null if that is unknown.</summary>
@@ -52,10 +51,8 @@ internal static class TermEndText
         "preempted" => $"{previous} yielded to a higher-priority candidate",
         "stopped" => $"{previous} shut down and handed over",
         "died" => $"the process of {previous} exited",
-        "disconnected" => $"the connection of {previous} closed",
-        "expired" or "lost" or "unknown" when transition.FollowsOutage => $"{previous} {LostInOutage}",
-        "expired" => $"{previous} {StoppedRenewing}",
-        "lost" => $"{previous} lost the lease",
+        "unknown" when !transition.FollowsOutage => null,
+        "disconnected" or "expired" or "lost" or "unknown" => $"{previous} {ForLog(transition)}",
         _ => null,
     };
 }

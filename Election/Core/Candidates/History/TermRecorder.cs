@@ -27,6 +27,9 @@ internal sealed class TermRecorder(
 
     public Leadership Leadership => leadership;
 
+    private TransitionFacts ObservedFacts =>
+        new(leadership.Term, leadership.Since, times.LeaseDuration, leadership.Succession, null, null, null);
+
     public void OnJobsStarted() =>
         _firstJobStarted.TrySetResult(clock.GetElapsedTime(leadership.Succession.LeadingSince));
 
@@ -47,8 +50,14 @@ internal sealed class TermRecorder(
     {
         try
         {
-            var facts = await ReadFactsAsync();
-            if (facts.ToTransition() is { IsUnplanned: true } unplanned)
+            var reading = ReadFactsAsync();
+            var sawFailover = leadership.Succession.FailoverReason is not null;
+            if (sawFailover)
+                LogFailoverInItsTrace(ObservedFacts.ToTransition());
+
+            var facts = await reading;
+            // Only the ledger knows of a failure that this node did not see, such as its own crash before a restart.
+            if (!sawFailover && facts.ToTransition() is { IsUnplanned: true } unplanned)
                 LogFailoverInItsTrace(unplanned);
             if (!awaitsJobs || !_firstJobStarted.Task.IsCompleted)
                 await AppendAsync(facts);
@@ -85,11 +94,6 @@ internal sealed class TermRecorder(
 
     private void LogFailover(Transition transition)
     {
-        // The end of a database session does not show whether the leader crashed or had been frozen, so the time
-        // without a leader is measured from the end of the session.
-        var (ending, gap) = leadership.Succession.SinceSessionEnded is { Ticks: > 0 } since
-            ? ("lost its database session", FormattableString.Invariant($"{since.TotalSeconds:0.00} s after that"))
-            : (TermEndText.ForLog(transition), transition.GapDescription);
         // The ledger has no incarnations, so only a leader that this node has observed can be labeled.
         var before = leadership.Succession.Previous is { } observed && observed.Term == transition.PreviousTerm
             ? labels?.Of(observed)
@@ -97,11 +101,11 @@ internal sealed class TermRecorder(
         ElectionLog.TookOver(
             logger,
             before ?? transition.PreviousNode!,
-            ending,
+            TermEndText.ForLog(transition),
             labels?.Own ?? leadership.Term.Candidate.NodeId,
             leadership.Term.Election,
             leadership.Token,
-            gap);
+            GapText.ForLog(transition));
     }
 
     private async Task<TransitionFacts> ReadFactsAsync()
@@ -116,8 +120,7 @@ internal sealed class TermRecorder(
                 .OfType<Transition>()
                 .LastOrDefault()
             : null;
-        return new TransitionFacts(
-            leadership.Term, leadership.Since, times.LeaseDuration, leadership.Succession, note, logged, null);
+        return ObservedFacts with { HandoverNote = note, LastRecorded = logged };
     }
 
     private async Task<HandoverNote?> ReadNoteAsync() =>

@@ -42,8 +42,8 @@ public sealed record Transition
     /// <summary>
     /// Gets the reason why the previous term ended: <c>first</c> (there was no previous term), <c>resigned</c>,
     /// <c>preempted</c>, <c>stopped</c>, <c>released</c> (the lease was released, but the reason was not recorded in
-    /// time), <c>died</c> (the leader's process exited), <c>disconnected</c> (its connection closed), <c>expired</c>
-    /// (it became unresponsive), <c>lost</c> or <c>unknown</c>.
+    /// time), <c>died</c> (the leader's process exited), <c>disconnected</c> (its connection or database session ended),
+    /// <c>expired</c> (it became unresponsive), <c>lost</c> or <c>unknown</c>.
     /// </summary>
     [AllowNull]
     public string Reason { get; init => field = value ?? "unknown"; } = "unknown";
@@ -55,7 +55,8 @@ public sealed record Transition
 
     /// <summary>
     /// Gets a value indicating whether <see cref="LeaderlessMs"/> is only a lower bound. This is the case if the
-    /// previous leader became unresponsive, because the time is then measured from the end of its trust window.
+    /// previous leader became unresponsive, because the time is then measured from the end of its trust window or
+    /// its connection.
     /// </summary>
     public bool IsAtLeast { get; init; }
 
@@ -70,6 +71,11 @@ public sealed record Transition
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool FollowsOutage { get; init; }
 
+    /// <inheritdoc cref="Succession.FollowsSessionEnd"/>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool FollowsSessionEnd { get; init; }
+
     /// <summary>
     /// How much longer than <see cref="LeaderlessMs"/> the time without a leader may have been, if that value is only a
     /// lower bound.
@@ -79,21 +85,12 @@ public sealed record Transition
 
     /// <summary>Whether there was a previous leader whose term ended without a handover.</summary>
     [JsonIgnore]
-    internal bool IsUnplanned => PreviousNode is not null && Reason is ("died" or "expired" or "lost" or "unknown");
+    internal bool IsUnplanned =>
+        PreviousNode is not null && Reason is ("died" or "disconnected" or "expired" or "lost" or "unknown");
 
     /// <summary>Whether the previous leader handed over deliberately instead of failing.</summary>
     [JsonIgnore]
     internal bool IsHandover => Reason is "resigned" or "preempted" or "stopped" or "released";
-
-    /// <summary>Describes the time without a leader, for the log.</summary>
-    [JsonIgnore]
-    internal string GapDescription => LeaderlessMs switch
-    {
-        null => "an unknown time",
-        { } gap when IsAtLeast =>
-            FormattableString.Invariant($"{gap / 1000:0.00} to {(gap + SilenceMs) / 1000:0.00} s"),
-        { } gap => FormattableString.Invariant($"{gap / 1000:0.00} s"),
-    };
 
     /// <summary>Reads the transitions of an election from the store, oldest first and one per term.</summary>
     public static async Task<IReadOnlyList<Transition>> ReadAllAsync(

@@ -32,6 +32,7 @@ internal sealed record TransitionFacts(
             PreviousTerm = previous,
             PreviousNode = node,
             FollowsOutage = Succession.FollowsOutage,
+            FollowsSessionEnd = Succession.FollowsSessionEnd,
         };
         var grant = Succession.Leaderless ?? Succession.GrantDuration;
         if (previous == 0)
@@ -40,7 +41,9 @@ internal sealed record TransitionFacts(
                 Reason = "first",
                 Steps = [Step("grant", Succession.GrantDuration), .. AfterGrant()],
             };
-        if (note is { Reason: "resigned" or "preempted" or "stopped" })
+        // The ledger may know of a later term than the one that this node observed.
+        var failoverReason = Succession.Previous?.Term == previous ? Succession.FailoverReason : null;
+        if (note is { Reason: "resigned" or "preempted" or "stopped" } && WasCompleted(note, failoverReason))
         {
             var release = ReleaseAfter(note, grant);
             // If the drain's duration is unknown, the release includes the drain, during which a node still led.
@@ -53,7 +56,7 @@ internal sealed record TransitionFacts(
             };
         }
 
-        var reason = note?.Reason ?? Succession.EndReason ?? InferEndReason();
+        var reason = failoverReason ?? note?.Reason ?? InferEndReason();
         // A node that never observed a leader found the lease free and cannot know how long it had been free.
         if (Succession.Previous is null)
             return transition with
@@ -72,10 +75,19 @@ internal sealed record TransitionFacts(
         };
     }
 
-    /// <summary>Infers why the previous term ended from what the new leader observed of the lease.</summary>
+    /// <summary>Whether the handover that a note announces took place, because a leader can fail during it.</summary>
+    private bool WasCompleted(HandoverNote note, string? failoverReason) => failoverReason switch
+    {
+        null => true,
+        // A process that exits immediately after its release looks like one whose lease a follower has released.
+        "died" => Succession.WasHandedOver || note.DrainMs is not null,
+        _ => false,
+    };
+
+    /// <summary>Infers why a term ended that this node did not see fail, and that left no note.</summary>
     private string InferEndReason()
     {
-        if (Succession.Released)
+        if (Succession.Released || Succession.WasHandedOver)
             return "released";
         if (Succession.CutOff || Succession.Leaderless is not null)
             return "expired";
@@ -86,12 +98,16 @@ internal sealed record TransitionFacts(
     /// Computes the time without a leader from the handover note of an unresponsive leader, which knows exactly when it
     /// stepped down. This compares two wall clocks, so it returns null if the result is implausible.
     /// </summary>
-    private TimeSpan? GetReportedGap(HandoverNote? note) =>
-        note is not null && Succession.IsLowerBound &&
-            Since - note.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0) is var gap && gap > TimeSpan.Zero &&
-            gap <= Succession.Leaderless + Succession.Uncertainty
-            ? gap
-            : null;
+    private TimeSpan? GetReportedGap(HandoverNote? note)
+    {
+        // The note from the start of a drain does not say when the work stopped.
+        var hasEnd = note is { DrainMs: not null } or { Reason: "expired" or "lost" };
+        if (!hasEnd || !Succession.IsLowerBound)
+            return null;
+
+        var gap = Since - note!.At - TimeSpan.FromMilliseconds(note.DrainMs ?? 0);
+        return gap > TimeSpan.Zero && gap <= Succession.Leaderless + Succession.Uncertainty ? gap : null;
+    }
 
     private (long Term, string? Node) Previous()
     {

@@ -192,6 +192,10 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             return;
 
         Observer.OnOwnTermEnded(leadership.Token, leadership.EndedAtTimestamp);
+        // This node may release the failed term and succeed itself, which must not look like a handover.
+        if (leadership.EndedBecause is (LossReason.Expired or LossReason.Lost) and var failure)
+            Observer.RecordFailure(leadership.Token, failure == LossReason.Expired ? "expired" : "lost");
+
         _events.WithdrawAnnouncement(leadership);
         if (!term.IsReleasing)
             Heartbeat.Refresh();

@@ -74,10 +74,6 @@ internal sealed class StoreHealth(ElectionContext context)
     public bool HadOutage => (IsOverdue && !WasPoolStarved) ||
         Interlocked.Read(ref _longOutageAt) > context.Clock.After(context.Times.LeaseDuration * -3);
 
-    /// <summary>Whether the store, rather than the leader, may be why the last term ended.</summary>
-    public bool MayHaveEndedTerm =>
-        HadOutage || (!WasPoolStarved && FailedAt > context.Clock.After(context.Times.LeaseDuration * -2));
-
     /// <summary>
     /// Whether a response from the store is overdue, given that a heartbeat is sent at least once per lease duration.
     /// Without this check, a frozen server would appear available until that heartbeat timed out.

@@ -163,7 +163,7 @@ public sealed class ElectionTelemetry
     internal void BecameLeader(Succession succession)
     {
         Count(Transitions, CreateTags("reason", "elected"));
-        if (succession is { Previous: not null, WasHandedOver: false, FollowsOutage: false })
+        if (succession is { FailoverReason: not null, FollowsOutage: false })
             Failovers++;
         if (succession.Leaderless is { } gap)
             Record(LeaderlessDuration, gap, Tags(TagsElectionName));
@@ -314,7 +314,7 @@ public sealed class ElectionTelemetry
 
     private Activity? StartFailover(Leadership leadership, Succession succession, ActivityContext trace)
     {
-        var since = leadership.Since - Longer(succession.Leaderless, succession.SinceSessionEnded);
+        var since = leadership.Since - succession.Leaderless.GetValueOrDefault();
         var failover = Start("failover", leadership.Token, trace, since);
         if (failover is null)
             return null;
