@@ -42,7 +42,7 @@ public sealed record Transition
     /// <summary>
     /// Gets the reason why the previous term ended: <c>first</c> (there was no previous term), <c>resigned</c>,
     /// <c>preempted</c>, <c>stopped</c>, <c>released</c> (the lease was released, but the reason was not recorded in
-    /// time), <c>died</c> (the leader's process exited), <c>disconnected</c> (its connection or database session ended),
+    /// time), <c>died</c> (the leader's process exited), <c>disconnected</c> (its connection or session ended),
     /// <c>expired</c> (it became unresponsive), <c>lost</c> or <c>unknown</c>.
     /// </summary>
     [AllowNull]
