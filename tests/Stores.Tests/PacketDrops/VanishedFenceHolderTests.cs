@@ -15,8 +15,11 @@ public sealed class VanishedFenceHolderTests
         await deployment.UntilAsync(() => leader.Printed("transferring").Count > 0, "the leader transfers rows");
 
         await deployment.VanishAsync(leader);
-        await deployment.StartReplicaAsync("Work=import", $"Fence={fence}");
+        var successor = await deployment.StartReplicaAsync("Work=import", $"Fence={fence}");
 
         await deployment.UntilTrueAsync("SELECT count(*) > 0 FROM orders");
+        await deployment.UntilAsync(
+            () => successor.Process.Output.Any(line => line.Contains("[136]", StringComparison.Ordinal)),
+            "the successor logs that it ended the transaction");
     }
 }

@@ -1,4 +1,6 @@
 using AspireElection.Fencing;
+using AspireElection.Stores;
+using AspireElection.Tests.Diagnostics;
 using AspireElection.Tests.Faults.Harness;
 using AspireElection.Tests.Servers;
 using Npgsql;
@@ -109,8 +111,11 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
         await Server.QueryAsync("CREATE ROLE fenced LOGIN PASSWORD 'fenced'; GRANT ALL ON election_fence TO fenced");
         await using var limited = NpgsqlDataSource.Create($"{Server.ConnectionString};Username=fenced;Password=fenced");
         var options = new SqlFenceOptions { IdleTimeout = TimeSpan.FromSeconds(2) };
+        var term = TermOf("node-2", 6);
+        var log = new CapturingLogger();
+        FenceLog.Register(term, log);
 
-        var beginning = SqlFencedTransaction.BeginAsync(limited, TermOf("node-2", 6), options);
+        var beginning = SqlFencedTransaction.BeginAsync(limited, term, options);
         await Until(
             () => QueryScalarAsync<bool>(
                 "SELECT count(*) > 0 FROM pg_stat_activity WHERE usename = 'fenced' AND wait_event_type = 'Lock'"),
@@ -119,6 +124,7 @@ public sealed class FencedTransactionTests(PostgresServer server) : PostgresFact
 
         await using var next = await beginning;
         await next.CommitAsync();
+        Assert.Contains("term 6 may not end", Assert.Single(log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]

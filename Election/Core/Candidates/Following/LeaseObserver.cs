@@ -137,10 +137,15 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
         {
             try
             {
+                var isFirst = true;
                 await foreach (var sighting in context.Store.ObserveAsync(context.Election, stopping))
                 {
                     DoubtIfContradicted(sighting);
-                    context.Health.RecordRead();
+                    // After its first read, a store may report a lease as free by its own clock, even when cut off.
+                    if (isFirst || sighting.Leader is not null)
+                        context.Health.RecordRead();
+
+                    isFirst = false;
                     _pause.Reset();
                     Apply(context.StoreTime.FromStore(sighting));
                 }
@@ -153,7 +158,7 @@ internal sealed class LeaseObserver(ElectionContext context, ILeaseListener list
             {
                 lock (this)
                     _lastLeader.OnConnectionLost();
-                context.Health.RecordFailure(exception);
+                context.Health.RecordContactFailure(exception);
             }
 
             await _pause.NextAsync();

@@ -179,7 +179,7 @@ internal sealed class MemberHeartbeat(ElectionContext context, IHeartbeatSource 
         catch (Exception exception)
         {
             context.Health.RecordHeartbeat(wasRefused: exception is StoreUnavailableException);
-            context.Health.RecordFailure(exception);
+            context.Health.RecordContactFailure(exception);
             return Clock.After(Times.RetryPeriod);
         }
     }

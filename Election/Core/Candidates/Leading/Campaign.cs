@@ -57,6 +57,7 @@ internal sealed class Campaign
             if (IsStopped)
                 return null;
 
+            ForgetFailureIfIdle();
             using var watch = _recovery.WatchAttempt();
             if (IsSuspended)
                 await Task.Delay(Timeout.InfiniteTimeSpan, _context.Clock, attempt.Token);
@@ -132,8 +133,7 @@ internal sealed class Campaign
         _context.Telemetry.CampaignEnded(_context.Clock.GetElapsedTime(startedAt), null);
         _context.OnCampaignEnded?.Invoke(null);
         _pause.Reset();
-        _context.Health.CampaignFailure = CampaignFailure.None;
-        _context.Health.RecordSuccess();
+        _context.Health.RecordOwnLease();
     }
 
     private void RecordFailure(long startedAt, Exception exception)

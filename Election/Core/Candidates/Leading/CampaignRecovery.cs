@@ -45,7 +45,7 @@ internal sealed class CampaignRecovery(ElectionContext context)
             return;
 
         _lastExtension = sighting;
-        context.Health.RecordRenewalByOtherNode();
+        context.Health.RecordRenewalByOtherNode(isCampaignWaiting: Volatile.Read(ref _quietWait) is not null);
     }
 
     private void OnQuiet()

@@ -1,4 +1,5 @@
 using AspireElection.History;
+using AspireElection.Stores;
 using AspireElection.Telemetry;
 using AspireElection.Timing;
 
@@ -269,6 +270,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
             // without any.
             Succession = hasWork ? succession : Succession.None,
         };
+        FenceLog.Register(grant.Term, _context.Logger);
         var term = new LeaderLoop(_context, leadership, grant, _events, Heartbeat, workload);
         // This calls the application's address function, which must not run while a term is current but unwatched.
         var self = Node.AsLeader(leadership);

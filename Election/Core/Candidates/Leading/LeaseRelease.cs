@@ -15,8 +15,8 @@ internal static class LeaseRelease
         var timeout = isShutdown ? Shorten(leaseDuration) : leaseDuration;
         try
         {
+            // A release ends no outage, because a store may complete it without a response from its server.
             await ReleaseWithinAsync(context, term, timeout);
-            context.Health.RecordSuccess();
         }
         catch (Exception exception)
         {

@@ -90,7 +90,11 @@ internal sealed class LeaseRenewer(
     /// <summary>Reports a response that has been applied. The application's logger may block this call.</summary>
     public void ReportResponse()
     {
-        context.Health.RecordSuccess();
+        // A store may decide that a lease is lost without reaching its server.
+        if (!leadership.IsTrusted)
+            return;
+
+        context.Health.RecordOwnLease();
         if (leadership.IsTrusted)
             events.Renewed(leadership);
     }
@@ -136,7 +140,7 @@ internal sealed class LeaseRenewer(
 
     private void ReportUnknownOutcome(Exception exception)
     {
-        context.Health.RecordFailure(exception);
+        context.Health.RecordRenewalFailure(exception);
         ElectionLog.RenewalUnknown(
             context.Logger,
             leadership.Term.Election,

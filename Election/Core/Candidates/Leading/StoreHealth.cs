@@ -30,11 +30,12 @@ internal sealed class StoreHealth(ElectionContext context)
     private string? _error;
     private bool _hasLoggedDenial;
     private volatile bool _refusesHeartbeats;
+    private volatile bool _hasLostContact;
     private volatile CampaignFailure _campaignFailure;
 
     /// <summary>
-    /// The failure of this node's campaign, until it recovers. Successful heartbeats and reads do not end that outage,
-    /// because a store can serve them while it grants no lease.
+    /// The failure of this node's campaign or renewal, until it recovers. Successful heartbeats and reads do not end
+    /// that outage, because a store can serve them while it grants and renews no lease.
     /// </summary>
     public CampaignFailure CampaignFailure { get => _campaignFailure; set => _campaignFailure = value; }
 
@@ -95,6 +96,7 @@ internal sealed class StoreHealth(ElectionContext context)
 
             Interlocked.Exchange(ref _lastSuccessAt, context.Clock.GetTimestamp());
             _hasLoggedDenial = false;
+            _hasLostContact = false;
             if (Interlocked.Exchange(ref _error, null) is not (null or StarvedPool))
                 ElectionLog.StoreRecovered(context.Logger, Store, context.Election, outage.TotalSeconds);
         }
@@ -110,8 +112,37 @@ internal sealed class StoreHealth(ElectionContext context)
             RecordSuccess();
     }
 
-    public void RecordRenewalByOtherNode()
+    /// <summary>Records that the store has granted or renewed this node's lease, which ends any outage.</summary>
+    public void RecordOwnLease()
     {
+        _campaignFailure = CampaignFailure.None;
+        RecordSuccess();
+    }
+
+    /// <summary>Records a failed renewal. If the term ends first, the outage continues as the campaign's.</summary>
+    public void RecordRenewalFailure(Exception exception)
+    {
+        // A request that a full pool or a frozen process has delayed does not show that the store refuses leases.
+        if (!WasPoolStarved && context.Node.Leadership is not null)
+            _campaignFailure = CampaignFailure.Failed;
+
+        RecordFailure(exception);
+    }
+
+    /// <summary>Records a failed heartbeat or observation of the lease.</summary>
+    public void RecordContactFailure(Exception exception)
+    {
+        _hasLostContact = true;
+        RecordFailure(exception);
+    }
+
+    /// <param name="isCampaignWaiting">Whether this node's campaign is waiting, rather than backing off.</param>
+    public void RecordRenewalByOtherNode(bool isCampaignWaiting)
+    {
+        // If this node could read throughout the outage, one more read does not show that anything has changed.
+        if (!isCampaignWaiting && !_hasLostContact)
+            return;
+
         var failure = Interlocked.CompareExchange(ref _campaignFailure, CampaignFailure.None, CampaignFailure.Failed);
         if (failure == CampaignFailure.Failed)
             RecordRead();

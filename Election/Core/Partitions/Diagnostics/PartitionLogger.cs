@@ -29,7 +29,8 @@ internal sealed class PartitionLogger(ILogger logger, string service, string? ke
         var isSpecific =
             eventId.Id is ElectionLog.WorkOutlivesTermId or ElectionLog.LedgerUnreadableId or JobLog.HeldId
                 or JobLog.RetriesExhaustedId or JobLog.ReturnedAfterCancellationId or JobLog.MissedId
-                or JobLog.MissedRunsId or JobLog.CanceledId or JobLog.ServiceLoopEndedId ||
+                or JobLog.MissedRunsId or JobLog.CanceledId or JobLog.ServiceLoopEndedId
+                or FenceLog.EndedId or FenceLog.RefusedId ||
             (logLevel >= LogLevel.Error && exception is not null);
         if (!isSpecific)
             return;

@@ -42,7 +42,8 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
     // The server pauses, not the client, so that the waiting transaction never counts as idle.
     private const string PauseForOlder = $"SELECT pg_sleep(0.1) IS NOT NULL WHERE EXISTS ({OlderSessions})";
 
-    private const string TerminateOlder = $"SELECT count(pg_terminate_backend(pid)) FROM ({OlderSessions}) older";
+    private const string TerminateOlder =
+        $"SELECT string_agg(pid::text, ', ') FILTER (WHERE pg_terminate_backend(pid)) FROM ({OlderSessions}) older";
 
     /// <summary>The SQLSTATE codes of a missing permission, function and feature.</summary>
     private static readonly string?[] Refusals = ["42501", "42883", "0A000"];
@@ -100,9 +101,23 @@ internal sealed class PostgresFenceHolders(DbConnection connection, string table
             var waitEnd = WaitEnds.GetValue(term, _ => new(clock.After(wait)));
             if (clock.GetTimestamp() >= waitEnd.Value)
             {
-                await QueryAsync(TerminateOlder, cancellationToken);
+                await TerminateOlderAsync(cancellationToken);
                 return;
             }
+        }
+    }
+
+    private async Task TerminateOlderAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (await QueryAsync(TerminateOlder, cancellationToken) is string sessions)
+                FenceLog.ReportEnded(term, sessions);
+        }
+        catch (DbException refused) when (Refusals.Contains(refused.SqlState))
+        {
+            FenceLog.ReportRefusal(term, UntrustedText.Line(refused.Message));
+            throw;
         }
     }
 
