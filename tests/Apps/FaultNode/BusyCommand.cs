@@ -138,7 +138,7 @@ internal static class BusyCommand
     }
 
     /// <summary>Prints the library's events as <c>event ID MESSAGE</c>.</summary>
-    private sealed class EventPrinter : ILoggerProvider, ILogger
+    internal sealed class EventPrinter : ILoggerProvider, ILogger
     {
         public ILogger CreateLogger(string categoryName) =>
             categoryName.StartsWith("AspireElection", StringComparison.Ordinal) ? this : NullLogger.Instance;
