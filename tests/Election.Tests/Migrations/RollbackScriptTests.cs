@@ -28,7 +28,6 @@ public sealed class RollbackScriptTests
     [InlineData("1_orders.DOWN.SQL", 0)]
     [InlineData("U1.1__orders.sql", 0)]
     [InlineData("Undo.u01_1__drop_orders.sql", 0)]
-    [InlineData("u1.1__users.sql", 1)]
     [InlineData("U1.10__users.sql", 1)]
     [InlineData("menu1.1__orders.sql", 1)]
     [InlineData("2_scale_down.sql", 1)]

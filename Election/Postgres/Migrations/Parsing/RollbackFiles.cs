@@ -16,7 +16,7 @@ internal sealed partial class RollbackFiles(IEnumerable<SqlMigration> files)
     private static string? FlywayVersion(SqlMigration file, char prefix)
     {
         var name = FlywayName().Match(file.File);
-        if (!name.Success || name.Value[0] != prefix)
+        if (!name.Success || char.ToUpperInvariant(name.Value[0]) != prefix)
             return null;
 
         var numbers = name.Groups["version"].Value.Split('.', '_').Select(number => number.TrimStart('0'));
@@ -24,6 +24,6 @@ internal sealed partial class RollbackFiles(IEnumerable<SqlMigration> files)
     }
 
     /// <summary>The name of an embedded resource may begin with its folder.</summary>
-    [GeneratedRegex(@"(?<=\A|[./\\])[UV](?<version>[0-9]+([._][0-9]+)*)__")]
+    [GeneratedRegex(@"(?<=\A|[./\\])[UuVv](?<version>[0-9]+([._][0-9]+)*)__")]
     private static partial Regex FlywayName();
 }
