@@ -87,7 +87,8 @@ internal static class Demo
 
         if (store.Sqlite is not null) worker.WithEnvironment("ConnectionStrings__sqlite", store.Sqlite);
         var admin = await AdminAccess.GrantAsync(page.WithAspireLinks(worker.Resource), worker);
-        builder.PrintAddresses(page.Resource, admin, options.Open);
+        builder.SuppressStartupLogs();
+        builder.PrintAddresses(declared, admin, options.Open);
         builder.ReportUnhealthyServers();
         builder.RestartOnExit(worker);
         builder.DisableHttpsCertificates();

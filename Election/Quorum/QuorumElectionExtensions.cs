@@ -8,7 +8,6 @@ using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
@@ -92,5 +91,5 @@ public static class QuorumElectionExtensions
         Task.WhenAll(services.GetService<Elections>()?.Candidates.Select(c => c.StopAsync(cancellationToken)) ?? []);
 
     private static ILogger CreateLogger(IServiceProvider services) =>
-        services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Quorum") ?? NullLogger.Instance;
+        NonThrowingLogger.Wrap(services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Quorum"));
 }

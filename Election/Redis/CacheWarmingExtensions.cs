@@ -54,8 +54,15 @@ public static class CacheWarmingExtensions
         configure?.Invoke(options);
         var cache = new CacheDefinition<T>(election.Election, name, period, load, options);
         AddReplica(election, name, cache);
-        return election.AddLeaderJob(
-            name, schedule, (run, token) => GetReplica<T>(run.Services, name).WarmAsync(run, token), cache.Retry);
+        var job = new DelegateJob(name, schedule, cache.Retry ?? JobRetry.Default, WarmAsync) { IsRoutine = true };
+        election.Services.AddKeyedSingleton<ILeaderJob>(election.Election, job);
+        return election;
+
+        async Task<JobOutcome> WarmAsync(JobContext run, CancellationToken cancellationToken)
+        {
+            await GetReplica<T>(run.Services, name).WarmAsync(run, cancellationToken);
+            return JobOutcome.Done;
+        }
     }
 
     /// <summary>

@@ -10,7 +10,9 @@ internal sealed partial class ReplicaWatcher(ILeaderElection election, ILogger<R
         var known = "";
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            var current = string.Join(", ", election.LiveMembers.Select(member => member.Id.NodeId).Order());
+            // A killed process remains a member until its heartbeats are overdue, even after its replica has restarted.
+            var replicas = election.LiveMembers.Select(member => member.Id.NodeId).Distinct();
+            var current = string.Join(", ", replicas.Order());
             if (current != known)
                 LogReplicas(logger, current);
 

@@ -9,7 +9,8 @@ internal sealed partial class Report
     {
         stopping.ThrowIfCancellationRequested();
         var logger = context.Services.GetRequiredService<ILogger<Report>>();
-        var replicas = context.Services.GetRequiredService<ILeaderElection>().LiveMembers.Count;
+        var members = context.Services.GetRequiredService<ILeaderElection>().LiveMembers;
+        var replicas = members.DistinctBy(member => member.Id.NodeId).Count();
         LogReport(logger, replicas, context.Term.Token);
         return Task.CompletedTask;
     }

@@ -13,6 +13,7 @@ internal sealed class AddressLines(
     ResourceNotificationService notifications,
     IConfiguration configuration,
     IResource page,
+    ElectionLines election,
     AdminAccess admin,
     bool openBrowser) : EarlyService
 {
@@ -24,6 +25,7 @@ internal sealed class AddressLines(
         var opened = new Dictionary<string, Task>();
         await foreach (var change in notifications.WatchAsync(stoppingToken))
         {
+            election.Print(change, printed);
             if (change.Snapshot.State?.Text != KnownResourceStates.Running ||
                 AddressOf(change.Resource) is not { } address)
                 continue;
@@ -64,7 +66,11 @@ internal sealed class AddressLines(
 internal static class AddressLinesExtensions
 {
     public static void PrintAddresses(
-        this IDistributedApplicationBuilder builder, IResource page, AdminAccess admin, bool openBrowser) =>
+        this IDistributedApplicationBuilder builder, DeclaredTopology declared, AdminAccess admin, bool openBrowser)
+    {
+        var page = declared.Page.Resource;
+        var election = new ElectionLines(declared.Worker.Resource, page);
         builder.Services.AddHostedService(services =>
-            ActivatorUtilities.CreateInstance<AddressLines>(services, page, admin, openBrowser));
+            ActivatorUtilities.CreateInstance<AddressLines>(services, page, election, admin, openBrowser));
+    }
 }

@@ -48,16 +48,12 @@ internal sealed partial class ExitedRestart(
     private async Task RestartAsync(
         string replica, int? exitCode, Func<bool> stillExited, CancellationToken stoppingToken)
     {
-        LogExited(replica, exitCode, s_delay.TotalSeconds);
+        Console.WriteLine($"{replica} exited with code {exitCode}; restarting it in {s_delay.TotalSeconds} s");
         await Task.Delay(s_delay, clock, stoppingToken);
         if (!stillExited()) return;
         var result = await commands.ExecuteCommandAsync(replica, KnownResourceCommands.StartCommand, stoppingToken);
         if (!result.Success) LogNotStarted(replica, result.Message);
     }
-
-    [LoggerMessage(
-        Level = LogLevel.Warning, Message = "{Replica} exited with code {ExitCode}; restarting it in {Seconds} s")]
-    private partial void LogExited(string replica, int? exitCode, double seconds);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Failed to restart {Replica}: {Reason}")]
     private partial void LogNotStarted(string replica, string? reason);

@@ -14,8 +14,9 @@ internal static class ElectionEndpoints
 
     public static void MapElection(this WebApplication app)
     {
+        // The order gives precedence to a home page in Program.cs.
         app.MapGet("/", (WorkerSettings settings, Elections elections) =>
-            LeaderText.Format(elections.Find(settings.LockName)!.Snapshot()));
+            LeaderText.Format(elections.Find(settings.LockName)!.Snapshot())).WithOrder(1);
         app.MapGet("/election", (Elections elections) =>
             elections.Candidates.Select(c => ElectionResponse.From(c.Snapshot(), c.Standby)).ToArray());
         app.MapGet("/leader", (WorkerSettings settings, Elections elections) =>

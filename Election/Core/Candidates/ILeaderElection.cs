@@ -41,7 +41,8 @@ public interface ILeaderElection
 
     /// <summary>
     /// The members that joined or sent a heartbeat within the last two heartbeat periods. The period is the lease
-    /// duration or a third of the node timeout, whichever is shorter. This node is included while it runs.
+    /// duration or a third of the node timeout, whichever is shorter. This node is included while it runs. Each process
+    /// is a member, so a node that restarts after a crash is listed twice during that time.
     /// </summary>
     IReadOnlyList<Member> LiveMembers { get; }
 

@@ -101,7 +101,9 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
     public async Task<long> DemandRunAsync(string job, long? unlessAfter, CancellationToken cancellationToken)
     {
         long id = 0;
-        await WriteAsync("run", job, Create, cancellationToken);
+        // The log is for the commands of operators, and an application may demand a run after each edit.
+        await Store.WriteAsync(Create, cancellationToken);
+        await NotifyLocalWorkAsync(job, cancellationToken);
         return id;
 
         List<(string Key, string Value)> Create(Term term, JobCommands commands)
@@ -288,7 +290,12 @@ internal sealed class JobOperator(ElectionContext context, WorkloadController co
     {
         await Store.WriteAsync(write, cancellationToken);
         ControlLog.CommandStored(context.Logger, context.Election, command, job);
-        // Work that runs on this node need not wait for the next poll.
+        await NotifyLocalWorkAsync(job, cancellationToken);
+    }
+
+    /// <summary>Work that runs on this node need not wait for the next poll.</summary>
+    private async Task NotifyLocalWorkAsync(string job, CancellationToken cancellationToken)
+    {
         if (Workload.Context?.Commands is { HasRead: true } feed)
             await feed.TryReadAsync(cancellationToken)
                 .CompletesWithinAsync(RequestTimeout.Max, context.Clock, cancellationToken);

@@ -2,11 +2,11 @@ using AspireElection.Jobs;
 using AspireElection.Migrations;
 using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
+using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace AspireElection.Hosting;
@@ -15,7 +15,7 @@ namespace AspireElection.Hosting;
 internal static class CandidateFactory
 {
     public static ILogger CreateLogger(IServiceProvider services) =>
-        services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election") ?? NullLogger.Instance;
+        NonThrowingLogger.Wrap(services.GetService<ILoggerFactory>()?.CreateLogger("AspireElection.Election"));
 
     public static ElectionOptions GetOptions(IServiceProvider services, string election) =>
         services.GetRequiredService<IOptionsMonitor<ElectionOptions>>().Get(election);

@@ -15,6 +15,9 @@ internal abstract class WorkDefinition(string name)
 
     public bool IsService => Schedule is null;
 
+    /// <summary>Whether even requested runs are too frequent to log, as a cache is refreshed after each edit.</summary>
+    public virtual bool IsRoutine => false;
+
     public string ScheduleText => Schedule?.ToString() ?? JobState.ServiceSchedule;
 
     public JobState InitialState => new() { Job = name, Schedule = ScheduleText };

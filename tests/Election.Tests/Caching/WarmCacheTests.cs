@@ -25,6 +25,23 @@ public sealed class WarmCacheTests : SimulatedHostTests
     private TestElection Test => field ??= CreateTestElection();
 
     [Fact]
+    public void A_refresh_logs_nothing_at_Information_but_the_command_of_an_operator_does() => Run(async () =>
+    {
+        await using var leader = await LeadAsync();
+        await using var follower = await Create("follower").StartAsync();
+        await World.DelayAsync(Period / 2);
+        var before = leader.Log.Concat(follower.Log).ToList();
+
+        Assert.Equal("leader 2", await CacheOf(follower).RefreshAsync());
+        Assert.Equal("leader 3", await CacheOf(leader).RefreshAsync());
+        await World.DelayAsync(Period * 2);
+
+        Assert.Equal(before, leader.Log.Concat(follower.Log));
+        await follower.Node.RunJobAsync(Name);
+        await follower.UntilLoggedAsync("stored the command to run job 'catalog'");
+    });
+
+    [Fact]
     public void Readers_wait_for_a_slow_load_of_the_leader_and_then_follow_its_refreshes() => Run(async () =>
     {
         _loadTime = TimeSpan.FromSeconds(20);

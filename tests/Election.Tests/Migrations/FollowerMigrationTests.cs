@@ -7,13 +7,29 @@ using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Tests.Migrations;
 
-/// <summary>Followers that need the schema, but do not call <c>WaitForJobAsync</c>.</summary>
+/// <summary>Replicas that need the schema while they do not lead.</summary>
 public sealed class FollowerMigrationTests : SimulatedHostTests
 {
     private static readonly TimeSpan MigrationTime = TimeSpan.FromSeconds(12);
 
     private readonly List<string> _migrators = [];
     private readonly Journal _owners = new();
+
+    [Fact]
+    public void A_replica_that_waits_for_the_migrations_logs_its_campaign_only_after_them() => Run(async () =>
+    {
+        await using var replica = Create("waiter", Store, _ => { });
+
+        var migrated = replica.WaitForAsync();
+        await World.DelayAsync(MigrationTime / 2);
+        Assert.DoesNotContain(replica.Log, IsCampaignStart);
+        await migrated;
+        await replica.LeadAsync();
+
+        Assert.Single(replica.Log, IsCampaignStart);
+
+        static bool IsCampaignStart(string line) => line.Contains("is campaigning", StringComparison.Ordinal);
+    });
 
     [Fact]
     public void A_follower_with_partitions_leaves_a_slow_migration_to_the_leader() => Run(async () =>

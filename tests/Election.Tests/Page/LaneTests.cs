@@ -116,6 +116,26 @@ public sealed class LaneTests
         Assert.Equal(lane.Gaps[0].Left, left + width, precision: 6);
     }
 
+    [Theory]
+    [InlineData("outbox", 6, "14:03", 100)]
+    [InlineData("outbox", 5, "14:01", 75)]
+    [InlineData("migrations", 5, "14:01", 100)]
+    public void A_run_in_progress_is_drawn_for_as_long_as_its_term_lasts(string name, long term, string from, int right)
+    {
+        var snapshot =
+            Led("n2", 6, "14:03", Change(5, "n1", "14:01"), Change(6, "n2", "14:03", 12, previous: 5, before: "n1"));
+        var timeline = LeadershipTimeline.Build(snapshot, new FixedClock());
+        var lane = Lane.Create(timeline, FixedClock.At("14:00"), FixedClock.At("14:04"), TimelineRange.Minute);
+        var job = new JobState { Job = name, Schedule = "service", State = "running", LastNode = "n1" };
+
+        var rows = JobRunsLane.Create([job with { LastRun = FixedClock.At(from), LastTerm = term }], lane);
+
+        var (run, left, width) = Assert.Single(Assert.Single(rows).Runs);
+        Assert.Equal("running", run.Outcome);
+        Assert.Equal(lane.Position(FixedClock.At(from)), left);
+        Assert.Equal(right, left + width, precision: 1);
+    }
+
     [Fact]
     public void Node_color_does_not_depend_on_the_current_leader()
     {

@@ -40,6 +40,28 @@ public sealed class AppHostServersTests
             Assert.Single(host.Errors, l => l.Length > 0));
     }
 
+    [Fact]
+    public async Task The_console_names_each_leader_and_says_once_what_to_try()
+    {
+        const string Token = "0123456789abcdef";
+        var environment = new Dictionary<string, string> { ["ELECTION_ADMIN_TOKEN"] = Token };
+        using var host = new AppHostProcess(environment, "--servers", "embedded", "--replicas", "1");
+        var worker = await host.AddressAsync("worker");
+        var ready = await WaitForLineAsync(host, "ready: ");
+
+        Assert.Contains($"the cache is warm ({worker}/products)", ready, StringComparison.Ordinal);
+        Assert.DoesNotMatch("DataProtection|info: Aspire.Hosting.Dcp", string.Join('\n', host.Lines));
+
+        using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", Token) } };
+        using var killed = await http.PostAsync(new Uri($"{worker}/election/leader-election-demo/kill"), null);
+        killed.EnsureSuccessStatusCode();
+        await Wait.UntilTrueAsync("the restarted worker is named", Wait.Startup, () =>
+            host.Lines.Count(line => line == "leader: worker-1 now leads 'leader-election-demo'") == 2
+                ? null
+                : string.Join('\n', host.Lines));
+        Assert.Single(host.Lines, ready);
+    }
+
     /// <summary>By default, Aspire would choose Docker, which responds here but cannot run containers.</summary>
     [Fact]
     public async Task Aspire_is_configured_with_the_engine_that_can_run_containers()

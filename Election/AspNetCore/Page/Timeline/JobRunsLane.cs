@@ -1,12 +1,13 @@
 using System.ComponentModel;
 using AspireElection.Dashboard.JobViews;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 
 namespace AspireElection.Dashboard.Timeline;
 
 /// <summary>
-/// The recorded runs of a job, aligned with the leadership timeline so that a missed run can be matched to a period
-/// without a leader.
+/// The past and current runs of a job, aligned with the leadership timeline so that a missed run can be matched to a
+/// period without a leader.
 /// </summary>
 /// <param name="Job">The name of the job.</param>
 /// <param name="Runs">
@@ -16,6 +17,7 @@ namespace AspireElection.Dashboard.Timeline;
 public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double Left, double Width)> Runs)
 {
     private const double MinWidth = 0.3;
+    private const string Running = "running";
 
     /// <summary>
     /// Creates one timeline row for each job that ran in the interval of <paramref name="lane"/>. Failed jobs come
@@ -24,11 +26,26 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
     public static IReadOnlyList<JobRunsLane> Create(IReadOnlyList<JobState> jobs, Lane lane) =>
     [
         .. from job in jobs
-        let runs = job.LastRuns.Where(run => EndOf(run, lane) >= lane.From && run.Started <= lane.To).ToList()
+        let runs = ListRuns(job, lane).Where(run => EndOf(run, lane) >= lane.From && run.Started <= lane.To).ToList()
         where runs.Count > 0
-        orderby JobFailure.Of(job) is null, runs.TrueForAll(run => run.Outcome is PastRun.Done or PastRun.Stopped)
+        orderby JobFailure.Of(job) is null, runs.TrueForAll(IsHealthy)
         select new JobRunsLane(job.Job, runs.ConvertAll(run => Place(run, lane))),
     ];
+
+    private static bool IsHealthy(PastRun run) => run.Outcome is PastRun.Done or PastRun.Stopped or Running;
+
+    private static IEnumerable<PastRun> ListRuns(JobState job, Lane lane)
+    {
+        if (job is not { Status: LeaderJobStatus.Running, LastRun: { } started, LastNode: { } node })
+            return job.LastRuns;
+
+        var current = new PastRun { Started = started, Node = node, Term = job.LastTerm, Outcome = Running };
+        // Migrations have a separate lease, whose terms are not on the timeline.
+        if (job.Job == MigrationJob.JobName && lane.Segments is [.., var latest] && latest.To > started)
+            current = current with { DurationMs = (latest.To - started).TotalMilliseconds };
+
+        return job.LastRuns.Append(current);
+    }
 
     private static (PastRun Run, double Left, double Width) Place(PastRun run, Lane lane)
     {
@@ -37,10 +54,10 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
         return (run, left, Math.Max(MinWidth, right - left));
     }
 
-    /// <summary>A node that was killed has recorded no duration. Its run lasted as long as its term.</summary>
+    /// <summary>A run that is in progress, or whose node was killed, lasts as long as its term.</summary>
     private static DateTimeOffset EndOf(PastRun run, Lane lane)
     {
-        if (run is not { Outcome: PastRun.Interrupted, DurationMs: null })
+        if (run is not { Outcome: PastRun.Interrupted or Running, DurationMs: null })
             return run.Ended ?? run.Started;
 
         var term = lane.Segments.LastOrDefault(segment => segment.Kind == SegmentKind.Led && segment.Term == run.Term);

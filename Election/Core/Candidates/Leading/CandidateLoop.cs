@@ -96,7 +96,7 @@ internal sealed class CandidateLoop : ILeadershipOwner, ILeaseListener, IHeartbe
         {
             try
             {
-                if (!hasLoggedStart && !Node.IsStandby)
+                if (!hasLoggedStart && !_campaign.IsSuspended)
                 {
                     hasLoggedStart = true;
                     _events.CampaignStarted(Failover.Guarantee);

@@ -13,8 +13,12 @@ internal sealed class NonThrowingLogger : ILogger
 
     private NonThrowingLogger(ILogger logger) => _logger = logger;
 
-    public static ILogger Wrap(ILogger? logger) =>
-        logger is null or NullLogger ? NullLogger.Instance : new NonThrowingLogger(logger);
+    public static ILogger Wrap(ILogger? logger) => logger switch
+    {
+        null or NullLogger => NullLogger.Instance,
+        NonThrowingLogger => logger,
+        _ => new NonThrowingLogger(logger),
+    };
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull
@@ -52,6 +56,8 @@ internal sealed class NonThrowingLogger : ILogger
     {
         try
         {
+            // A trace ID would link the line to a trace that is never exported.
+            using var withoutTrace = Untraced.Suspend();
             _logger.Log(logLevel, eventId, state, exception, formatter);
         }
         catch (Exception)

@@ -38,6 +38,8 @@ internal sealed class JobDefinition(ILeaderJob job, string election, TimeProvide
 
     public override JobSchedule Schedule => _effective ?? _own;
 
+    public override bool IsRoutine => job is DelegateJob { IsRoutine: true };
+
     public override JobRetry Policy => _policy;
 
     public override JobOverride Override { get => base.Override; set => Adopt(null, value); }

@@ -152,7 +152,7 @@ internal sealed class ScheduledJob : ActiveWork
         span?.SetTag("election.job.scheduled_time", WorkLogScope.Format(attempt.ScheduledTime));
         span?.SetTag("election.job.attempt", run.Attempts);
         var scope = CreateLogScope().WithRun(attempt.ScheduledTime, run.Attempts);
-        var isRoutine = Plan.Schedule.Period is not null && reason != RunReason.Request;
+        var isRoutine = _job.IsRoutine || (Plan.Schedule.Period is not null && reason != RunReason.Request);
         var result = await ExecuteAsync(span, scope, () => attempt.InvokeAsync(_cancellation), isRoutine);
         return result with { ReturnedAfterCancellation = attempt.ReturnedAfterCancellation };
     }

@@ -41,7 +41,7 @@ internal sealed class AppHostClient(
             new AppHostSettings(environment),
             new AppHostCommands(provider),
             TimeProvider.System,
-            NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(provider))));
+            CandidateFactory.CreateLogger(provider)));
     }
 
     /// <summary>Connects before any work runs, which can be before the host starts. Idempotent.</summary>

@@ -1,4 +1,3 @@
-using AspireElection.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Hosting;
@@ -8,7 +7,7 @@ internal static partial class HostClientLog
 {
     /// <summary>Returns the action that logs the event, for a store that has no logger.</summary>
     public static Action Create(IServiceProvider services, string store, string client) =>
-        () => UsesHostClient(NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(services)), store, client);
+        () => UsesHostClient(CandidateFactory.CreateLogger(services), store, client);
 
     [LoggerMessage(110, LogLevel.Information,
         "The connection string of the {Store} store has no credentials, so the store uses the application's {Client}")]

@@ -1,5 +1,4 @@
 using AspireElection.Stores;
-using AspireElection.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Hosting;
@@ -9,7 +8,7 @@ internal static partial class StoreSchemaLog
 {
     public static SearchPathCheck CreateCheck(IServiceProvider services, string store)
     {
-        var logger = NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(services));
+        var logger = CandidateFactory.CreateLogger(services);
         return new((found, first) => TablesInLaterSchema(logger, store, found, first));
     }
 

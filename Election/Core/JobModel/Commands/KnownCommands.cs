@@ -109,7 +109,7 @@ internal sealed class KnownCommands(WorkDefinition work)
         var previous = _logged;
         _logged = (_pause?.IsPaused == true, work.Override.IsDisabled, _request?.Id ?? 0);
         var hasAnotherOpenRequest = _logged.Request != previous.Request && _request is { IsClosed: false };
-        if (hasAnotherOpenRequest && _isRequestNew)
+        if (hasAnotherOpenRequest && _isRequestNew && !work.IsRoutine)
             yield return ControlLog.RunRequested;
 
         if (_logged.IsPaused == previous.IsPaused && _logged.IsDisabled == previous.IsDisabled)

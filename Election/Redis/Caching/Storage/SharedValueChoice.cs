@@ -3,7 +3,6 @@ using AspireElection.Jobs;
 using AspireElection.Stores;
 using AspireElection.Stores.InProcess;
 using AspireElection.Stores.Redis;
-using AspireElection.Telemetry;
 using AspireElection.Timing;
 using Microsoft.Extensions.DependencyInjection;
 using StackExchange.Redis;
@@ -34,7 +33,7 @@ internal static class SharedValueChoice
             var connect = findNamed?.Invoke(services) ?? FindHostClient(services) ?? own?.Connect;
             if (connect is not null)
             {
-                var logger = NonThrowingLogger.Wrap(CandidateFactory.CreateLogger(services));
+                var logger = CandidateFactory.CreateLogger(services);
                 return new RedisSharedValue(new(connect, keyPrefix ?? own?.KeyPrefix ?? ""), election, name, logger);
             }
 

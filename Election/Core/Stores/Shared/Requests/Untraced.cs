@@ -29,4 +29,16 @@ internal static class Untraced
     /// <summary>Keeps a request to the store from starting a trace. One that is part of a trace stays in it.</summary>
     /// <remarks>Each request has a separate scope, because instrumentation may buffer until the scope ends.</remarks>
     public static Activity? StartRequest() => Activity.Current is { Recorded: true } ? null : Start("request");
+
+    /// <summary>Leaves the scope until the result is disposed. Returns null outside such a scope.</summary>
+    public static IDisposable? Suspend()
+    {
+        if (Activity.Current is not { } span || span.TraceId != TraceId)
+            return null;
+
+        // A task can outlive its span, and Activity.Current refuses one that has stopped.
+        var context = ExecutionContext.Capture();
+        Activity.Current = null;
+        return new Undo(context is null ? () => Activity.Current = span : () => ExecutionContext.Restore(context));
+    }
 }
