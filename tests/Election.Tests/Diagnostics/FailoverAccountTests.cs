@@ -112,6 +112,24 @@ public sealed class FailoverAccountTests
         Assert.Equal(0, cluster.Measure("election.failovers"));
     });
 
+    [Fact]
+    public void A_handover_logs_no_failure_on_a_store_that_reports_no_releases() => Run(async (cluster, _, next) =>
+    {
+        next.Store.OnObserve = sightings => sightings.Select(sighting => sighting with { Released = false });
+        next.Store.OnAcquire = async acquire =>
+        {
+            var grant = await acquire();
+            await cluster.DelayAsync(0.01);
+            return grant with { PreviousTermReleased = null };
+        };
+        await next.StartAsync();
+        await cluster.Replicas[0].Node.ResignAsync();
+        await cluster.DelayAsync(15);
+
+        Assert.StartsWith("node-1 resigned;", await ReadPageAsync(cluster));
+        Assert.DoesNotContain(cluster.Replicas[1].Log, line => line.Contains("the previous leader"));
+    });
+
     private static async ValueTask<Grant> EndSessionAsync(Func<ValueTask<Grant>> acquire) =>
         await acquire() with { SinceSessionEnded = TimeSpan.FromMilliseconds(31) };
 

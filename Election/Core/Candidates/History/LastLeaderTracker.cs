@@ -83,6 +83,7 @@ internal sealed class LastLeaderTracker(ElectionContext context)
         {
             Previous = _leader,
             Released = endedAt is not null && (wasReleased ?? _released),
+            EndedEarly = endedAt is not null,
             Leaderless = Clock.GetElapsedTime(endedAt ?? _trustEndsAt),
             SinceLastAlive = Clock.GetElapsedTime(_lastAliveAt),
             IsLowerBound = endedAt is null || wasCutOff,

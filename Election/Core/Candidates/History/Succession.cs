@@ -34,6 +34,19 @@ internal sealed record Succession
     /// </summary>
     public string? FailoverReason { get; init; }
 
+    /// <summary>Whether the lease became free before it was due to expire.</summary>
+    public bool EndedEarly { get; init; }
+
+    /// <summary>Whether a handover would have looked like this failover, so that only a note can show which.</summary>
+    public bool MayBeHandover => FailoverReason switch
+    {
+        // A process that exits immediately after its release looks like one whose lease a follower has released.
+        "died" => WasHandedOver,
+        // A store does not have to report whether a lease was released.
+        "expired" => EndedEarly && !CutOff && EndReason is null,
+        _ => false,
+    };
+
     /// <summary>
     /// How much longer than <see cref="Leaderless"/> the time without a leader may have been: the time from the
     /// previous leader's last sign of life to the end of its trust window. Null if the end of its term was observed.

@@ -51,7 +51,9 @@ internal sealed class TermRecorder(
         try
         {
             var reading = ReadFactsAsync();
-            var sawFailover = leadership.Succession.FailoverReason is not null;
+            // During an outage, this node may have missed later terms than the one that it observed.
+            var sawFailover =
+                leadership.Succession is { FailoverReason: not null, MayBeHandover: false, FollowsOutage: false };
             if (sawFailover)
                 LogFailoverInItsTrace(ObservedFacts.ToTransition());
 

@@ -79,9 +79,8 @@ internal sealed record TransitionFacts(
     private bool WasCompleted(HandoverNote note, string? failoverReason) => failoverReason switch
     {
         null => true,
-        // A process that exits immediately after its release looks like one whose lease a follower has released.
-        "died" => Succession.WasHandedOver || note.DrainMs is not null,
-        _ => false,
+        "died" when note.DrainMs is not null => true,
+        _ => Succession.MayBeHandover,
     };
 
     /// <summary>Infers why a term ended that this node did not see fail, and that left no note.</summary>
