@@ -124,7 +124,8 @@ public sealed class JobsTableTests : PageTestBase
             await RecordRunAsync(Memory, term, $"job-{i:00}", error: i is 17 or 38 ? "Line one.\nLine two." : null);
         var dashboard = await DashboardAsync(Memory);
 
-        var page = await dashboard.PageAsync("n1 has led", "30 more jobs without problems");
+        // The right edge of the timeline advances in steps, so it reaches the latest runs after the table does.
+        var page = await dashboard.PageAsync("n1 has led", "30 more jobs without problems", "32 more jobs with runs");
 
         var visible = page[..page.IndexOf("<details", StringComparison.Ordinal)];
         Assert.Equal(
