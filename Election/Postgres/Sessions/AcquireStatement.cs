@@ -1,4 +1,5 @@
 using Npgsql;
+using static AspireElection.Stores.Postgres.AcquireParameters;
 
 namespace AspireElection.Stores.Postgres;
 
@@ -12,45 +13,42 @@ internal sealed class AcquireStatement(
 {
     // If a shared lock cannot be acquired, its owner is alive. A fencing token is at least the server's time in
     // microseconds. server_epoch has the form start/timeline/marker.
-    // $1 to $12: one array per field of the requests (see AcquireRequest). "seen" is the highest token that the
-    // candidate has observed.
-    // $13: this session's holder key. $14: the lease duration in milliseconds. $15: the server's start time and
-    // timeline. $16: the longest lease duration among the session's leases.
-    // $17: for each request, whether an unreleased lease must expire first.
-    // $18: this session's backend. No other backend may acquire a lock.
     private static readonly string Text = $"""
         WITH server AS MATERIALIZED (
             -- The marker is unlogged, so it changes after a crash, a promotion or a restore, any of which may have lost
             -- the last commits.
-            SELECT concat(mark) AS mark, concat($15::text, mark) AS epoch,
-                (date_part('epoch', made) * 1e6)::bigint AS born,
+            SELECT concat(mark) AS mark, concat({ServerStart}::text, mark) AS epoch,
+                (date_part('epoch', made) * 1e6)::bigint AS marker_created_us,
                 greatest(0, 1000 * date_part('epoch',
                     now() - greatest(pg_postmaster_start_time(), coalesce(made, now())))) AS age_ms,
                 {Sql.AsynchronousCommit}
-            FROM (SELECT) AS once LEFT JOIN election_marker ON one WHERE pg_backend_pid() = $18),
+            FROM (SELECT) AS once LEFT JOIN election_marker ON one WHERE pg_backend_pid() = {Backend}),
         attempt AS MATERIALIZED (
             SELECT request.*, epoch, better, last.token AS before, lease_ms AS lease_before, lock_key AS holder,
                 CASE WHEN server_epoch <> epoch AND lease_ms > age_ms
                     THEN lease_ms - age_ms ELSE lease_ms END AS left_ms,
                 -- Older versions update the row late, and signal the release through application_name until then.
                 CASE WHEN last.mark = server.mark
-                    THEN released OR (lock_key = old_key AND concat('{SessionSettings.Name} released ', last.token)
+                    THEN released OR (lock_key = legacy_key AND concat('{SessionSettings.Name} released ', last.token)
                     IS NOT DISTINCT FROM (SELECT (pg_stat_get_activity(backend_pid)).application_name))
                 END AS was_released,
                 CASE
                     WHEN NOT released AND NOT pg_try_advisory_xact_lock_shared(lock_key)
-                        AND (lock_key = old_key OR NOT pg_try_advisory_xact_lock_shared(lease_key)) THEN 'held'
+                        AND (lock_key = legacy_key OR NOT pg_try_advisory_xact_lock_shared(lease_key)) THEN 'held'
                     -- A restart dropped the locks, but a leader may still trust its lease. After a crash, a recorded
                     -- release is not trusted either.
-                    WHEN server_epoch <> epoch AND lease_ms > age_ms AND outlasted <> concat(last.token, ' ', epoch)
+                    WHEN server_epoch <> epoch AND lease_ms > age_ms
+                        AND expired_term <> concat(last.token, ' ', epoch)
                         AND (last.mark <> server.mark OR (NOT released AND last.incarnation <> request.incarnation))
                             THEN 'outlast'
                     -- The session has ended, but a partitioned leader may not have noticed. Its last renewal was no
                     -- later than now.
                     WHEN waits_for_expiry AND NOT released AND last.incarnation <> request.incarnation
-                        AND outlasted <> concat(last.token, ' ', epoch) THEN 'unexpired'
-                    WHEN alive > coalesce(last.token, 0) OR (alive > 0 AND alive < born) THEN 'forgotten'
-                    WHEN better > CASE WHEN coalesce(last.token, 0) = freed THEN patience ELSE 0 END THEN 'better'
+                        AND expired_term <> concat(last.token, ' ', epoch) THEN 'unexpired'
+                    WHEN oldest_trusted_term > coalesce(last.token, 0)
+                        OR (oldest_trusted_term > 0 AND oldest_trusted_term < marker_created_us) THEN 'forgotten'
+                    WHEN better > CASE WHEN coalesce(last.token, 0) = last_term THEN elapsed_slots ELSE 0 END
+                        THEN 'better'
                     -- The checks above are valid only if the row has not changed since it was read.
                     WHEN last.token IS NOT NULL AND NOT EXISTS (
                         SELECT FROM election_terms t WHERE t.ctid = last.ctid AND t.token = last.token
@@ -58,14 +56,20 @@ internal sealed class AcquireStatement(
                     WHEN NOT pg_try_advisory_lock(lease_key) THEN 'busy'
                     -- Older versions lock this key exclusively. A shared lock excludes them, but not an election with
                     -- the same name in another schema.
-                    WHEN pg_try_advisory_lock_shared(old_key) THEN 'taken'
+                    WHEN pg_try_advisory_lock_shared(legacy_key) THEN 'taken'
                     WHEN pg_advisory_unlock(lease_key) THEN 'busy'
                 END AS answer
             FROM server
-            CROSS JOIN unnest($1::text[], $2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::int[],
-                $8::bigint[], $9::bigint[], $10::text[], $11::bigint[], $12::int[], $17::bool[])
-                WITH ORDINALITY AS request (election, lease_key, old_key, node_id, incarnation, address, priority, seen,
-                    alive, outlasted, freed, patience, waits_for_expiry, n)
+            CROSS JOIN unnest(
+                    {Elections}::text[], {LeaseKeys}::bigint[], {LegacyKeys}::bigint[],
+                    {NodeIds}::text[], {Incarnations}::text[], {Addresses}::text[], {Priorities}::int[],
+                    {HighestTokens}::bigint[], {OldestTrustedTerms}::bigint[], {ExpiredTerms}::text[],
+                    {LastTerms}::bigint[], {ElapsedSlots}::int[], {WaitsForExpiry}::bool[])
+                WITH ORDINALITY AS request (
+                    election, lease_key, legacy_key,
+                    node_id, incarnation, address, priority,
+                    highest_token, oldest_trusted_term, expired_term,
+                    last_term, elapsed_slots, waits_for_expiry, n)
             LEFT JOIN LATERAL (
                 SELECT ctid, token, incarnation, lease_ms, lock_key, backend_pid, server_epoch,
                     token = released_token AS released, split_part(server_epoch, '/', 3) AS mark
@@ -79,22 +83,24 @@ internal sealed class AcquireStatement(
         taken AS (
             INSERT INTO election_terms AS t (election, lock_key, node_id, incarnation, address, priority, lease_ms,
                 backend_pid, server_epoch, since, token)
-            SELECT election, $13, node_id, incarnation, address, priority, $14, pg_backend_pid(), epoch, now(),
-                greatest(before + 1, seen + 1, (date_part('epoch', clock_timestamp()) * 1e6)::bigint)
+            SELECT election, {HolderKey}, node_id, incarnation, address, priority, {LeaseMs},
+                pg_backend_pid(), epoch, now(),
+                greatest(before + 1, highest_token + 1, (date_part('epoch', clock_timestamp()) * 1e6)::bigint)
             FROM attempt WHERE answer = 'taken'
             ON CONFLICT (election) DO UPDATE
-                SET token = greatest(t.token + 1, excluded.token), lock_key = $13, node_id = excluded.node_id,
+                SET token = greatest(t.token + 1, excluded.token), lock_key = {HolderKey}, node_id = excluded.node_id,
                 incarnation = excluded.incarnation, address = excluded.address, priority = excluded.priority,
-                lease_ms = $14, backend_pid = excluded.backend_pid, server_epoch = excluded.server_epoch,
+                lease_ms = {LeaseMs}, backend_pid = excluded.backend_pid, server_epoch = excluded.server_epoch,
                 since = excluded.since
             RETURNING election, token)
         SELECT n, answer, coalesce(token, before, 0), was_released, holder, better, left_ms, epoch,
             -- From now on, the server ends this session if it is idle for one lease duration.
-            CASE WHEN token IS NOT NULL THEN (SELECT set_config('idle_session_timeout', $16, false)
-                || set_config('statement_timeout', ($14 / 2 + 1)::text, false)) END,
+            CASE WHEN token IS NOT NULL THEN (SELECT set_config('idle_session_timeout', {MaxLeaseMs}, false)
+                || set_config('statement_timeout', ({LeaseMs} / 2 + 1)::text, false)) END,
             -- The commit waits for the disk only if the previous row would not cover this term after a crash. It never
             -- waits for a standby.
-            CASE WHEN token IS NOT NULL AND (token > greatest(before, seen) + 1 AND lease_before >= $14) IS NOT TRUE
+            CASE WHEN token IS NOT NULL
+                AND (token > greatest(before, highest_token) + 1 AND lease_before >= {LeaseMs}) IS NOT TRUE
                 THEN set_config('synchronous_commit', 'local', true) END
         -- A FULL JOIN is never planned as a nested loop, which would be too slow for thousands of leases.
         FROM attempt FULL JOIN taken USING (election)
@@ -113,17 +119,27 @@ internal sealed class AcquireStatement(
         TimeSpan maxLeaseDuration,
         CancellationToken cancellationToken)
     {
-        var candidacies = requests.Select(w => w.Candidacy).ToArray();
+        var candidacies = requests.Select(r => r.Candidacy).ToArray();
+        // In the order of AcquireParameters.
         _batch.BatchCommands[0].WithParameters(
-            candidacies.Column(c => c.Election), candidacies.Column(c => keys.For(c).Lease),
-            candidacies.Column(c => keys.For(c).Legacy), candidacies.Column(c => c.Id.NodeId),
-            candidacies.Column(c => c.Id.Incarnation), candidacies.Column(c => c.Address),
-            candidacies.Column(c => c.Priority), candidacies.Column(c => c.HighestToken),
-            requests.Column(w => w.OldestTrustedTerm), requests.Column(w => w.ExpiredTerm),
-            requests.Column(w => w.LastTerm), requests.Column(w => w.ElapsedSlots),
-            holder, (long)Math.Ceiling(leaseDuration.TotalMilliseconds), serverStart,
+            candidacies.Column(c => c.Election),
+            candidacies.Column(c => keys.For(c).Lease),
+            candidacies.Column(c => keys.For(c).Legacy),
+            candidacies.Column(c => c.Id.NodeId),
+            candidacies.Column(c => c.Id.Incarnation),
+            candidacies.Column(c => c.Address),
+            candidacies.Column(c => c.Priority),
+            candidacies.Column(c => c.HighestToken),
+            requests.Column(r => r.OldestTrustedTerm),
+            requests.Column(r => r.ExpiredTerm),
+            requests.Column(r => r.LastTerm),
+            requests.Column(r => r.ElapsedSlots),
+            candidacies.Column(c => c.WaitsForExpiry),
+            holder,
+            (long)Math.Ceiling(leaseDuration.TotalMilliseconds),
             Sql.Milliseconds(maxLeaseDuration),
-            candidacies.Column(c => c.WaitsForExpiry), backend);
+            serverStart,
+            backend);
         await (_prepared ??= _batch.PrepareAsync(cancellationToken));
         var results = new AcquireResult[requests.Count];
         await _batch.QueryAsync(row => results[row.GetInt64(0) - 1] = ReadResult(row), cancellationToken);

@@ -16,12 +16,12 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
     // The holder's advisory lock is kept until the commit, so the sessions that it wakes see the terms marked as
     // released. Unlocking a lock that is not held only raises a warning.
     private const string Unlock = $"""
-        SELECT count(pg_advisory_unlock(lease_key)), count(pg_advisory_unlock_shared(old_key)),
+        SELECT count(pg_advisory_unlock(lease_key)), count(pg_advisory_unlock_shared(legacy_key)),
             {Sql.AsynchronousCommit},
             CASE WHEN $4 AND pg_backend_pid() = $5
                 THEN concat(pg_try_advisory_xact_lock($3), pg_advisory_unlock($3), pg_try_advisory_lock($3 + 1),
                 set_config('idle_session_timeout', '0', false), set_config('statement_timeout', '0', false)) END
-        FROM unnest($1::bigint[], $2::bigint[]) AS s (lease_key, old_key) WHERE pg_backend_pid() = $5
+        FROM unnest($1::bigint[], $2::bigint[]) AS s (lease_key, legacy_key) WHERE pg_backend_pid() = $5
         """;
 
     // If the leader stopped renewing, the term is not marked as released. The row only records that this session no
@@ -30,8 +30,9 @@ internal sealed class ReleaseStatement(NpgsqlConnection connection, int backend,
     private const string MarkAndUnlock = $"""
         WITH marked AS (
             UPDATE election_terms t SET released_token = CASE WHEN own.given THEN t.token ELSE t.released_token END,
-                lock_key = CASE WHEN own.given THEN t.lock_key ELSE own.old_key END
-            FROM unnest($6::text[], $7::bigint[], $8::bool[], $2::bigint[]) AS own (election, token, given, old_key)
+                lock_key = CASE WHEN own.given THEN t.lock_key ELSE own.legacy_key END
+            FROM unnest($6::text[], $7::bigint[], $8::bool[], $2::bigint[])
+                AS own (election, token, given, legacy_key)
             WHERE t.ctid = (SELECT ctid FROM election_terms
                 WHERE election = own.election AND token = own.token AND lock_key = $3 FOR UPDATE SKIP LOCKED)
             RETURNING 1)

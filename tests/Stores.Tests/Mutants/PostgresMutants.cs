@@ -24,14 +24,14 @@ internal static class PostgresMutants
                 "a frozen leader is never replaced",
                 new Edit(
                     Acquire,
-                    "set_config('idle_session_timeout', $16, false)",
+                    "set_config('idle_session_timeout', {MaxLeaseMs}, false)",
                     "set_config('idle_session_timeout', '0', false)")),
             SessionTest("The_server_ends_an_unresponsive_session_after_the_lease_duration")),
         new(
             new(
                 "a promotion is not detected",
                 "the promoted server has the term's row but not its lock",
-                new Edit(Acquire, "concat($15::text, mark) AS epoch", "left($15::text, 0) AS epoch")),
+                new Edit(Acquire, "concat({ServerStart}::text, mark)", "left({ServerStart}::text, 0)")),
             new DetectingTest(
                 typeof(RecoveryTests), "After_a_standby_promotion_the_next_term_waits_for_lease_expiry")),
         new(
@@ -66,10 +66,7 @@ internal static class PostgresMutants
             new(
                 "waiters do not yield to a higher priority",
                 "the fastest candidate acquires the lease, whatever its priority",
-                new Edit(
-                    Acquire,
-                    "WHEN better > CASE WHEN coalesce(last.token, 0) = freed THEN patience ELSE 0 END THEN 'better'",
-                    "")),
+                new Edit(Acquire, "THEN 'better'", "AND false THEN 'better'")),
             ConformanceTest("Each_release_grants_the_lease_only_to_the_waiter_with_the_highest_priority")),
         new(
             new(
@@ -89,7 +86,7 @@ internal static class PostgresMutants
             new(
                 "a restart is detected only from the postmaster's start time",
                 "a backend crash drops the locks but does not change that time",
-                new Edit(Acquire, "concat($15::text, mark) AS epoch", "$15::text AS epoch")),
+                new Edit(Acquire, "concat({ServerStart}::text, mark) AS epoch", "{ServerStart}::text AS epoch")),
             BackendCrashTest),
         new(
             new(
@@ -110,13 +107,13 @@ internal static class PostgresMutants
             new(
                 "a term with a longer lease duration is not flushed to disk",
                 "a term that is lost in a crash outlasts the duration in the surviving row",
-                new Edit(Acquire, "AND lease_before >= $14", "")),
+                new Edit(Acquire, "AND lease_before >= {LeaseMs}", "")),
             RecoveryTest(FlushTestName, false)),
         new(
             new(
                 "a token that is not a timestamp is not flushed to disk",
                 "the next term after a crash may get the same token",
-                new Edit(Acquire, "token > greatest(before, seen) + 1 AND", "")),
+                new Edit(Acquire, "token > greatest(before, highest_token) + 1 AND", "")),
             RecoveryTest(FlushTestName, false)),
         new(
             new(
@@ -146,14 +143,14 @@ internal static class PostgresMutants
             new(
                 "the token ignores the highest token that the candidate has seen",
                 "after a data loss, only the candidates know that token",
-                new Edit(Acquire, "before + 1, seen + 1,", "before + 1,")),
+                new Edit(Acquire, "before + 1, highest_token + 1,", "before + 1,")),
             ConformanceTest(
                 "A_granted_fencing_token_and_all_later_ones_exceed_the_highest_that_the_candidate_has_seen")),
         new(
             new(
                 "a known term is ignored after a data loss",
                 "the empty database grants a lease that another node still trusts",
-                new Edit(Acquire, "alive > coalesce(last.token, 0) OR (alive > 0 AND alive < born)", "false")),
+                new Edit(Acquire, "r => r.OldestTrustedTerm", "_ => 0L")),
             ConformanceTest("After_a_data_loss_a_candidate_waits_until_the_lease_that_it_observed_expires")),
         new(
             new(
