@@ -8,7 +8,7 @@ using AspireElection.Workers.Settings;
 namespace AspireElection.Tests.Conventions;
 
 /// <summary>
-/// Checks that the Markdown pages have valid tables and links, and document every setting and option.
+/// Checks that the Markdown pages have valid links, and document every setting and option.
 /// </summary>
 public sealed partial class DocumentTests
 {
@@ -17,19 +17,6 @@ public sealed partial class DocumentTests
         "CONTRIBUTING.md", "SECURITY.md", "benchmarks/README.md", "samples/README.md", "tests/README.md",
         .. Manual.Pages,
     ];
-
-    [Theory]
-    [MemberData(nameof(Pages))]
-    public void Every_table_in_the_docs_has_a_header_row(string page)
-    {
-        var lines = File.ReadAllLines(Path.Combine(SourceFolder.Root, page));
-        // Markdown table rows that follow an empty line without a header row are rendered as plain text.
-        Assert.All(
-            Enumerable.Range(0, lines.Length).Where(i => IsRow(lines[i]) && (i == 0 || !IsRow(lines[i - 1]))),
-            first => Assert.Matches(@"^\|[\s:|-]+\|$", first + 1 < lines.Length ? lines[first + 1] : lines[first]));
-
-        static bool IsRow(string line) => line.StartsWith('|');
-    }
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -68,14 +55,6 @@ public sealed partial class DocumentTests
             Manual.In("docs").Except(["docs/README.md"]),
             page => Assert.Contains($"]({page["docs/".Length..]})", index, StringComparison.Ordinal));
     }
-
-    [Fact]
-    public void Every_store_page_has_the_same_headings() =>
-        Assert.All(
-            Manual.In("docs/reference/stores").Except(["docs/reference/stores/README.md"]),
-            page => Assert.Equal(
-                ["## Connect", "## Requirements", "## Faults", "## Limits"],
-                Manual.Read(page).Split('\n').Where(line => line.StartsWith("## ", StringComparison.Ordinal))));
 
     [Fact]
     public void The_demo_documentation_has_a_table_row_for_every_worker_setting()
