@@ -9,6 +9,9 @@ namespace AspireElection.Tests.Conventions;
 [Suite(TestSuite.Smoke)]
 public sealed class RunScriptTests : IDisposable
 {
+    /// <summary>Bash warns on the error stream if the locale that it inherits is not installed.</summary>
+    private const string PlainLocale = "LC_ALL=C";
+
     private readonly string _tools;
 
     public RunScriptTests()
@@ -68,7 +71,7 @@ public sealed class RunScriptTests : IDisposable
     {
         var info = new ProcessStartInfo(Path.Combine(SourceFolder.Root, script), "--help");
         info.Environment.Remove("HOME");
-        await using var run = new WorkerProcess(info, []);
+        await using var run = new WorkerProcess(info, [PlainLocale]);
         Assert.Equal(0, await run.WaitForExitAsync());
         Assert.Empty(run.Errors);
         Assert.StartsWith(expectedPrefix, run.Output[0], StringComparison.Ordinal);
@@ -85,7 +88,7 @@ public sealed class RunScriptTests : IDisposable
         var (script, arguments) = command.Split(' ', 2) switch { var parts => (parts[0], parts[1]) };
         await using var run = new WorkerProcess(
             new ProcessStartInfo(Path.Combine(SourceFolder.Root, script), arguments),
-            [$"PATH={_tools}:{Environment.GetEnvironmentVariable("PATH")}"]);
+            [$"PATH={_tools}:{Environment.GetEnvironmentVariable("PATH")}", PlainLocale]);
         return (await run.WaitForExitAsync(), run.Output, run.Errors);
     }
 }
