@@ -133,29 +133,40 @@ public abstract partial class StoreConformance<TStore>
         IElectionStore[] stores = [await OpenStoreAsync(), await OpenStoreAsync(), await OpenStoreAsync()];
         var holders = 0;
         var last = 0L;
-        var competing = Task.WhenAll(Enumerable.Range(0, 6).Select(async n =>
+        var lostTerms = 0;
+        var candidates = Enumerable.Range(0, 6).Select(CompeteAsync).ToList();
+
+        // Each handover has a separate timeout, because 60 of them take long on a store that polls slowly.
+        while (candidates.Count > 0)
         {
-            var store = stores[n % stores.Length];
+            var seen = Volatile.Read(ref last);
+            await Until(
+                () => candidates.Exists(c => c.IsCompleted) || Volatile.Read(ref last) != seen, "the next term starts");
+            // A failed candidate keeps its lease, so waiting for the others would hide its failure behind a timeout.
+            foreach (var ended in candidates.FindAll(c => c.IsCompleted))
+            {
+                await ended;
+                candidates.Remove(ended);
+            }
+        }
+
+        Assert.True(lostTerms <= 6, $"Rivals ended {lostTerms} of 60 terms.");
+
+        async Task CompeteAsync(int node)
+        {
+            var store = stores[node % stores.Length];
             for (var cycle = 0; cycle < 10; cycle++)
             {
-                var grant = await Campaign(store, CreateCandidacy($"node-{n}", priority: cycle % 3));
+                var grant = await Campaign(store, CreateCandidacy($"node-{node}", priority: cycle % 3));
                 Assert.Equal(1, Interlocked.Increment(ref holders));
                 Assert.True(
                     grant.Term.Token > Interlocked.Exchange(ref last, grant.Term.Token),
                     "The fencing token did not increase.");
-                Assert.Equal(RenewAnswer.Renewed, await Renew(store, grant.Term));
+                if (!await RenewContestedAsync(store, grant.Term))
+                    Interlocked.Increment(ref lostTerms);
                 Interlocked.Decrement(ref holders);
                 await Release(store, grant.Term);
             }
-        }));
-
-        // Each handover has a separate timeout, because 60 of them take long on a store that polls slowly.
-        while (!competing.IsCompleted)
-        {
-            var seen = Volatile.Read(ref last);
-            await Until(() => competing.IsCompleted || Volatile.Read(ref last) != seen, "the next term starts");
         }
-
-        await competing;
     }
 }

@@ -107,7 +107,7 @@ public abstract partial class StoreConformance<TStore>
             "a successor did not acquire the lease before its reservation expired");
 
     /// <returns>
-    /// False if waiters acquired the lease out of order because a handover outlasted the next waiter's reservation.
+    /// False if a handover outlasted the next waiter's reservation, and another waiter then interfered.
     /// </returns>
     private async Task<bool> TryAssertHandoverOrderAsync(
         (string Node, int Priority)[] arrivals, string[] expected, string election)
@@ -134,7 +134,12 @@ public abstract partial class StoreConformance<TStore>
             (releasing, term) = (campaigns[node].Store, granted.Term);
             campaigns.Remove(node);
             Assert.DoesNotContain(campaigns.Values, c => c.Granted.IsCompleted);
-            Assert.Equal(RenewAnswer.Renewed, await Renew(releasing, term));
+            if (!await RenewContestedAsync(releasing, term))
+            {
+                Assert.True(Clock.GetElapsedTime(released) > ReservationDuration, "A rival ignored the reservation.");
+                return false;
+            }
+
             await AfterHandoverAsync(election, campaigns.Count);
         }
 

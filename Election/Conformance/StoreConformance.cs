@@ -80,6 +80,12 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
     /// </summary>
     protected virtual Task CrashServerAsync() => Task.CompletedTask;
 
+    /// <summary>
+    /// Whether a candidate that lost a simultaneous campaign can end the winner's term, as a higher term does in Raft.
+    /// No other candidate may be granted the lease until the winner has released it.
+    /// </summary>
+    private protected virtual bool RivalsCanEndNewTerm => false;
+
     /// <summary>Runs after each handover in the tests of queue order, with the number of remaining waiters.</summary>
     private protected virtual Task AfterHandoverAsync(string election, int waiters) => Task.CompletedTask;
 
@@ -92,6 +98,20 @@ public abstract partial class StoreConformance<TStore> : StoreTestBase
 
     private protected async Task<RenewAnswer> Renew(IElectionStore store, Term term, TimeSpan? leaseDuration = null) =>
         await store.RenewAsync(term, leaseDuration ?? LongLease, TestCancellation).AsTask().WaitAsync(WaitTimeout);
+
+    /// <summary>
+    /// Asserts that a term for which several candidates campaigned is renewed. Returns false instead if it is lost and
+    /// <see cref="RivalsCanEndNewTerm"/> allows that.
+    /// </summary>
+    private async Task<bool> RenewContestedAsync(IElectionStore store, Term term)
+    {
+        var answer = await Renew(store, term);
+        if (answer == RenewAnswer.Lost && RivalsCanEndNewTerm)
+            return false;
+
+        Assert.Equal(RenewAnswer.Renewed, answer);
+        return true;
+    }
 
     private protected async Task Release(IElectionStore store, Term term) =>
         await store.ReleaseAsync(term, TestCancellation).AsTask().WaitAsync(WaitTimeout);

@@ -6,7 +6,7 @@ namespace AspireElection.Stores.Quorum;
 public sealed partial class QuorumStore
 {
     /// <summary>How long to wait for a majority to respond.</summary>
-    private static readonly TimeSpan MajorityTimeout = TimeSpan.FromMilliseconds(700);
+    internal TimeSpan MajorityTimeout { get; set; } = TimeSpan.FromMilliseconds(700);
 
     /// <inheritdoc/>
     public async ValueTask<IReadOnlyList<Member>> HeartbeatAsync(Member self, CancellationToken cancellationToken)

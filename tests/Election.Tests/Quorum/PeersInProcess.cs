@@ -91,6 +91,9 @@ internal sealed class PeersInProcess : IAsyncDisposable
         }
 
         await Task.WhenAll(Stores.Select(WaitUntilConnectedAsync));
+        // A node repeats a request that a stalled peer has missed, but a test that calls the store directly does not.
+        foreach (var store in Stores)
+            store.MajorityTimeout = RequestTimeout.Max;
     }
 
     /// <summary>

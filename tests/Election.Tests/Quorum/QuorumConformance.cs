@@ -24,6 +24,9 @@ public sealed class QuorumConformance : StoreConformance<QuorumStore>
     /// </summary>
     protected override TimeSpan ReservationDuration => TimeSpan.FromMilliseconds(50);
 
+    /// <summary><see cref="Protocol.AbandonedTermTests"/> has the sequence of messages.</summary>
+    private protected override bool RivalsCanEndNewTerm => true;
+
     public override async ValueTask InitializeAsync() => _peers = await PeersInProcess.StartAsync(3);
 
     public override async ValueTask DisposeAsync()
