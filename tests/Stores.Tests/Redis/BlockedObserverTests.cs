@@ -75,7 +75,7 @@ public sealed class BlockedObserverTests(RedisServer server) : RedisTests(server
     }
 
     private static ElectionOptions CreateOptions(string node = "node-1") =>
-        new() { NodeId = node, LeaseDuration = LongLease, ReplacesDisconnectedAtOnce = true };
+        new() { NodeId = node, LeaseDuration = LongLease, FailoverOnDisconnect = true };
 
     /// <summary>Blocks its callers until it is disposed.</summary>
     private sealed class Gate : IDisposable

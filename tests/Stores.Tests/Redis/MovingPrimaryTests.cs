@@ -203,7 +203,7 @@ public sealed class MovingPrimaryTests(RedisServer server) : RedisTests(server)
         {
             NodeId = node,
             LeaseDuration = LongLease,
-            ReplacesDisconnectedAtOnce = failoverOnDisconnect,
+            FailoverOnDisconnect = failoverOnDisconnect,
         });
 
     private async Task<(int Port, IDatabase Admin)> StartServerAsync()

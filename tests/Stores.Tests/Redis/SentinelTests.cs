@@ -49,19 +49,19 @@ public sealed class SentinelTests : RespServerTests
     public async Task An_observer_ignores_a_term_that_only_the_old_primary_has_granted()
     {
         var redis = await DeployAsync();
-        var (store, oldPrimary) =
-            (await StoreAsync(redis.ConnectionString), await StoreAsync($"127.0.0.1:{redis.Primary.Port}"));
+        var store = await StoreAsync(redis.ConnectionString);
+        var oldPrimary = await StoreAsync($"127.0.0.1:{redis.Primary.Port}");
+        // Sentinel cannot reconfigure the old primary, which would close the observer's subscription.
+        await redis.Primary.SendAsync("ACL SETUSER default -slaveof -replicaof");
         await redis.FailOverAsync();
-        await AcquireWhenAvailable(store, () => CreateCandidacy("current", election: "another"));
+        await AcquireWhenAvailable(store, () => CreateCandidacy("current"));
         await using var watching = store.ObserveAsync(Election, TestCancellation).GetAsyncEnumerator();
         Assert.True(await watching.MoveNextAsync());
 
         await Acquire(oldPrimary, CreateCandidacy("stale"));
-        await AcquireWhenAvailable(store, () => CreateCandidacy("current"));
 
-        while (watching.Current.Leader is null)
-            Assert.True(await watching.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
-        Assert.Equal("current", watching.Current.Leader.NodeId);
+        Assert.True(await watching.MoveNextAsync().AsTask().WaitAsync(WaitTimeout));
+        Assert.Equal("current", watching.Current.Leader?.NodeId);
     }
 
     [Fact]
