@@ -110,6 +110,20 @@ public sealed class BusyLeaderTests : SimulatedHostTests
         Assert.Equal(LossReason.Lost, _runs[0].EndedBecause);
     });
 
+    [Fact]
+    public void A_starved_leader_verifies_a_doubt_before_the_next_check_of_the_pool() => Run(async () =>
+    {
+        await using var leader = await StartLeaderAsync();
+        await World.StarvePoolAsync(Lease / 2);
+        await Store.ReleaseAsync(_runs[0].Term, CancellationToken.None);
+        await World.DelayAsync(TimeSpan.FromMilliseconds(1));
+
+        leader.Node.Context.Node.Doubt();
+        await World.DelayAsync(TimeSpan.FromMilliseconds(10));
+
+        Assert.Equal(LossReason.Lost, _runs[0].EndedBecause);
+    });
+
     [Theory]
     [InlineData(true, HealthStatus.Degraded)]
     [InlineData(false, HealthStatus.Unhealthy)]

@@ -12,7 +12,7 @@ public sealed class MutantSourceTests
                 .. SimulatedStoreMutants.Etcd, .. SimulatedStoreMutants.Files, .. RaftMutants.All,
                 .. RecordMutants.Simulated, .. RecordMutants.Tested.Select(m => m.Mutant),
                 .. PartitionMutants.All.Select(m => m.Tested.Mutant), .. WorkMutants.All.Select(m => m.Mutant),
-                .. MigrationMutants.All,
+                .. MigrationMutants.All, .. CoreMutants.Tested.Select(m => m.Mutant),
             ]));
 
     [Fact]
@@ -20,6 +20,7 @@ public sealed class MutantSourceTests
     {
         var assembly = typeof(MutantSourceTests).Assembly;
         var tests = RecordMutants.Tested.Concat(WorkMutants.All).Concat(PartitionMutants.All.Select(m => m.Tested))
+            .Concat(CoreMutants.Tested)
             .Select(mutant => (Tests: mutant.Class, Fact: mutant.Method))
             .Concat(RaftMutants.Scenarios.Values)
             .Where(test => test.Tests.Project == assembly.GetName().Name)

@@ -18,6 +18,9 @@ public sealed class CoreMutantTests(ITestOutputHelper output) : IClassFixture<Bu
     public void Every_mutant_of_the_core_is_detected() => AssertDetected(CoreMutants.All, string.Empty);
 
     [Fact]
+    public void Every_other_mutant_of_the_core_fails_its_test() => AssertDetected(CoreMutants.Tested);
+
+    [Fact]
     public void Every_mutant_of_shared_sessions_is_detected() =>
         AssertDetected(SharedSessionMutants.All, nameof(StoreKind.Session));
 

@@ -1,6 +1,6 @@
 namespace AspireElection.Tests.Mutants;
 
-/// <summary>Typical defects of leader election libraries. A checker of the simulation must detect each one.</summary>
+/// <summary>Typical defects of leader election libraries. A checker or a test must detect each one.</summary>
 internal static class CoreMutants
 {
     private const string CandidateLoop = "Core/Candidates/Leading/CandidateLoop.cs";
@@ -14,6 +14,16 @@ internal static class CoreMutants
     private const string LeaseObserver = "Core/Candidates/Following/LeaseObserver.cs";
     private const string JobRules = "Core/Execution/Jobs/Rules/JobRules.Planning.cs";
     private const string RecordDraft = "Core/JobModel/Records/RecordDraft.cs";
+
+    /// <summary>Defects whose effect is within the checkers' bounds, each with the test that detects it.</summary>
+    public static IReadOnlyList<TestedMutant> Tested { get; } =
+    [
+        new(
+            new("a doubt waits for the next check of the pool", "a busy leader whose lease is lost steps down late",
+                new Edit(LeaderLoop, "_context.Backup?.OnDoubt();", string.Empty)),
+            TestClass.BusyLeaderTests,
+            "A_starved_leader_verifies_a_doubt_before_the_next_check_of_the_pool"),
+    ];
 
     public static IReadOnlyList<Mutant> All { get; } =
     [
@@ -106,8 +116,6 @@ internal static class CoreMutants
                 BackupRenewer,
                 "failure = exception;",
                 "failure = exception; term.Renewer.ApplyRenewal(sentAt, RenewAnswer.Renewed);")),
-        new("a doubt waits for the next check of the pool", "a busy leader whose session has ended steps down late",
-            new Edit(LeaderLoop, "_context.Backup?.OnDoubt();", string.Empty)),
 
         // The end of a term.
         new("the loss is not signaled", "the Lost token is never canceled, so work overlaps with the next leader's",

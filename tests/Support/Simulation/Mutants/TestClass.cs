@@ -7,6 +7,7 @@ namespace AspireElection.Tests.Mutants;
 /// </summary>
 internal sealed record TestClass(string Project, string FullName)
 {
+    public static readonly TestClass BusyLeaderTests = Quick("Hosting");
     public static readonly TestClass ServiceRestartTests = Quick("Hosting");
     public static readonly TestClass ServiceTokenTests = Quick("Hosting");
     public static readonly TestClass JobCommandTests = Quick("Jobs");

@@ -157,6 +157,8 @@ internal sealed class SimulatedWorld : SynchronizationContext, ISimulatedContext
     {
         public override long PoolStarvedAt => world.IsPoolStarved ? world.Clock.Now : world._poolFullAt;
 
+        public override bool IsPoolFull => world.IsPoolStarved;
+
         public override bool IsExecuting(PoolUsage work) => world.IsExecuting(work);
 
         public override IDisposable WatchPool(Action onFull)
