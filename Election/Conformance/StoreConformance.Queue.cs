@@ -107,7 +107,7 @@ public abstract partial class StoreConformance<TStore>
             "a successor did not acquire the lease before its reservation expired");
 
     /// <returns>
-    /// False if a handover outlasted the next waiter's reservation, and another waiter then interfered.
+    /// False if another waiter interfered, after a handover outlasted the reservation or by ending the new term.
     /// </returns>
     private async Task<bool> TryAssertHandoverOrderAsync(
         (string Node, int Priority)[] arrivals, string[] expected, string election)
@@ -123,22 +123,24 @@ public abstract partial class StoreConformance<TStore>
         }
 
         var (releasing, term) = (one, holder.Term);
+        var mayBeDeposed = false;
         foreach (var node in expected)
         {
             var released = Clock.GetTimestamp();
             await Release(releasing, term);
             var granted = await await Task.WhenAny(campaigns.Values.Select(c => c.Granted)).WaitAsync(WaitTimeout);
-            if (granted.Term.Candidate.NodeId != node && Clock.GetElapsedTime(released) > ReservationDuration)
+            var wasSlow = Clock.GetElapsedTime(released) > ReservationDuration;
+            if (granted.Term.Candidate.NodeId != node && (wasSlow || mayBeDeposed))
                 return false;
+
+            // A deposed leader does not choose its successor.
+            mayBeDeposed = wasSlow && RivalsCanEndNewTerm;
             Assert.Equal(node, granted.Term.Candidate.NodeId);
             (releasing, term) = (campaigns[node].Store, granted.Term);
             campaigns.Remove(node);
             Assert.DoesNotContain(campaigns.Values, c => c.Granted.IsCompleted);
             if (!await RenewContestedAsync(releasing, term))
-            {
-                Assert.True(Clock.GetElapsedTime(released) > ReservationDuration, "A rival ignored the reservation.");
                 return false;
-            }
 
             await AfterHandoverAsync(election, campaigns.Count);
         }

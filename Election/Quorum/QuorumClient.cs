@@ -15,7 +15,6 @@ namespace AspireElection.Stores.Quorum;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class QuorumClient : IAsyncDisposable
 {
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly PeerList _peers;
@@ -47,6 +46,9 @@ public sealed class QuorumClient : IAsyncDisposable
             static () => false,
             OnMessage);
     }
+
+    /// <summary>How long to wait for the peers to respond.</summary>
+    internal TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Yields the lease as known to a majority, and then each change. Polls four times per second.</summary>
     /// <exception cref="StoreUnavailableException">No majority is reachable.</exception>

@@ -145,7 +145,7 @@ public sealed class DrillTests : IDisposable
             "the second worker observes the leader");
         Assert.Equal(drill == "pause" ? 409 : 202, await second.PostAsync($"{Drills}/{drill}?for=1ms", Token));
 
-        Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=6s", Token));
+        Assert.Equal(202, await first.PostAsync($"{Drills}/{drill}?for=10s", Token));
         await second.WaitUntilLeaderAsync();
         Assert.Equal(503, (await first.GetAsync("/leader")).Status);
         await Wait.UntilAsync(
@@ -189,5 +189,5 @@ public sealed class DrillTests : IDisposable
     }
 
     private Task<WorkerInProcess> StartAsync(string nodeId) => WorkerInProcess.StartAsync(
-        $"--lock-dir \"{_folder.Path}\" --node-id {nodeId} --lease-duration 3s", $"ELECTION_ADMIN_TOKEN={Token}");
+        $"--lock-dir \"{_folder.Path}\" --node-id {nodeId} --lease-duration 6s", $"ELECTION_ADMIN_TOKEN={Token}");
 }

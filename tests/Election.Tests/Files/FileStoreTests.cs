@@ -169,7 +169,8 @@ public sealed class FileStoreTests : FolderFixture
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows cannot move a directory that contains an open file.");
         var store = CreateStore();
-        await Campaign(store, CreateCandidacy("node-1", leaseDuration: TimeSpan.FromSeconds(3))).WaitAsync(WaitTimeout);
+        // The lease is not renewed, and must outlast the steps up to the release on a busy machine.
+        await Campaign(store, CreateCandidacy("node-1", leaseDuration: WaitTimeout / 2)).WaitAsync(WaitTimeout);
         var informed = new Candidacy("jobs", new CandidateId("node-2", "x"), TimeSpan.FromSeconds(60))
         {
             RetryPeriod = TimeSpan.FromMilliseconds(50),

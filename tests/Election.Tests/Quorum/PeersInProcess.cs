@@ -42,7 +42,13 @@ internal sealed class PeersInProcess : IAsyncDisposable
         await OpenAsync([]);
     }
 
-    public QuorumClient Client(params string[] initial) => new(_addresses, initial, Key, BootClock.Instance);
+    public async Task<QuorumClient> ConnectClientAsync(params string[] initial)
+    {
+        var client = new QuorumClient(_addresses, initial, Key, BootClock.Instance);
+        await WaitUntilConnectedAsync(() => client.ListAsync("connected", default));
+        client.RequestTimeout = RequestTimeout.Max;
+        return client;
+    }
 
     public static void MapQuorum(WebApplication server, QuorumStore store)
     {
@@ -90,23 +96,25 @@ internal sealed class PeersInProcess : IAsyncDisposable
             await ServeAsync(_addresses[id], store);
         }
 
-        await Task.WhenAll(Stores.Select(WaitUntilConnectedAsync));
-        // A node repeats a request that a stalled peer has missed, but a test that calls the store directly does not.
         foreach (var store in Stores)
+        {
+            await WaitUntilConnectedAsync(() => store.ListAsync("connected", default).AsTask());
+            // A node repeats a request that a stalled peer has missed, but a test that calls the store does not.
             store.MajorityTimeout = RequestTimeout.Max;
+        }
     }
 
     /// <summary>
-    /// Waits until the peer reaches a majority. Connecting can be slow when other tests keep all cores busy, and no
+    /// Waits until a request reaches a majority. Connecting can be slow when other tests keep all cores busy, and no
     /// test measures the time to connect.
     /// </summary>
-    private static async Task WaitUntilConnectedAsync(QuorumStore store)
+    private static async Task WaitUntilConnectedAsync(Func<Task> request)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await store.ListAsync("connected", CancellationToken.None);
+                await request();
                 return;
             }
             catch (StoreUnavailableException) when (attempt < 40)

@@ -102,7 +102,7 @@ public sealed class PeersTests
     public async Task A_client_with_the_cluster_key_reads_the_leader_the_members_and_the_ledger()
     {
         await using var peers = await PeersInProcess.StartAsync(3);
-        await using var client = peers.Client();
+        await using var client = await peers.ConnectClientAsync();
         var grant = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
         await peers.Stores[0].WriteAsync(grant.Term, "key", "value", default);
         await peers.Stores[0]
@@ -124,7 +124,7 @@ public sealed class PeersTests
     public async Task A_client_counts_peers_that_were_promoted_to_voters_later_toward_the_majority()
     {
         await using var peers = await PeersInProcess.StartAsync(3, "p1");
-        await using var client = peers.Client("p1");
+        await using var client = await peers.ConnectClientAsync("p1");
         var first = await Acquire(peers.Stores[0], "p1", TimeSpan.FromSeconds(60));
         await peers.Stores[0].MakeEligibleAsync(Election, "p2", default).WaitAsync(Timeout);
         // The next membership change waits until a lease renewal is confirmed under the new voter configuration.
