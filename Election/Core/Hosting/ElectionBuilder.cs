@@ -294,7 +294,7 @@ public sealed class ElectionBuilder
             Services.AddKeyedSingleton<ILeaderJob>(election, (services, _) => new MigrationJob(
                 [.. services.GetKeyedServices<IMigrationStep>(election)],
                 DatabaseClient.FindAll(Services, services, election),
-                () => services.GetKeyedServices<IReplicaCache>(election)));
+                () => ReplicaCaches.FindAll(services, election)));
         }
 
         Services.AddKeyedSingleton(election, (services, _) => step(services));

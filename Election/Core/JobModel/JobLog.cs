@@ -53,6 +53,10 @@ internal static partial class JobLog
         "may be unusable until a retry succeeds: {Reason}")]
     public static partial void TypesNotReloaded(ILogger logger, string election, string reason);
 
+    [LoggerMessage(138, LogLevel.Warning,
+        "Election '{Election}': the caches are not reloaded after the migrations: {Reason}")]
+    public static partial void CachesNotReloaded(ILogger logger, string election, string reason);
+
     [LoggerMessage(HeldId, LogLevel.Warning,
         "Election '{Election}': {Crashes} nodes in a row failed while running '{Job}', which may have caused that. " +
         "It does not start for {Seconds:0.#} s")]

@@ -213,6 +213,20 @@ public sealed class WarmCacheTests : SimulatedHostTests
     });
 
     [Fact]
+    public void A_cache_without_Redis_fails_the_start_of_the_host_but_not_its_migrations() => Run(async () =>
+    {
+        await using var replica = new Replica("one", new InterceptedStore(Store), election => election
+            .AddMigrations<IServiceProvider>((_, _) => Task.CompletedTask)
+            .AddCacheWarming(Name, Period, (_, _) => Task.FromResult(1)));
+
+        await replica.Node.WaitForJobAsync("migrations").WaitAsync(TimeSpan.FromMinutes(1), World.Clock);
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(replica.StartAsync);
+
+        Assert.Contains("needs Redis", error.Message, StringComparison.Ordinal);
+        Assert.Single(replica.Log, line => line.Contains("the caches are not reloaded", StringComparison.Ordinal));
+    });
+
+    [Fact]
     public void A_host_without_Redis_or_with_a_short_maximum_age_does_not_start() => Run(async () =>
     {
         await using var withoutRedis = new Replica("one", new InterceptedStore(Store), election => Add(election, null));
