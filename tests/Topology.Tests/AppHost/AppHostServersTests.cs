@@ -69,7 +69,7 @@ public sealed class AppHostServersTests
         using var engines = new FakeExecutables();
         engines.Add("docker", FailingRun);
         engines.Add("podman", "");
-        using var host = Start(engines, "--servers", "auto");
+        using var host = Start(engines, "--servers", "auto", "--Logging:LogLevel:Aspire.Hosting.Dcp=Information");
 
         Assert.Equal(
             "redis: runs in a container, because podman is available", await WaitForLineAsync(host, "redis: "));
