@@ -29,7 +29,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
 
     /// <remarks>
     /// Each row is a separate process, which must end before its first garbage collection. That rules out the
-    /// folder Core. Tests that start <c>dotnet</c> or read the checkout cannot run either.
+    /// folder Core and the histories. Tests that start <c>dotnet</c> or read the checkout cannot run either.
     /// </remarks>
     [Theory]
     [InlineData("Election.Tests", "AspNetCore.AdminApiTests", "AspNetCore.AuthorizationTests")]
@@ -159,6 +159,7 @@ public sealed partial class WindowsTests(Wine wine) : IClassFixture<Wine>
         await QuickTests.BuildAsync(project);
         var assembly = Command.AssemblyPath(project);
         var filter = classes.SelectMany(name => new[] { "-class", $"AspireElection.Tests.{name}" }).ToList();
+        filter.AddRange(["-class-", "*.Histories.*"]);
         var report = Path.Combine(wine.Scratch, $"{Guid.NewGuid():N}.xml");
 
         using var runner = wine.Start(
