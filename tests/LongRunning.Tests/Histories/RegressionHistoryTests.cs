@@ -43,6 +43,7 @@ public sealed class RegressionHistoryTests
     [InlineData(1270, StoreKind.Records)]
     [InlineData(2357, StoreKind.Records)]
     [InlineData(7167, StoreKind.Records)]
+    [InlineData(11581, StoreKind.Records)]
     [InlineData(15878, StoreKind.Records)]
     [InlineData(16449, StoreKind.Records)]
     public void A_simulated_history_that_once_failed_satisfies_every_invariant(int seed, object store)

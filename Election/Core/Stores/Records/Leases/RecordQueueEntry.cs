@@ -76,6 +76,11 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         var content = new LeaseContent(term, GetRemainingQueue(seen.Lease));
         if (await WriteAsync(lease.TryReplaceAsync(seen, content, Timeout), cancellationToken))
         {
+            // A delayed write also succeeds if the store has granted a later term and lost it again. The candidate then
+            // waits for that term to expire, and acquires a higher token.
+            if (candidacy.HighestTokenOfOthers > token)
+                return null;
+
             return new Grant(new Term(candidacy.Election, candidacy.Id, token), anchor)
             {
                 PreviousTermReleased = previous is null || previous.IsHeldBy(candidacy.Id) ? null : previous.Released,
