@@ -151,7 +151,7 @@ internal static class RecordMutants
             new(
                 "the candidate's highest token is ignored",
                 "it may come from another store instance",
-                new Edit(Entry, "candidacy.HighestToken", "0")),
+                new Edit(Entry, "candidacy.HighestToken,", "0,")),
             TestClass.RecordLeaseTests,
             "A_token_exceeds_one_that_only_the_candidate_knows"),
         new(
