@@ -21,7 +21,7 @@ internal static class AcquireParameters
     public const string ElapsedSlots = "$12";
     public const string WaitsForExpiry = "$13";
 
-    /// <summary>The advisory lock whose release tells other sessions that the acquired leases are free.</summary>
+    /// <summary>The advisory lock whose release signals that the acquired leases are free.</summary>
     public const string HolderKey = "$14";
 
     /// <summary>The lease duration, in milliseconds.</summary>
