@@ -32,7 +32,7 @@ public sealed class AspireDashboardTests(AspireRun run)
 
         await AspireRun.Expect(RowOf(page, "cache-warming")).ToContainTextAsync("every 10s");
         await AspireRun.Expect(RowOf(page, "counters")).ToContainTextAsync("12 partitions, 12 running");
-        await AspireRun.Expect(page.GetByText("Unhealthy")).ToHaveCountAsync(0);
+        await WaitUntilNoRowIsUnhealthyAsync(page);
         await AspireRun.Expect(RowOf(page, "cache-warming").GetByRole(AriaRole.Link, new() { Name = "Runs" }))
             .ToHaveAttributeAsync("href", new Regex(@"^http://localhost:\d+/job\?election=.+&job=cache-warming$"));
         // The arguments of local servers would put the path of the checkout into the screenshot.
@@ -134,6 +134,16 @@ public sealed class AspireDashboardTests(AspireRun run)
             {
                 return (null, missing.Message);
             }
+        });
+    }
+
+    private static async Task WaitUntilNoRowIsUnhealthyAsync(IPage page)
+    {
+        var unhealthy = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "Unhealthy" });
+        await Wait.UntilAsync<string>("no unhealthy resource", AspireRun.WaitTimeout, async () =>
+        {
+            var rows = await unhealthy.AllInnerTextsAsync();
+            return (rows.Count == 0 ? "" : null, string.Join("; ", rows).ReplaceLineEndings(" "));
         });
     }
 
