@@ -53,4 +53,24 @@ public sealed class RegressionHistoryTests
         var faults = plan.Faults.Where(fault => fault.Kind != FaultKind.BusyPool).ToList();
         Assert.Null(new History(plan with { Faults = faults }).Run()?.Text());
     }
+
+    [Theory]
+    [InlineData(16972)]
+    [InlineData(20920)]
+    [InlineData(43228)]
+    [InlineData(46006)]
+    [InlineData(79408)]
+    [InlineData(79516)]
+    [InlineData(87112)]
+    [InlineData(88798)]
+    [InlineData(92314)]
+    [InlineData(92350)]
+    [InlineData(93088)]
+    public void A_history_with_slow_files_and_a_full_pool_satisfies_every_invariant(int seed)
+    {
+        var plan = PlanGenerator.Generate((ulong)seed, StoreKind.Folder, WorldMutant.None);
+
+        Assert.Contains(plan.Faults, fault => fault.Kind == FaultKind.BusyPool);
+        Assert.Null(new History(plan).Run()?.Text());
+    }
 }

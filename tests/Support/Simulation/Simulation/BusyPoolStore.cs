@@ -36,12 +36,16 @@ internal sealed class BusyPoolStore(IElectionStore store, TimeProvider clock, Fu
     protected override Task<IElectionStore> OpenAsync(CancellationToken cancellationToken) => Task.FromResult(store);
 
     private List<Task<RenewAnswer>> RenewBlocking(IReadOnlyList<Term> terms, TimeSpan leaseDuration) =>
-        [.. terms.Select(term => RenewWithTimeoutAsync(term, leaseDuration))];
+        [.. terms.Select(term => RenewOneAsync(term, leaseDuration))];
 
-    private async Task<RenewAnswer> RenewWithTimeoutAsync(Term term, TimeSpan leaseDuration)
+    private async Task<RenewAnswer> RenewOneAsync(Term term, TimeSpan leaseDuration)
     {
         if (Outage() is { } error)
             throw error;
+
+        // File operations cannot be canceled, so the real file store has no timeout either.
+        if (store.Kind == "file")
+            return await store.RenewAsync(term, leaseDuration, CancellationToken.None);
 
         using var limit = new CancellationTokenSource(leaseDuration / 6, clock);
         return await store.RenewAsync(term, leaseDuration, limit.Token)

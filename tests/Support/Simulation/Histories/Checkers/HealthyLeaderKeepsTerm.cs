@@ -6,6 +6,8 @@ namespace AspireElection.Tests.Histories;
 /// </summary>
 internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
 {
+    private const int FileOperationsPerRenewal = 5;
+
     private static readonly long s_slack = TimeSpan.FromMilliseconds(15).Ticks;
 
     public override void OnLeadershipEnded(LeadershipPeriod period)
@@ -13,9 +15,9 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
         if (period.Leadership.EndedBecause is not LossReason.Expired || period.Node.Host != period.Host ||
             period.Node.Connection is not { IsUp: true } connection)
             return;
-        // A full thread pool is no excuse, except after a resignation, which ends the backup renewals.
-        var hasResigned = period.Loop is { IsResigning: true };
-        if (hasResigned && WasPoolFullSince(Now - period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks)))
+        // A full thread pool is no excuse for a term that backup renewals protect. A resignation ends them.
+        var isProtected = period.Loop is not { IsResigning: true } && HasTimeForLateRenewal(period.Host);
+        if (!isProtected && WasPoolFullSince(Now - period.Host.Clock.InTrueTime(History.Plan.LeaseDuration.Ticks)))
             return;
         // Allow for one renewal that was sent before the last fault ended, plus a quarter of the renew period until the
         // retry.
@@ -34,6 +36,20 @@ internal sealed class HealthyLeaderKeepsTerm(History history) : Checker(history)
                 $"node {period.Node.Index} let term {period.Token} expire, " +
                 $"although no fault prevented a renewal in the last {retryWindow / 1e4:0} ms");
         }
+    }
+
+    /// <summary>
+    /// A full pool can delay a renewal for half of the time that it has. The rest is too short only for files, and only
+    /// with the shortest lease, the widest margin and the highest latency.
+    /// </summary>
+    private bool HasTimeForLateRenewal(Host host)
+    {
+        if (History.Plan is not { Kind: StoreKind.Folder, Margin: { } margin } plan)
+            return true;
+
+        var slowestRoundTrip = plan.BaseLatency * 5 / 2;
+        var timeForRenewal = host.Clock.InTrueTime((plan.LeaseDuration - margin).Ticks / 2);
+        return FileOperationsPerRenewal * slowestRoundTrip <= timeForRenewal / 2;
     }
 
     private bool WasPoolFullSince(long time) =>
