@@ -75,7 +75,7 @@ internal static class PostgresMutants
                 new Edit(Acquire, "FOR UPDATE SKIP LOCKED", "FOR UPDATE")),
             new DetectingTest(
                 typeof(SharedSessionTests),
-                "A_locked_row_delays_the_acquisition_only_in_its_own_election")),
+                "A_row_that_stays_locked_is_reported_and_never_blocks_the_session")),
         new(
             new(
                 "a candidate does not wait for the lease to expire after a restart",

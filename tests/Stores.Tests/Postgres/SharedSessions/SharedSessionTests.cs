@@ -79,6 +79,32 @@ public sealed class SharedSessionTests(PostgresServer server) : SharedSessionFac
         await held;
     }
 
+    [Fact]
+    public async Task A_row_that_stays_locked_is_reported_and_never_blocks_the_session()
+    {
+        var store = CreateStore();
+        var elections = Elections(2);
+        var grants = await AcquireAll(store, elections, "node-1");
+        var session = Assert.Single(await HoldersOf(elections));
+        await store.ReleaseAsync(grants[0].Term, CancellationToken.None);
+        await using var transaction =
+            await LockAsync($"SELECT token FROM election_terms WHERE election = '{elections[0]}' FOR UPDATE");
+
+        var acquisition = Acquire(store, CandidacyFor(elections[0], "node-1"));
+        var wasBlocked = false;
+        await Until(
+            async () =>
+            {
+                wasBlocked |= await QueryScalarAsync<bool>("SELECT pg_blocking_pids($1) <> '{}'", session);
+                return acquisition.IsCompleted;
+            },
+            "the acquisition fails");
+
+        Assert.False(wasBlocked, "The session waited for the row, and could not renew its other lease meanwhile.");
+        var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => acquisition);
+        Assert.Contains("another session holds the row lock", error.Message, StringComparison.Ordinal);
+    }
+
     [Fact, AlsoTimed]
     public async Task A_locked_row_does_not_delay_the_release_of_other_leases()
     {
