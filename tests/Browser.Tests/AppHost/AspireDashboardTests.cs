@@ -139,6 +139,7 @@ public sealed class AspireDashboardTests(AspireRun run)
 
     private static async Task WaitUntilNoRowIsUnhealthyAsync(IPage page)
     {
+        // Only rows count, because Aspire's hidden filter menu lists the states that resources had while they started.
         var unhealthy = page.GetByRole(AriaRole.Row).Filter(new() { HasText = "Unhealthy" });
         await Wait.UntilAsync<string>("no unhealthy resource", AspireRun.WaitTimeout, async () =>
         {
