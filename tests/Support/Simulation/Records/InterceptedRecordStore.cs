@@ -7,6 +7,9 @@ internal sealed class InterceptedRecordStore(IRecordStore inner) : IRecordStore
 {
     public int Requests { get; private set; }
 
+    /// <summary>The number of requests after which every further one fails.</summary>
+    public int MaxRequests { get; init; } = int.MaxValue;
+
     /// <summary>Replaces the next read of one key. Its argument performs the read.</summary>
     public Func<Func<Task<StoredRecord?>>, Task<StoredRecord?>>? NextRead { get; set; }
 
@@ -45,6 +48,9 @@ internal sealed class InterceptedRecordStore(IRecordStore inner) : IRecordStore
     private Task StartAsync(CancellationToken cancellationToken)
     {
         Requests++;
+        if (Requests > MaxRequests)
+            Assert.Fail($"The process has sent more than {MaxRequests} requests.");
+
         return BeforeRequest(cancellationToken);
     }
 }

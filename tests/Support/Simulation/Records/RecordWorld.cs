@@ -32,7 +32,8 @@ internal sealed class RecordWorld(SimulatedWorld world)
 
     public RecordProcess Start(string nodeId, bool separatesEntries = false)
     {
-        var adapter = new InterceptedRecordStore(Records);
+        // Requests take no simulated time, so the test's time limit would not end a loop of retries.
+        var adapter = new InterceptedRecordStore(Records) { MaxRequests = 10_000 };
         var options = new RecordStoreOptions { SeparatesEntries = separatesEntries };
         return new(new(nodeId, "1"), adapter, new RecordElectionStore(adapter, options, world.Clock, Random.NextInt64));
     }
