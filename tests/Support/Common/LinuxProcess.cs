@@ -33,14 +33,42 @@ internal static class LinuxProcess
         string.Join("; ", processes.Select(p => $"{p} {Read(p, "cmdline").Replace('\0', ' ')}"));
 
     /// <summary>Returns whether all threads of the process are stopped. A signal stops them one at a time.</summary>
-    public static bool IsStopped(int process) => Directory.EnumerateDirectories($"/proc/{process}/task")
-        .All(thread =>
-            Read(process, $"task/{Path.GetFileName(thread)}/status").Contains("State:\tT", StringComparison.Ordinal));
+    public static bool IsStopped(int process) => ReadThreadStatuses(process).All(status => HasState(status, 'T'));
 
     public static void Send(IEnumerable<int> processes, int signal)
     {
         foreach (var process in processes) Signal.Send(process, signal);
     }
+
+    /// <summary>
+    /// Stops the processes and waits for their threads, which can still serve a request after the signal was sent.
+    /// </summary>
+    public static void Freeze(IReadOnlyList<int> processes)
+    {
+        Send(processes, Signal.Stop);
+        if (!SpinWait.SpinUntil(() => !processes.Any(HasActiveThread), TimeSpan.FromSeconds(30)))
+            throw new TimeoutException($"The processes {string.Join(", ", processes)} did not stop.");
+    }
+
+    /// <summary>A thread that waits for the disk does not count, because it stops when that wait ends.</summary>
+    private static bool HasActiveThread(int process)
+    {
+        try
+        {
+            return ReadThreadStatuses(process).Any(status => HasState(status, 'R') || HasState(status, 'S'));
+        }
+        catch (IOException)
+        {
+            return false; // The process has exited.
+        }
+    }
+
+    private static IEnumerable<string> ReadThreadStatuses(int process) =>
+        Directory.EnumerateDirectories($"/proc/{process}/task")
+            .Select(thread => Read(process, $"task/{Path.GetFileName(thread)}/status"));
+
+    private static bool HasState(string status, char state) =>
+        status.Contains($"State:\t{state}", StringComparison.Ordinal);
 
     private static IEnumerable<int> All() => Directory.EnumerateDirectories("/proc")
         .Select(folder =>

@@ -169,7 +169,7 @@ public sealed class KubernetesServer : IFaultableServer, IAsyncLifetime
 
     public void Kill() => _process!.Kill();
 
-    public void Freeze() => Signal.Send(_process!.Id, Signal.Stop);
+    public void Freeze() => LinuxProcess.Freeze([_process!.Id]);
 
     public void Continue() => Signal.Send(_process!.Id, Signal.Continue);
 

@@ -102,7 +102,7 @@ public abstract class RealServer : IFaultableServer, IAsyncLifetime
     public void Freeze()
     {
         _frozen = true;
-        LinuxProcess.Send(ServerProcesses(), Signal.Stop);
+        LinuxProcess.Freeze(ServerProcesses());
     }
 
     public void Continue()
