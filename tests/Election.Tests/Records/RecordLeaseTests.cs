@@ -71,6 +71,33 @@ public sealed class RecordLeaseTests
     });
 
     [Fact]
+    public void A_write_delayed_past_a_wipe_does_not_overlap_a_term_seen_meanwhile() => RecordWorld.Run(async world =>
+    {
+        var b = world.Start("b");
+        var candidacy = b.CreateCandidacy();
+        b.Adapter.NextWrite = write =>
+        {
+            candidacy.Saw(new Sighting(new Leader("a", "2", null, 7, default), TimeSpan.FromSeconds(6).Ticks));
+            return write();
+        };
+        await b.AcquireAsync(candidacy);
+        Assert.InRange(world.Seconds, 6, 6.01);
+    });
+
+    [Fact]
+    public void A_write_delayed_past_a_wipe_gets_a_token_above_one_seen_meanwhile() => RecordWorld.Run(async world =>
+    {
+        var b = world.Start("b");
+        var candidacy = b.CreateCandidacy();
+        b.Adapter.NextWrite = write =>
+        {
+            candidacy.SawToken(1L << 52);
+            return write();
+        };
+        Assert.Equal((1L << 52) + 1, (await b.AcquireAsync(candidacy)).Token);
+    });
+
+    [Fact]
     public void After_a_wipe_a_follower_waits_for_a_renewal_that_it_has_not_seen() => RecordWorld.Run(async world =>
     {
         var a = world.Start("a");

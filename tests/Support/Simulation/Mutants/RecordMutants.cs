@@ -114,6 +114,20 @@ internal static class RecordMutants
             "After_a_wipe_a_candidate_waits_for_a_term_that_only_it_knows"),
         new(
             new(
+                "a term seen during the acquisition is ignored",
+                "a delayed write succeeds on a wiped store during that term's trust window",
+                new Edit(Entry, "candidacy.LostUntil(Clock, content.Remembers)", "long.MinValue")),
+            TestClass.RecordLeaseTests,
+            "A_write_delayed_past_a_wipe_does_not_overlap_a_term_seen_meanwhile"),
+        new(
+            new(
+                "a token seen during the acquisition is ignored",
+                "a delayed write succeeds on a wiped store with a lower token",
+                new Edit(Entry, " || candidacy.HighestTokenOfOthers > token", "")),
+            TestClass.RecordLeaseTests,
+            "A_write_delayed_past_a_wipe_gets_a_token_above_one_seen_meanwhile"),
+        new(
+            new(
                 "a lost lease is counted from its last known renewal",
                 "a later renewal may have been lost too",
                 new Edit(State, "var until = view.ReceivedAt +", "var until = previous.SeenAt +")),

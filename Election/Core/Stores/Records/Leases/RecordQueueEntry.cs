@@ -76,9 +76,10 @@ internal sealed class RecordQueueEntry(RecordLease lease, RecordClient client, C
         var content = new LeaseContent(term, GetRemainingQueue(seen.Lease));
         if (await WriteAsync(lease.TryReplaceAsync(seen, content, Timeout), cancellationToken))
         {
-            // A delayed write also succeeds if the store has granted a later term and lost it again. The candidate then
+            // A delayed write also succeeds if the store has granted another term and lost it again. The candidate then
             // waits for that term to expire, and acquires a higher token.
-            if (candidacy.HighestTokenOfOthers > token)
+            var mayOverlap = candidacy.LostUntil(Clock, content.Remembers) > Clock.GetTimestamp();
+            if (mayOverlap || candidacy.HighestTokenOfOthers > token)
                 return null;
 
             return new Grant(new Term(candidacy.Election, candidacy.Id, token), anchor)
