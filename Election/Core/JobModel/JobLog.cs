@@ -54,7 +54,8 @@ internal static partial class JobLog
     public static partial void TypesNotReloaded(ILogger logger, string election, string reason);
 
     [LoggerMessage(138, LogLevel.Warning,
-        "Election '{Election}': the caches are not reloaded after the migrations: {Reason}")]
+        "Election '{Election}': the caches are not reloaded after the migrations, so run their jobs once this is " +
+        "fixed: {Reason}")]
     public static partial void CachesNotReloaded(ILogger logger, string election, string reason);
 
     [LoggerMessage(HeldId, LogLevel.Warning,
