@@ -40,6 +40,9 @@ public sealed class StoreCluster : IAsyncDisposable
             cluster.RecordBaselineSizes();
             var injection = await FaultInjection.CreateAsync(cluster, fault, new Random(1), timed: timed);
             injection = await injection.RunAndRestoreAsync();
+            if (timed)
+                await WaitForFollowersAsync(cluster);
+
             await cluster.CheckJobsAsync(fault.LosesData);
             if (cluster.Testbed is IRecordTestbed)
                 await cluster.WaitForRegisterWriteAsync();
@@ -55,6 +58,16 @@ public sealed class StoreCluster : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>
+    /// A follower can know the leader while it still waits for the previous term to expire. That wait is part of this
+    /// fault's recovery, and must not count toward the next one's.
+    /// </summary>
+    private static Task WaitForFollowersAsync(Cluster cluster) => Wait.UntilAsync(
+        () => cluster.Testbed.AreFollowersWaitingAsync(cluster.Nodes.Count - 1),
+        "all followers wait for the lease",
+        cluster.Describe,
+        RecoveryBounds.ServerRecovery(cluster.LeaseDuration));
 
     private async Task<Cluster> ClusterOnAsync(string store, TimeSpan leaseDuration)
     {

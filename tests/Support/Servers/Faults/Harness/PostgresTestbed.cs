@@ -82,6 +82,9 @@ internal sealed class PostgresTestbed(bool failoverOnDisconnect = true) : Testbe
     public override bool IsUnavailable(Exception exception) =>
         exception is NpgsqlException or TimeoutException or OperationCanceledException or ObjectDisposedException;
 
+    public override async Task<bool> AreFollowersWaitingAsync(int count) =>
+        await QueryAsync<long>("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") >= count;
+
     public async Task<T> QueryAsync<T>(string sql)
     {
         await using var command = Admin.CreateCommand(sql);

@@ -83,6 +83,9 @@ internal abstract class Testbed : IAsyncDisposable
     /// </summary>
     public abstract bool IsUnavailable(Exception exception);
 
+    /// <summary>Whether that many followers wait for the lease. True if the testbed cannot observe them.</summary>
+    public virtual Task<bool> AreFollowersWaitingAsync(int count) => Task.FromResult(true);
+
     /// <summary>Freezes a node's process, and returns the time at which it did so.</summary>
     public virtual Task<TimeSpan> FreezeAsync(NodeProcess process) => Task.FromResult(process.Freeze());
 
