@@ -62,7 +62,7 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
     public Task Leaderless_time_shown_for_a_frozen_store_server_matches_the_measured_time() => CompareAsync(async _ =>
     {
         var server = await run.ServerProcessesAsync();
-        LinuxProcess.Send(server, Signal.Stop);
+        LinuxProcess.Freeze(server);
         await Task.Delay(s_outageDuration);
         LinuxProcess.Send(server, Signal.Continue);
     });

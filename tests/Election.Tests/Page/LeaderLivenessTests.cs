@@ -10,6 +10,13 @@ namespace AspireElection.Tests.Page;
 /// </summary>
 public sealed class LeaderLivenessTests
 {
+    private static readonly Transition s_afterOutage = Change(6, "b", "14:03", 30_000, "disconnected", 5, "a") with
+    {
+        IsAtLeast = true,
+        FollowsOutage = true,
+        Steps = [new("silence", 9000), new("grant", 30_000)],
+    };
+
     private static readonly MonitorSnapshot s_healthy = Led("a", 6, "14:03") with
     {
         Members =
@@ -159,6 +166,46 @@ public sealed class LeaderLivenessTests
         Assert.Equal(entry, history.Merge([entry])[0]);
         history.MarkResponsive(5);
         Assert.Equal(entry, history.Merge([entry])[0]);
+    }
+
+    [Theory]
+    [InlineData(400)]
+    [InlineData(8000)]
+    public void After_an_outage_the_leaderless_time_excludes_the_time_in_which_the_page_saw_a_leader(int ledLongerMs)
+    {
+        var actualMs = s_afterOutage.LeaderlessMs!.Value - ledLongerMs;
+        var end = s_afterOutage.At.AddMilliseconds(-actualMs);
+
+        var shown = Refine(s_afterOutage, ProbeResult.Leader, end.AddMilliseconds(-250), end.AddMilliseconds(250));
+
+        Assert.Equal(actualMs, shown.LeaderlessMs);
+        Assert.False(shown.IsAtLeast);
+        Assert.Equal(actualMs, shown.Steps.Sum(step => step.Ms));
+    }
+
+    [Theory]
+    [InlineData(false, -25.5, -25)] // The node exited after it had stepped down.
+    [InlineData(true, -31, -19)] // The page had no viewers between the probes.
+    [InlineData(true, -5.5, -5)] // The page's clock is ahead, or the node led an election with a longer lease.
+    public void Inconclusive_probes_do_not_shorten_an_outage(bool wasLeader, double respondedAt, double failedAt)
+    {
+        var response = wasLeader ? ProbeResult.Leader : ProbeResult.NotLeader;
+        var takeover = s_afterOutage.At;
+
+        var shown = Refine(s_afterOutage, response, takeover.AddSeconds(respondedAt), takeover.AddSeconds(failedAt));
+
+        Assert.Equal(s_afterOutage, shown);
+    }
+
+    /// <summary>Returns a history entry as the page shows it after one successful and one failed probe.</summary>
+    private static Transition Refine(
+        Transition entry, ProbeResult response, DateTimeOffset respondedAt, DateTimeOffset failedAt)
+    {
+        var responding = LeaderLiveness.After(null, entry.PreviousTerm, respondedAt, response);
+        var failed = LeaderLiveness.After(responding, entry.PreviousTerm, failedAt, ProbeResult.NoResponse)!;
+        var history = new ObservedHistory();
+        history.MarkUnresponsive(failed.Term, failed.EndedAt!.Value, failed.LedUntilEnd);
+        return history.Merge([entry])[0];
     }
 
     private static StatusSummary StatusOf(MonitorSnapshot snapshot) => StatusSummary.Create(snapshot, new FixedClock());

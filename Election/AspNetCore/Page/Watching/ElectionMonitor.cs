@@ -95,7 +95,7 @@ internal sealed class ElectionMonitor(
             var before = _snapshot;
             var after = before with { Liveness = LeaderLiveness.After(before.Liveness, term, sentAt, result) };
             if (after.Liveness is { EndedAt: { } end })
-                _history.MarkUnresponsive(after.Liveness.Term, end);
+                _history.MarkUnresponsive(after.Liveness.Term, end, after.Liveness.LedUntilEnd);
             else
                 _history.MarkResponsive(term);
             isUrgent = IsUrgent(before, after);

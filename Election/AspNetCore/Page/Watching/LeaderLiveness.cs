@@ -13,12 +13,20 @@ namespace AspireElection.Dashboard.Watching;
 public sealed record LeaderLiveness(
     long Term, DateTimeOffset RespondedAt, bool HasConfirmedLeadership, DateTimeOffset? UnresponsiveSince)
 {
+    private static readonly TimeSpan MaxProbeSpacing = TimeSpan.FromSeconds(2);
+
     /// <summary>
     /// The estimated time at which the leader stopped responding, accurate to half a probe interval, or null while it
     /// responds.
     /// </summary>
     public DateTimeOffset? EndedAt =>
         UnresponsiveSince is { } failedAt ? RespondedAt + (failedAt - RespondedAt) / 2 : null;
+
+    /// <summary>
+    /// Whether the node was seen leading shortly before <see cref="EndedAt"/>. Otherwise it may have stepped down much
+    /// earlier, because probes cover only one election and pause while the page has no viewers.
+    /// </summary>
+    internal bool LedUntilEnd => HasConfirmedLeadership && UnresponsiveSince - RespondedAt <= MaxProbeSpacing;
 
     /// <summary>
     /// Returns the leader's liveness after another probe. Failed probes of a leader that has never responded are

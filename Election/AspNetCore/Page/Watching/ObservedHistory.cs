@@ -10,18 +10,20 @@ internal sealed class ObservedHistory
 {
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(500);
 
-    private readonly Dictionary<long, DateTimeOffset> _ends = [];
-    private readonly Dictionary<long, DateTimeOffset> _kills = [];
+    private readonly Dictionary<long, ObservedEnd> _ends = [];
+    private readonly Dictionary<long, ObservedEnd> _kills = [];
     private IReadOnlyList<Transition> _observed = [];
 
     /// <summary>The newest term whose history entry the store has lost, or 0 if nothing was lost.</summary>
     public long LostUpToTerm { get; private set; }
 
     /// <summary>Records when the leader of a term stopped responding.</summary>
-    public void MarkUnresponsive(long term, DateTimeOffset at) => Record(_ends, term, at);
+    public void MarkUnresponsive(long term, DateTimeOffset at, bool ledUntilEnd = false) =>
+        Record(_ends, term, new ObservedEnd(at, ledUntilEnd));
 
     /// <summary>Records when a failover test killed the leader of a term, which is more exact than any probe.</summary>
-    public void MarkKilled(long term, DateTimeOffset at) => Record(_kills, term, at);
+    public void MarkKilled(long term, DateTimeOffset at) =>
+        Record(_kills, term, new ObservedEnd(at, LedUntilEnd: false));
 
     /// <summary>Records that the leader of a term is responding.</summary>
     public void MarkResponsive(long term) => _ends.Remove(term);
@@ -42,16 +44,16 @@ internal sealed class ObservedHistory
         return _observed = [.. lost.Concat(stored.Select(RefineGap)).OrderBy(t => t.Term).TakeLast(Transition.Kept)];
     }
 
-    private static void Record(Dictionary<long, DateTimeOffset> times, long term, DateTimeOffset at)
+    private static void Record(Dictionary<long, ObservedEnd> ends, long term, ObservedEnd end)
     {
-        times[term] = at;
-        if (times.Count > Transition.Kept)
-            times.Remove(times.Keys.Min());
+        ends[term] = end;
+        if (ends.Count > Transition.Kept)
+            ends.Remove(ends.Keys.Min());
     }
 
     /// <summary>
     /// Makes the leaderless time of a leader change exact if the election page saw the previous leader stop responding.
-    /// The new leader can record only a lower and an upper bound.
+    /// The new leader can record only a range.
     /// </summary>
     private Transition RefineGap(Transition transition)
     {
@@ -61,7 +63,12 @@ internal sealed class ObservedHistory
         if (!_kills.TryGetValue(term, out var end) && !_ends.TryGetValue(term, out end))
             return transition;
         var max = min + transition.SilenceMs;
-        var gap = (transition.At - end).TotalMilliseconds;
+        var gap = (transition.At - end.At).TotalMilliseconds;
+        // The new leader may have missed the last renewals before an outage, so its lower bound can be too high by
+        // about one trust window.
+        if (transition.FollowsOutage && end.LedUntilEnd && gap > 0 && gap < min)
+            min = Math.Max(gap, min - transition.SilenceMs);
+
         // The leader change and the failed probe are timed by different clocks, so a leaderless time outside the
         // recorded bounds is ignored.
         if (gap < min - Tolerance.TotalMilliseconds || gap > max + Tolerance.TotalMilliseconds)
@@ -72,7 +79,16 @@ internal sealed class ObservedHistory
         {
             LeaderlessMs = Math.Round(min + silence),
             IsAtLeast = false,
-            Steps = [.. transition.Steps.Select(step => step.Name == "silence" ? step with { Ms = silence } : step)],
+            Steps = [.. transition.Steps.Select(step => RefineStep(step, silence, grant: min))],
         };
     }
+
+    private static TransitionStep RefineStep(TransitionStep step, double silence, double grant) => step.Name switch
+    {
+        "silence" => step with { Ms = silence },
+        "grant" => step with { Ms = grant },
+        _ => step,
+    };
+
+    private readonly record struct ObservedEnd(DateTimeOffset At, bool LedUntilEnd);
 }

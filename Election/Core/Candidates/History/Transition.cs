@@ -56,7 +56,7 @@ public sealed record Transition
     /// <summary>
     /// Gets a value indicating whether <see cref="LeaderlessMs"/> is only a lower bound. This is the case if the
     /// previous leader became unresponsive, because the time is then measured from the end of its trust window or
-    /// its connection.
+    /// its connection. After a store outage, that end is an estimate.
     /// </summary>
     public bool IsAtLeast { get; init; }
 
