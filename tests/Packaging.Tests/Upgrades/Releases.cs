@@ -18,6 +18,7 @@ internal static class Releases
         new("c0a6234", Defines: ["unfinished runs", Retries, "stack frames"]),
         new("86da8cf", Defines: [WarmCaches]),
         new("b73c0c6", Defines: ["lossy and request marks of warm caches"]),
+        new("62c5220", Defines: ["unshared values", "relayed waiters"]),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
