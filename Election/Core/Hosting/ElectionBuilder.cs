@@ -5,6 +5,7 @@ using AspireElection.Jobs;
 using AspireElection.Migrations;
 using AspireElection.Stores;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace AspireElection.Hosting;
@@ -71,10 +72,8 @@ public sealed class ElectionBuilder
     public ElectionBuilder AddLeaderJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>()
         where TJob : class, ILeaderJob
     {
-        Services.AddKeyedSingleton<ILeaderJob>(Election, (services, _) =>
-            new ServiceGraph(Services, services).NeedsScope(typeof(TJob))
-                ? CreateScopedJob<TJob>(services)
-                : ActivatorUtilities.CreateInstance<TJob>(services));
+        Services.TryAddSingleton(services => new ContainerProbe(services));
+        Services.AddKeyedSingleton(Election, (services, _) => CreateJob<TJob>(services));
         return this;
     }
 
@@ -331,6 +330,25 @@ public sealed class ElectionBuilder
 
     private static bool IsTestStore(object? instance) =>
         instance is IElectionStore store && StoreCapabilities.Of(store).IsLedByTest;
+
+    private ILeaderJob CreateJob<[DynamicallyAccessedMembers(ServiceGraph.Constructors)] TJob>(
+        IServiceProvider services)
+        where TJob : class, ILeaderJob
+    {
+        HashSet<Type> transients = [];
+        if (new ServiceGraph(Services, services).NeedsScope(typeof(TJob), transients))
+            return CreateScopedJob<TJob>(services);
+
+        // Re-creating the job would lose the state in its fields, so a probable unit of work is only reported.
+        var unitOfWork = transients.FirstOrDefault(type => type.IsAssignableTo(typeof(IAsyncDisposable)));
+        if (unitOfWork is not null)
+        {
+            var logger = CandidateFactory.CreateLogger(services);
+            DependencyLog.JobHoldsTransient(logger, Election, typeof(TJob), unitOfWork);
+        }
+
+        return ActivatorUtilities.CreateInstance<TJob>(services);
+    }
 
     private ElectionBuilder AddOnce(ServiceRegistration registration) =>
         Registered<ServiceRegistration>().Any(earlier => (earlier.Duplicate ?? earlier) == registration)

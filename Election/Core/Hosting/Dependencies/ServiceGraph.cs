@@ -19,7 +19,27 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
     /// Trying to create the class would not show whether it needs a scope: outside Development, the host shares a
     /// scoped service for its whole lifetime without an error.
     /// </remarks>
-    public bool NeedsScope(Type type) => NeedsScope(type, []);
+    /// <param name="type">The class.</param>
+    /// <param name="transients">
+    /// Receives the transient classes that it holds, also through each other. It is complete if the result is false.
+    /// </param>
+    public bool NeedsScope(Type type, HashSet<Type> transients)
+    {
+        foreach (var dependency in ParametersOf(type).SelectMany(DependenciesOf))
+        {
+            if (dependency.Lifetime == ServiceLifetime.Scoped)
+                return true;
+            if (dependency.TransientClass is not { } transient || !transients.Add(transient))
+                continue;
+
+            var mayResolveServices =
+                IsOpaque(transient) || ParametersOf(transient).Any(p => p.ParameterType == typeof(IServiceProvider));
+            if (mayResolveServices || NeedsScope(transient, transients))
+                return true;
+        }
+
+        return false;
+    }
 
     /// <summary>
     /// Returns why the class cannot be created, or null if it can. The class is not instantiated, because only the
@@ -68,18 +88,33 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
     /// <summary>Whether trimming may have hidden the dependencies of a class, in which case a scope is safer.</summary>
     private static bool IsOpaque(Type type) => !RuntimeFeature.IsDynamicCodeSupported && ConstructorsOf(type) is [];
 
-    private bool NeedsScope(Type type, HashSet<Type> seen) =>
-        seen.Add(type) &&
-        ParametersOf(type).SelectMany(RegistrationsOf).Any(registration => registration.Lifetime switch
+    private static Type? DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+
+    private static object? KeyOf(ParameterInfo parameter) =>
+        parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
+
+    private static bool WantsAll(ParameterInfo parameter) =>
+        DefinitionOf(parameter.ParameterType) == typeof(IEnumerable<>);
+
+    /// <summary>The result is lazy, so that no service is created once a scoped one has been found.</summary>
+    private IEnumerable<Dependency> DependenciesOf(ParameterInfo parameter)
+    {
+        var listed = RegistrationsOf(parameter).ToList();
+        foreach (var registration in listed)
         {
-            ServiceLifetime.Scoped => true,
-            ServiceLifetime.Transient
-                when (ImplementationOf(registration) ?? ProbeFactory(registration)) is { } implementation =>
-                IsOpaque(implementation) ||
-                    ParametersOf(implementation).Any(p => p.ParameterType == typeof(IServiceProvider)) ||
-                    NeedsScope(implementation, seen),
-            _ => false,
-        });
+            yield return registration.Lifetime == ServiceLifetime.Transient
+                ? new Dependency(registration.Lifetime, ImplementationOf(registration) ?? ProbeFactory(registration))
+                : new Dependency(registration.Lifetime);
+        }
+
+        // A collection can have both listed and unlisted elements.
+        if (listed.Count > 0 && !WantsAll(parameter))
+            yield break;
+
+        var probe = services.GetRequiredService<ContainerProbe>();
+        foreach (var dependency in probe.Find(parameter.ParameterType, KeyOf(parameter)))
+            yield return dependency;
+    }
 
     /// <summary>
     /// Resolves a factory registration to find out which class it creates. Mediators register their interfaces this
@@ -141,8 +176,8 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
     /// </summary>
     private IEnumerable<ServiceDescriptor> RegistrationsOf(ParameterInfo parameter)
     {
-        var key = parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
-        var wantsAll = DefinitionOf(parameter.ParameterType) == typeof(IEnumerable<>);
+        var key = KeyOf(parameter);
+        var wantsAll = WantsAll(parameter);
         var type = wantsAll ? parameter.ParameterType.GetGenericArguments()[0] : parameter.ParameterType;
         var matches = registrations
             .Where(r =>
@@ -150,7 +185,5 @@ internal sealed class ServiceGraph(IServiceCollection registrations, IServicePro
                 (Equals(r.ServiceKey, key) || (key is not null && r.ServiceKey == KeyedService.AnyKey)))
             .OrderBy(r => r.ServiceType == type);
         return wantsAll ? matches : matches.TakeLast(1);
-
-        static Type? DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : null;
     }
 }

@@ -1,0 +1,210 @@
+using System.Collections.Concurrent;
+using AspireElection.Hosting;
+using AspireElection.Jobs;
+using AspireElection.Testing;
+using AspireElection.Tests.Diagnostics;
+using Autofac;
+using Autofac.Extensions.DependencyInjection;
+using Autofac.Features.Indexed;
+using Autofac.Features.OwnedInstances;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace AspireElection.Tests.Jobs;
+
+/// <summary>Tests the lifetime of a job class under Autofac, and the warning about a transient that it holds.</summary>
+public sealed class JobLifetimeTests
+{
+    private readonly Journal _journal = new();
+    private readonly CapturingLogger _log = new(LogLevel.Warning);
+
+    private interface IHandler;
+
+    private IEnumerable<string> Warnings =>
+        _log.Lines.Where(line => line.Contains("transient", StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData(typeof(Job<UnitOfWork>))]
+    [InlineData(typeof(Job<Transient<UnitOfWork>>))]
+    [InlineData(typeof(Job<Listed<UnitOfWork>>))]
+    [InlineData(typeof(Job<Transient<IServiceProvider>>))]
+    [InlineData(typeof(Job<IEnumerable<IHandler>>))]
+    [InlineData(typeof(Job<IReadOnlyList<UnitOfWork>>))]
+    [InlineData(typeof(Job<Transient<UnitOfWork>[]>))]
+    [InlineData(typeof(KeyedJob))]
+    public async Task A_job_that_needs_a_service_scoped_by_Autofac_is_recreated_for_each_run(Type job)
+    {
+        await RunTwiceAsync(job);
+
+        Assert.Equal(2, _journal.Jobs.Distinct().Count());
+        Assert.Empty(Warnings);
+    }
+
+    [Theory]
+    [InlineData(typeof(Job<Singleton>))]
+    [InlineData(typeof(Job<Transient<Singleton>>))]
+    [InlineData(typeof(Job<IEnumerable<Singleton>>))]
+    [InlineData(typeof(Job<Func<UnitOfWork>>))]
+    [InlineData(typeof(Job<Lazy<UnitOfWork>>))]
+    [InlineData(typeof(Job<IEnumerable<Lazy<UnitOfWork>>>))]
+    [InlineData(typeof(Job<Owned<UnitOfWork>>))]
+    [InlineData(typeof(Job<IIndex<string, Handler>>))]
+    [InlineData(typeof(Job<ILifetimeScope>))]
+    [InlineData(typeof(Job<IComponentContext>))]
+    [InlineData(typeof(Job<IServiceProvider>))]
+    [InlineData(typeof(Job<IServiceScopeFactory>))]
+    [InlineData(typeof(Job<IServiceProviderIsService>))]
+    [InlineData(typeof(Job<RootOnly>))]
+    public async Task A_job_that_needs_no_scope_under_Autofac_is_created_once_without_a_warning(Type job)
+    {
+        await RunTwiceAsync(job);
+
+        Assert.Single(_journal.Jobs.Distinct());
+        Assert.Empty(Warnings);
+    }
+
+    [Theory]
+    [InlineData(typeof(Job<Connection>), false)]
+    [InlineData(typeof(Job<Listed<Connection>>), false)]
+    [InlineData(typeof(Job<Connection>), true)]
+    [InlineData(typeof(Job<Transient<Connection>>), true)]
+    public async Task A_job_that_holds_a_transient_with_DisposeAsync_is_kept_and_warns_once(Type job, bool usesAutofac)
+    {
+        await RunTwiceAsync(job, usesAutofac);
+
+        Assert.Single(_journal.Jobs.Distinct());
+        Assert.Matches(@"\+Job.*transient .*\+Connection.*as scoped", Assert.Single(Warnings));
+    }
+
+    [Fact]
+    public async Task A_dependency_of_two_jobs_is_probed_once_and_the_probed_instances_are_disposed()
+    {
+        await using var test = new TestElection();
+        using var host = Build(test, usesAutofac: true, typeof(Job<Connection>), typeof(Job<Transient<Connection>>));
+
+        _ = host.Services.GetKeyedServices<ILeaderJob>("shop");
+
+        // Each of the two types is resolved three times for its probe, and each job holds one connection.
+        Assert.Equal(6, _journal.Connections.Count(connection => connection.IsDisposed));
+        Assert.Equal(2, _journal.Connections.Count(connection => !connection.IsDisposed));
+    }
+
+    [Fact]
+    public async Task A_probe_does_not_dispose_a_shared_instance_that_a_factory_returns()
+    {
+        await using var test = new TestElection();
+        using var host = Build(test, usesAutofac: true, typeof(Job<IAsyncDisposable>));
+
+        _ = host.Services.GetKeyedServices<ILeaderJob>("shop");
+
+        Assert.False(Assert.Single(_journal.Connections).IsDisposed);
+    }
+
+    [Fact]
+    public async Task The_default_container_is_not_probed()
+    {
+        await RunTwiceAsync(typeof(Job<IEnumerable<Connection>>), usesAutofac: false);
+
+        Assert.Single(_journal.Connections);
+    }
+
+    private static void Register(ContainerBuilder container)
+    {
+        container.RegisterType<UnitOfWork>().InstancePerLifetimeScope();
+        container.RegisterType<Handler>().As<IHandler>().Keyed<Handler>("key").InstancePerLifetimeScope();
+        container.RegisterType<Singleton>().SingleInstance();
+        container.RegisterGeneric(typeof(Transient<>));
+        container.RegisterType<Connection>();
+        container.RegisterType<Connection>().Named<Connection>("shared").SingleInstance();
+        container.Register<IAsyncDisposable>(context => context.ResolveNamed<Connection>("shared"));
+        container.Register(context => context.Resolve<ILifetimeScope>().Tag is "root"
+            ? new RootOnly()
+            : throw new InvalidOperationException("The scope has no tenant."));
+    }
+
+    private async Task RunTwiceAsync(Type job, bool usesAutofac = true)
+    {
+        await using var test = new TestElection();
+        using var host = Build(test, usesAutofac, job);
+        await host.StartAsync();
+        var node = host.GetElection("shop");
+        await test.LeadAsync(node);
+
+        await test.RunJobAsync(node, "job");
+        await test.RunJobAsync(node, "job");
+        await host.StopAsync();
+
+        Assert.Equal(2, _journal.Jobs.Count);
+    }
+
+    private IHost Build(TestElection test, bool usesAutofac, params Type[] jobs)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddProvider(_log);
+        builder.Services.AddSingleton(_journal).AddSingleton<IHandler, Handler>();
+        builder.Services.AddTransient<Listed<UnitOfWork>>().AddTransient<Listed<Connection>>();
+        if (usesAutofac)
+            builder.ConfigureContainer(new AutofacServiceProviderFactory(), Register);
+        else
+            builder.Services.AddTransient<Connection>();
+
+        var election = builder.AddElection("shop", options => options.WarmUp = false).UseStore(test);
+        var addJob = typeof(ElectionBuilder).GetMethod(nameof(ElectionBuilder.AddLeaderJob), Type.EmptyTypes)!;
+        foreach (var job in jobs)
+            addJob.MakeGenericMethod(job).Invoke(election, null);
+        return builder.Build();
+    }
+
+    private sealed class Journal
+    {
+        public ConcurrentQueue<ILeaderJob> Jobs { get; } = [];
+
+        public ConcurrentQueue<Connection> Connections { get; } = [];
+    }
+
+    private sealed record Transient<T>(T Dependency);
+
+    private sealed record Listed<T>(T Dependency);
+
+    private sealed record Singleton(UnitOfWork Work);
+
+    private sealed record Handler : IHandler;
+
+    private sealed class RootOnly;
+
+    private sealed class UnitOfWork : IAsyncDisposable
+    {
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
+
+    private sealed class Connection : IAsyncDisposable
+    {
+        public Connection(Journal journal) => journal.Connections.Enqueue(this);
+
+        public bool IsDisposed { get; private set; }
+
+        public ValueTask DisposeAsync()
+        {
+            IsDisposed = true;
+            return ValueTask.CompletedTask;
+        }
+    }
+
+    private sealed class KeyedJob(Journal journal, [FromKeyedServices("key")] Handler handler)
+        : Job<Handler>(journal, handler);
+
+    private class Job<T>(Journal journal, T dependency) : ILeaderJob
+    {
+        public string Name => "job";
+
+        public JobSchedule Schedule => JobSchedule.Cron("0 0 29 2 *");
+
+        public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping)
+        {
+            Assert.NotNull(dependency);
+            journal.Jobs.Enqueue(this);
+            return Task.FromResult(JobOutcome.Done);
+        }
+    }
+}
