@@ -41,4 +41,22 @@ public sealed class RollbackScriptTests
         Assert.Equal(statements, script.Statements.Count);
         Assert.Equal(files[1], script.Migration);
     }
+
+    [Theory]
+    [InlineData("V1.sql", "U1.sql", true)]
+    [InlineData("V1.sql", "U1__orders.sql", true)]
+    [InlineData("V1.1__orders.sql", "Undo.U1_1.SQL", true)]
+    [InlineData("V1.sql", "U2.sql", false)]
+    [InlineData("V1.sql", "U1.1.sql", false)]
+    [InlineData("V1.sql", "U1_users.sql", false)]
+    [InlineData("V1.sql", "menu1.sql", false)]
+    [InlineData("V1__orders.sql", "V2__orders.u1.sql", false)]
+    public void A_Flyway_rollback_file_needs_no_description(string applied, string pending, bool isRollback)
+    {
+        SqlMigration[] files = [new(applied, "SELECT 1"), new(pending, "SELECT 2")];
+
+        var script = Assert.Single(SqlScript.ParsePending(files, isApplied: file => file == applied));
+
+        Assert.Equal(isRollback, script.IsRollback);
+    }
 }

@@ -24,6 +24,6 @@ internal sealed partial class RollbackFiles(IEnumerable<SqlMigration> files)
     }
 
     /// <summary>The name of an embedded resource may begin with its folder.</summary>
-    [GeneratedRegex(@"(?<=\A|[./\\])[UuVv](?<version>[0-9]+([._][0-9]+)*)__")]
+    [GeneratedRegex(@"(?<=\A|[./\\])[UuVv](?<version>[0-9]+([._][0-9]+)*)(__|\.(?i:sql)\z)")]
     private static partial Regex FlywayName();
 }
