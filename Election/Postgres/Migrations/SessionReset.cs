@@ -1,3 +1,4 @@
+using System.Data;
 using System.Text.RegularExpressions;
 using AspireElection.Stores.Postgres;
 using Npgsql;
@@ -52,12 +53,15 @@ internal sealed partial class SessionReset
     public static async Task<SessionReset> CaptureAsync(
         NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        var logins = await connection.QueryAsync(
-            [new(Inspect)], row => new Login(row.GetBoolean(0), row.GetBoolean(1), row.GetInt64(2)), cancellationToken);
-        var reset = new SessionReset(connection, logins[0]);
-        if (logins[0].MayReset)
-            reset._defaults = (await reset.ReadStateAfterAsync([], cancellationToken)).Defaults;
-        return reset;
+        try
+        {
+            return await InspectAsync(connection, cancellationToken);
+        }
+        catch (PostgresException) when (connection.State == ConnectionState.Open)
+        {
+            // The permission check needs permissions itself. A session that applies only one file needs no check.
+            return new SessionReset(connection, new Login(MayReset: false, HasSessionSettings: false, DatabaseId: 0));
+        }
     }
 
     /// <summary>Whether the file may create or depend on session state that no statement resets.</summary>
@@ -94,6 +98,17 @@ internal sealed partial class SessionReset
         return !_login.HasSessionSettings && state.Defaults == _defaults;
     }
 
+    private static async Task<SessionReset> InspectAsync(
+        NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        var logins = await connection.QueryAsync(
+            [new(Inspect)], row => new Login(row.GetBoolean(0), row.GetBoolean(1), row.GetInt64(2)), cancellationToken);
+        var reset = new SessionReset(connection, logins[0]);
+        if (logins[0].MayReset)
+            reset._defaults = (await reset.ReadStateAfterAsync([], cancellationToken)).Defaults;
+        return reset;
+    }
+
     private static NpgsqlBatchCommand[] Commands(string[] statements) =>
         Array.ConvertAll(statements, text => new NpgsqlBatchCommand(text));
 
@@ -107,6 +122,8 @@ internal sealed partial class SessionReset
             | LOAD \s* ' | dblink_connect
             # A PL/pgSQL function keeps the types that its variables had when the session first called it.
             | (ALTER|DROP) \s+ (\S+ \s+){0,4} (TYPE|DOMAIN|EXTENSION|RENAME) \b
+            # That includes the array type of a table, which is dropped with it.
+            | DROP \s+ TABLE \b
         )
         """,
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace

@@ -103,6 +103,28 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
             Expect("price() = 1.5"));
 
     [Fact]
+    public async Task A_function_uses_the_array_type_of_a_table_that_was_re_created() =>
+        await MigrateAsync(
+            """
+            CREATE TABLE orders (id int);
+            CREATE FUNCTION total() RETURNS int LANGUAGE plpgsql
+                AS 'DECLARE items orders[] := ARRAY(SELECT o FROM orders o); BEGIN RETURN cardinality(items); END'
+            """,
+            "SELECT total()",
+            "DROP TABLE orders; CREATE TABLE orders (id int); INSERT INTO orders VALUES (1)",
+            Expect("total() = 1"));
+
+    [Fact]
+    public async Task A_file_that_adds_or_drops_a_column_shares_the_session()
+    {
+        await MigrateAsync(
+            $"CREATE TABLE orders (id int, note text); {RecordSession}",
+            $"ALTER TABLE orders DROP note; ALTER TABLE orders ADD total int; {RecordSession}");
+
+        Assert.Equal(1L, await CountSessionsAsync());
+    }
+
+    [Fact]
     public async Task Constraints_stay_deferred_while_a_deferred_trigger_runs() =>
         await MigrateAsync($"""
             CREATE TABLE tree (id int PRIMARY KEY, parent int REFERENCES tree INITIALLY DEFERRED);
@@ -167,13 +189,17 @@ public sealed class SqlSessionTests(PostgresServer postgres) : IClassFixture<Pos
         await MigrateAsync(file, file);
     }
 
-    [Fact]
-    public async Task A_role_that_may_not_read_the_defaults_gets_a_session_for_each_file()
+    [Theory]
+    [InlineData("SELECT ON pg_db_role_setting")]
+    [InlineData("SELECT ON pg_database")]
+    [InlineData("EXECUTE ON FUNCTION has_function_privilege(text, text)")]
+    [InlineData("EXECUTE ON FUNCTION pg_prepared_statement()")]
+    public async Task A_role_that_may_not_inspect_its_session_gets_a_session_for_each_file(string permission)
     {
         await QueryAsync($"""
             CREATE ROLE {_database} LOGIN PASSWORD '{postgres.Password}';
             GRANT ALL ON SCHEMA public TO PUBLIC; GRANT ALL ON sessions TO PUBLIC;
-            REVOKE SELECT ON pg_db_role_setting FROM PUBLIC
+            REVOKE {permission} FROM PUBLIC
             """);
         _source.ConnectionStringBuilder.Username = _database;
 
