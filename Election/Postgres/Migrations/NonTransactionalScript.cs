@@ -67,7 +67,7 @@ internal sealed partial class NonTransactionalScript(
         Activity? fileSpan,
         CancellationToken cancellationToken)
     {
-        var session = new ScriptSession(connection, fileSpan);
+        var session = new ScriptSession(script, connection, fileSpan);
         Dictionary<string, int> occurrences = [];
         // A former leader is refused here, and again when each migration step is recorded in applied_migrations.
         await FencedAsync(_ => Task.CompletedTask, cancellationToken);

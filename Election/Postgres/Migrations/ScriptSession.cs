@@ -5,9 +5,10 @@ using Npgsql;
 namespace AspireElection.Jobs;
 
 /// <summary>Sends the statements of a migration file over one connection.</summary>
+/// <param name="script">The file.</param>
 /// <param name="connection">An open connection.</param>
 /// <param name="fileSpan">The parent of the statements' spans. The caller's own statements are not traced.</param>
-internal sealed class ScriptSession(NpgsqlConnection connection, Activity? fileSpan)
+internal sealed class ScriptSession(SqlScript script, NpgsqlConnection connection, Activity? fileSpan)
 {
     private const int BatchSize = 500;
     private const string IdleTimeout = "idle_in_transaction_session_timeout";
@@ -17,14 +18,13 @@ internal sealed class ScriptSession(NpgsqlConnection connection, Activity? fileS
         new($"SET LOCAL {IdleTimeout} = {Sql.Milliseconds(limit)}");
 
     /// <summary>Runs the statements inside the connection's transaction, in as few round trips as possible.</summary>
-    public async Task RunInTransactionAsync(
-        IEnumerable<SqlStatement> statements, TimeSpan idleTimeout, CancellationToken cancellationToken)
+    public async Task RunInTransactionAsync(TimeSpan idleTimeout, CancellationToken cancellationToken)
     {
-        List<NpgsqlBatchCommand> batch = [];
-        foreach (var statement in statements)
+        List<SqlStatement> batch = [];
+        foreach (var statement in script.Statements)
         {
             if (statement.CopyData is null)
-                batch.Add(statement.ToCommand());
+                batch.Add(statement);
             if (statement.CopyData is not null || batch.Count == BatchSize)
                 await FlushAsync();
             if (statement.CopyData is not null)
@@ -37,10 +37,9 @@ internal sealed class ScriptSession(NpgsqlConnection connection, Activity? fileS
         {
             // pg_dump output disables the timeout. It is restored in the same round trip, because the process may
             // freeze before the next one.
-            if (batch.Exists(MayChangeIdleTimeout))
-                batch.Add(LimitIdleTime(idleTimeout));
+            NpgsqlBatchCommand[] restore = batch.Exists(MayChangeIdleTimeout) ? [LimitIdleTime(idleTimeout)] : [];
             if (batch.Count > 0)
-                await SendAsync([.. batch], cancellationToken);
+                await RunBatchAsync(batch, restore, cancellationToken);
             batch.Clear();
         }
     }
@@ -48,7 +47,7 @@ internal sealed class ScriptSession(NpgsqlConnection connection, Activity? fileS
     /// <summary>Runs one statement by itself, so that the server does not wrap it in a transaction block.</summary>
     public Task RunAloneAsync(SqlStatement statement, CancellationToken cancellationToken) =>
         statement.CopyData is null
-            ? SendAsync([statement.ToCommand()], cancellationToken)
+            ? RunBatchAsync([statement], [], cancellationToken)
             : CopyAsync(statement, cancellationToken);
 
     /// <summary>Sends commands without a timeout: a migration may take as long as its lease is renewed.</summary>
@@ -60,11 +59,39 @@ internal sealed class ScriptSession(NpgsqlConnection connection, Activity? fileS
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    private static bool MayChangeIdleTimeout(NpgsqlBatchCommand command) =>
-        command.CommandText.Contains(IdleTimeout, StringComparison.OrdinalIgnoreCase)
-        || command.CommandText.Contains("RESET", StringComparison.OrdinalIgnoreCase);
+    private static bool MayChangeIdleTimeout(SqlStatement statement) =>
+        statement.Text.Contains(IdleTimeout, StringComparison.OrdinalIgnoreCase)
+        || statement.Text.Contains("RESET", StringComparison.OrdinalIgnoreCase);
+
+    private async Task RunBatchAsync(
+        List<SqlStatement> statements, NpgsqlBatchCommand[] followedBy, CancellationToken cancellationToken)
+    {
+        var commands = statements.ConvertAll(statement => statement.ToCommand());
+        try
+        {
+            await SendAsync([.. commands, .. followedBy], cancellationToken);
+        }
+        catch (PostgresException refused)
+        {
+            // Npgsql 10 omits the failed command from the exception by default. A command gets its type on completion.
+            var failed = commands.FindIndex(command => command.StatementType == StatementType.Unknown);
+            throw SqlFileErrors.Refused(script, refused, statements.ElementAtOrDefault(failed));
+        }
+    }
 
     private async Task CopyAsync(SqlStatement statement, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ImportRowsAsync(statement, cancellationToken);
+        }
+        catch (PostgresException refused)
+        {
+            throw SqlFileErrors.Refused(script, refused, statement);
+        }
+    }
+
+    private async Task ImportRowsAsync(SqlStatement statement, CancellationToken cancellationToken)
     {
         Activity.Current = fileSpan;
         // Npgsql 10 changed the return type of BeginTextImportAsync, so a direct call would bind to only one of the

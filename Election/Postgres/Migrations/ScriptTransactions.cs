@@ -43,8 +43,7 @@ internal sealed class ScriptTransactions(
         if (record.RecordsAffected != 1)
             return false;
 
-        await new ScriptSession(connection, fileSpan)
-            .RunInTransactionAsync(script.Statements, leaseDuration, cancellationToken);
+        await new ScriptSession(script, connection, fileSpan).RunInTransactionAsync(leaseDuration, cancellationToken);
         _hasAppliedFile = true;
         return await reset.ResetAndCommitAsync(leaseDuration, cancellationToken);
     }

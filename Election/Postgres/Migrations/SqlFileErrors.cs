@@ -10,8 +10,14 @@ internal static class SqlFileErrors
 {
     private const string UnsafeNewEnumValue = "55P04";
 
-    public static InvalidOperationException Refused(SqlScript script, PostgresException refused) => new(
-        $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState}){AdviceFor(script, refused)}", refused);
+    public static InvalidOperationException Refused(
+        SqlScript script, PostgresException refused, SqlStatement? statement = null)
+    {
+        var error = $"{script.Migration.File}: {refused.MessageText} ({refused.SqlState})";
+        if (statement is not null && refused.Position > 0)
+            error += $" at line {statement.LineAt(refused.Position)}";
+        return new(error + AdviceFor(script, refused), refused);
+    }
 
     public static InvalidOperationException Changed(SqlMigration file) => new(
         $"{file.File} was changed after it had been applied. Restore it, and put the change into a new file. If " +

@@ -23,7 +23,7 @@ public sealed class InvalidMigrationTests(PostgresServer postgres) : IClassFixtu
         var broken = new SqlMigration("0002_next.sql", "CREATE TABLE half (id int); SELECT nothing FROM nowhere");
         var failed = await LeadAsync(folder, "retried", [ValidMigration, broken]);
         Assert.Equal("failed", failed.State);
-        Assert.Equal("0002_next.sql: relation \"nowhere\" does not exist (42P01)", failed.LastError);
+        Assert.Equal("0002_next.sql: relation \"nowhere\" does not exist (42P01) at line 1", failed.LastError);
         Assert.Equal(1L, await postgres.QueryAsync("SELECT count(*) FROM good"));
         Assert.Equal(DBNull.Value, await postgres.QueryAsync("SELECT to_regclass('half')::text"));
 

@@ -357,6 +357,29 @@ public sealed class SqlFileTests(PostgresServer postgres) : IClassFixture<Postgr
         await MigrateAsync($"{marker}\n{remedy} SELECT pg_sleep(2.1)");
     }
 
+    [Theory]
+    [InlineData("SELECT 1;\n-- A comment\nSELECT 1,\nmissing;\nSELECT 2", "(42703) at line 4")]
+    [InlineData("SELECT 1;\r\nSELECT '😀😀😀',\r\nx", "(42703) at line 3")]
+    [InlineData("CREATE TABLE t ();\nTABLE t;\nDROP TABLE t;\nTABLE t;\nTABLE t", "(42P01) at line 4")]
+    [InlineData("DO 'BEGIN END';\nSET work_mem = 777;\nSELECT\n1 +", "(42601) at line 4")]
+    [InlineData("DO $$\nBEGIN\nmistake;\nEND $$", "(42601) at line 3")]
+    [InlineData("CREATE TABLE t (a int);\nCOPY t FROM stdin;\n1\n\\.\nSELECT x", "(42703) at line 5")]
+    [InlineData("SELECT 1;\nCOPY t FROM stdin\nmistake;\n1\n\\.", "(42601) at line 3")]
+    [InlineData(SqlScript.Marker + "\nSELECT 1;\nSELECT\nmissing", "(42703) at line 4")]
+    [InlineData("SELECT 1;\nSELECT 1 / 0", "(22012)")]
+    [InlineData("SELECT 1 / (2 - n) FROM generate_series(1, 2) n;\nSELECT 1", "(22012)")]
+    [InlineData("DO 'BEGIN PERFORM missing; END'", "(42703)")]
+    public async Task An_error_names_the_line_if_the_server_reports_a_position(string sql, string ending) =>
+        Assert.EndsWith(ending, await FailAsync(sql), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task An_error_names_the_line_in_a_file_that_is_sent_in_several_batches()
+    {
+        var valid = string.Concat(Enumerable.Repeat("SELECT 1;\n", 700));
+
+        Assert.EndsWith("at line 701", await FailAsync($"{valid}SELECT missing"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Rollback_scripts_are_recorded_but_not_executed()
     {

@@ -19,6 +19,9 @@ internal sealed record SqlStatement(string Text, string Keywords, int Line, stri
 
     public bool Has(string words) => Keywords.Contains($" {words} ", StringComparison.Ordinal);
 
+    /// <summary>Returns the file's line for an error position, which the server counts in code points from 1.</summary>
+    public int LineAt(int position) => Line + Text.EnumerateRunes().Take(position - 1).Count(c => c.Value == '\n');
+
     /// <summary>
     /// Creates the command. The unused positional parameter makes Npgsql send the text unchanged. Without a parameter,
     /// Npgsql splits the text at semicolons, which breaks <c>BEGIN ATOMIC</c> bodies.
