@@ -81,7 +81,7 @@ public static class AzureBlobStore
         if (accountNames.Any(account => account.TrimEnd('/').EndsWith("-secondary", StringComparison.Ordinal)))
         {
             throw new ArgumentException(
-                $"{BlobErrors.GetAddress(container.Uri)} is on a read-only secondary endpoint, whose data may be " +
+                $"{BlobErrors.Describe(container.Uri)} is on a read-only secondary endpoint, whose data may be " +
                 "stale; use the account's primary endpoint");
         }
     }

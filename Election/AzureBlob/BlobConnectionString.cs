@@ -11,8 +11,9 @@ internal static class BlobConnectionString
     /// <summary>Creates a client, which is anonymous if the text has neither a key nor a SAS.</summary>
     /// <param name="text">The connection string.</param>
     /// <param name="defaultContainer">The container to use if the text names none.</param>
+    /// <param name="setting">Where the text was configured, for errors.</param>
     /// <exception cref="ArgumentException">The text is invalid.</exception>
-    public static BlobContainerClient Parse(string text, string defaultContainer)
+    public static BlobContainerClient Parse(string text, string defaultContainer, string setting = "it")
     {
         try
         {
@@ -27,7 +28,7 @@ internal static class BlobConnectionString
         {
             // The parsers' messages can quote the input.
             throw new ArgumentException(
-                "the Azure Storage connection string is invalid (not shown: it may contain a key); expected " +
+                $"the Azure Storage connection string is invalid (not shown: it may contain a key); set {setting} to " +
                 "DefaultEndpointsProtocol=https;AccountName=…;AccountKey=… or the URL of an account or container");
         }
     }

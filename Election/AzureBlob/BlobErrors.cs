@@ -14,9 +14,13 @@ internal sealed class BlobErrors(Uri container)
     private const string GrantAccess =
         "grant the role Storage Blob Data Contributor, or use a SAS with read and write permissions";
 
-    /// <summary>Returns the URL without its query and user information, so that it can be shown and compared.</summary>
+    /// <summary>Returns the URL without its query and user information.</summary>
     public static string GetAddress(Uri url) =>
         url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
+
+    /// <summary>Returns the address for a message. After a wrong separator, its path includes a key or a SAS.</summary>
+    public static string Describe(Uri url) =>
+        DoubtfulAddress.IsName(Uri.UnescapeDataString(url.AbsolutePath)) ? DoubtfulAddress.Placeholder : GetAddress(url);
 
     public StoreUnavailableException TimedOut() =>
         Create("did not respond in time, or the credential returned no token in time; check the network");
@@ -55,7 +59,7 @@ internal sealed class BlobErrors(Uri container)
         };
     }
 
-    private string Prefix => $"{AzureBlobStore.Kind}: container {GetAddress(container)}";
+    private string Prefix => $"{AzureBlobStore.Kind}: container {Describe(container)}";
 
     private static string FindRemedy(int status, string? code) => (status, code) switch
     {

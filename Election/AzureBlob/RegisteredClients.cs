@@ -22,7 +22,7 @@ internal sealed class RegisteredClients(
     public BlobContainerClient Find(string? name)
     {
         if (options.ConnectionString is { } configured)
-            return Connect(configured);
+            return Connect(configured, $"{nameof(AzureBlobStoreOptions)}.{nameof(options.ConnectionString)}");
         if (name is null)
         {
             return Choose(services.GetService<BlobContainerClient>(), services.GetService<BlobServiceClient>())
@@ -32,10 +32,13 @@ internal sealed class RegisteredClients(
         }
 
         var container = services.GetKeyedService<BlobContainerClient>(name);
-        return Choose(container, services.GetKeyedService<BlobServiceClient>(name))
-            ?? Connect(NamedConnectionString.Find(services, name) ?? throw CreateException(
-                $"the host has neither a blob client with the key {UntrustedText.Name(name)} nor a connection string " +
-                "of that name; add one, or call UseAzureBlob() without a name to use the unkeyed client"));
+        if (Choose(container, services.GetKeyedService<BlobServiceClient>(name)) is { } keyed)
+            return keyed;
+
+        var named = NamedConnectionString.Find(services, name) ?? throw CreateException(
+            $"the host has neither a blob client with the key {UntrustedText.Name(name)} nor a connection string " +
+            "of that name; add one, or call UseAzureBlob() without a name to use the unkeyed client");
+        return Connect(named, NamedConnectionString.Setting(name));
     }
 
     private BlobContainerClient? Choose(BlobContainerClient? container, BlobServiceClient? account) =>
@@ -45,9 +48,9 @@ internal sealed class RegisteredClients(
                 "function that returns the election's container to UseAzureBlob")
             : container ?? account?.GetBlobContainerClient(options.ContainerOrDefault);
 
-    private BlobContainerClient Connect(string connectionString)
+    private BlobContainerClient Connect(string connectionString, string setting)
     {
-        var parsed = BlobConnectionString.Parse(connectionString, options.ContainerOrDefault);
+        var parsed = BlobConnectionString.Parse(connectionString, options.ContainerOrDefault, setting);
         AzureBlobStore.CheckContainer(parsed, options);
         if (BlobConnectionString.HasCredential(parsed))
             return parsed;
@@ -55,9 +58,9 @@ internal sealed class RegisteredClients(
         var registered = ListUnkeyed(parsed.Name)
             .FirstOrDefault(client => BlobErrors.GetAddress(client.Uri) == address)
             ?? throw CreateException(
-                $"the connection string for {address} has neither a key nor a SAS, and the host has no client for " +
-                $"that account; register a {nameof(BlobServiceClient)} with a credential, for example with " +
-                "AddAzureBlobServiceClient");
+                $"the connection string for {BlobErrors.Describe(parsed.Uri)} has neither a key nor a SAS, and the " +
+                $"host has no client for that account; register a {nameof(BlobServiceClient)} with a credential, " +
+                "for example with AddAzureBlobServiceClient");
         onReplaced?.Invoke();
         return registered;
     }

@@ -105,8 +105,17 @@ public static class EtcdElectionExtensions
     /// </summary>
     private static bool IsAddress(string text) => text.AsSpan().ContainsAny(":/;=,");
 
-    private static string GetConnectionString(IServiceProvider services, string name) =>
-        NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
+    /// <exception cref="FormatException">The connection string is invalid.</exception>
+    private static string GetConnectionString(IServiceProvider services, string name)
+    {
+        var text = NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
             $"The host's configuration has no connection string named {UntrustedText.Name(name)}. " +
             "Add it as ConnectionStrings:NAME, or pass an address that starts with http:// or https://.");
+        if (EtcdStoreOptions.IsValid(text))
+            return text;
+
+        throw new FormatException(
+            $"etcd: {NamedConnectionString.Setting(name)} is invalid (not shown: it may contain a password); " +
+            $"expected {EtcdOptions.FormatHelp}.");
+    }
 }

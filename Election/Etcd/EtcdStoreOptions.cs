@@ -89,7 +89,7 @@ public sealed class EtcdStoreOptions
     /// <summary>Configuration files often contain an empty string for a setting that is not used.</summary>
     private static string? NullIfEmpty(string? value) => value is "" ? null : value;
 
-    private static bool IsValid(string connectionString)
+    internal static bool IsValid(string connectionString)
     {
         try
         {

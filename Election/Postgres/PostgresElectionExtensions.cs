@@ -13,6 +13,9 @@ namespace AspireElection.Hosting;
 /// <summary>Extension methods that configure PostgreSQL as the store of an election.</summary>
 public static class PostgresElectionExtensions
 {
+    private const string OptionsSetting =
+        $"{nameof(PostgresStoreOptions)}.{nameof(PostgresStoreOptions.ConnectionString)}";
+
     /// <summary>
     /// Uses PostgreSQL as the store. All elections of the host that use the same data source share one store and its
     /// sessions.
@@ -125,20 +128,23 @@ public static class PostgresElectionExtensions
             return UseConnectionString(election, connectionString, options);
         if (dataSource is not null)
             election.AddDatabaseClient(new(dataSource, _ => dataSource));
-        return UseSharedStore(election, dataSource, options, services =>
-            dataSource ?? services.GetService<NpgsqlDataSource>() ?? throw new InvalidOperationException(
+        return UseSharedStore(election, dataSource, options, services => new(dataSource ?? FindHostSource(services)));
+
+        NpgsqlDataSource FindHostSource(IServiceProvider services) =>
+            PostgresConnectionString.FromApplication(services.GetService<NpgsqlDataSource>)
+            ?? throw new InvalidOperationException(
                 $"Election '{election.Election}': the host has no {nameof(NpgsqlDataSource)}; " +
                 $"register one, or pass it or the name of a connection string to {nameof(UsePostgres)}, " +
-                $"or set {nameof(PostgresStoreOptions)}.{nameof(PostgresStoreOptions.ConnectionString)}."));
+                $"or set {OptionsSetting}.");
     }
 
     private static ElectionBuilder UseConnectionString(
         ElectionBuilder election, string connectionString, PostgresStoreOptions options)
     {
         var key = new ConnectionStringKey(connectionString);
-        var find = AddOwnedDataSource(election, key, _ => connectionString);
+        var find = AddOwnedDataSource(election, key, OptionsSetting, _ => connectionString);
         election.Services.AddKeyedSingleton(election.Election, new ElectionDatabase(find));
-        return UseSharedStore(election, key, options, find);
+        return UseSharedStore(election, key, options, services => new(find(services)) { Setting = OptionsSetting });
     }
 
     private static ElectionBuilder UseName(ElectionBuilder election, string name, PostgresStoreOptions options)
@@ -147,14 +153,29 @@ public static class PostgresElectionExtensions
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (options.ConnectionString is { } connectionString)
             return UseConnectionString(election, connectionString, options);
-        var findOwned = AddOwnedDataSource(election, name, GetConnectionString);
-        var database = new ElectionDatabase(
-            services => services.GetKeyedService<NpgsqlDataSource>(name) ?? findOwned(services));
+        var setting = NamedConnectionString.Setting(name);
+        var findOwned = AddOwnedDataSource(election, name, setting, GetConnectionString);
+        var database = new ElectionDatabase(services => FindKeyed(services) ?? findOwned(services));
         election.Services.AddKeyedSingleton(election.Election, database);
-        return UseSharedStore(election, name, options, database.Find, mayUseHostSource: services =>
-            services.GetKeyedService<NpgsqlDataSource>(name) is null &&
-            services.GetService<IServiceProviderIsService>()?.IsService(typeof(NpgsqlDataSource)) == true &&
-            !DataSourceChoice.HasCredentials(new(GetConnectionString(services))));
+        return UseSharedStore(election, name, options, Choose);
+
+        DataSourceChoice Choose(IServiceProvider services)
+        {
+            if (FindKeyed(services) is { } keyed)
+                return new(keyed);
+
+            var named = PostgresConnectionString.Read(GetConnectionString(services), setting);
+            var hasHostSource = services.GetService<IServiceProviderIsService>()?.IsService(typeof(NpgsqlDataSource));
+            var mayUseHostSource = hasHostSource == true && !DataSourceChoice.HasCredentials(new(named));
+            return new(findOwned(services), mayUseHostSource ? services.GetRequiredService<NpgsqlDataSource> : null)
+            {
+                Setting = setting,
+                OnReplaced = HostClientLog.Create(services, "postgres", nameof(NpgsqlDataSource)),
+            };
+        }
+
+        NpgsqlDataSource? FindKeyed(IServiceProvider services) =>
+            PostgresConnectionString.FromApplication(() => services.GetKeyedService<NpgsqlDataSource>(name));
 
         string GetConnectionString(IServiceProvider services) =>
             NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
@@ -163,12 +184,12 @@ public static class PostgresElectionExtensions
     }
 
     private static Func<IServiceProvider, NpgsqlDataSource> AddOwnedDataSource(
-        ElectionBuilder election, object database, Func<IServiceProvider, string> connectionString)
+        ElectionBuilder election, object database, string setting, Func<IServiceProvider, string> connectionString)
     {
         // The host disposes this data source after the elections, because they are created after it.
         var key = (typeof(PostgresStore), database);
         election.Services.TryAddKeyedSingleton(
-            key, (services, _) => NpgsqlDataSource.Create(connectionString(services)));
+            key, (services, _) => PostgresConnectionString.CreateDataSource(connectionString(services), setting));
         return services => services.GetRequiredKeyedService<NpgsqlDataSource>(key);
     }
 
@@ -176,14 +197,12 @@ public static class PostgresElectionExtensions
         ElectionBuilder election,
         object? database,
         PostgresStoreOptions options,
-        Func<IServiceProvider, NpgsqlDataSource> find,
-        Func<IServiceProvider, bool>? mayUseHostSource = null)
+        Func<IServiceProvider, DataSourceChoice> choose)
     {
         var (schema, behindSessionPooler) = (options.Schema, options.BehindSessionPooler);
         var storeKey = (typeof(PostgresStore), database, schema, behindSessionPooler);
         election.Services.TryAddKeyedSingleton(storeKey, (services, _) =>
-            new PostgresStore(
-                CreateChoice(services), BootClock.Instance, StoreSchemaLog.CreateCheck(services, "postgres"))
+            new PostgresStore(choose(services), BootClock.Instance, StoreSchemaLog.CreateCheck(services, "postgres"))
             {
                 Schema = schema,
                 BehindSessionPooler = behindSessionPooler,
@@ -194,13 +213,6 @@ public static class PostgresElectionExtensions
                 election.Election, options.Validate(hasDataSource: database is NpgsqlDataSource));
             return services.GetRequiredKeyedService<PostgresStore>(storeKey);
         });
-
-        DataSourceChoice CreateChoice(IServiceProvider services) => new(
-            find(services),
-            mayUseHostSource?.Invoke(services) == true ? services.GetRequiredService<NpgsqlDataSource> : null)
-        {
-            OnReplaced = HostClientLog.Create(services, "postgres", nameof(NpgsqlDataSource)),
-        };
     }
 }
 

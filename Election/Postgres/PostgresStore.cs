@@ -50,14 +50,14 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
     {
     }
 
-    /// <summary>Creates a store in the database of an Npgsql connection string.</summary>
+    /// <summary>Creates a store in the database of an Npgsql connection string, a URL or libpq keywords.</summary>
     /// <param name="connectionString">For example <c>Host=db;Database=app;Username=app;Password=…</c>.</param>
     /// <param name="clock">
     /// The clock that measures the trust window. It must keep running while the machine is suspended.
     /// </param>
     /// <exception cref="ArgumentException">The connection string is invalid.</exception>
     public PostgresStore(string connectionString, TimeProvider clock)
-        : this(NpgsqlDataSource.Create(connectionString), clock) => _ownedDataSource = _connections.Source;
+        : this(CreateDataSource(connectionString), clock) => _ownedDataSource = _connections.Source;
 
     /// <summary>
     /// Creates a store in the database of an existing data source, which the store does not dispose. The store's
@@ -75,7 +75,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
 
     internal PostgresStore(DataSourceChoice dataSource, TimeProvider clock, SearchPathCheck? searchPath = null)
     {
-        var errors = new PostgresErrors(() => dataSource.Current.ConnectionString);
+        var errors = new PostgresErrors(() => dataSource.Current.ConnectionString, dataSource.Setting);
         _clock = clock;
         _connections = new StoreConnections(dataSource, errors, clock);
         var schema = new PostgresSchema(_connections, errors, searchPath);
@@ -243,5 +243,11 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
         ArgumentOutOfRangeException.ThrowIfNegative(lockSessions);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(lockSessions, MaxLockSessions);
         return lockSessions;
+    }
+
+    private static DataSourceChoice CreateDataSource(string connectionString)
+    {
+        const string Setting = "the connection string";
+        return new(PostgresConnectionString.CreateDataSource(connectionString, Setting)) { Setting = Setting };
     }
 }

@@ -5,13 +5,11 @@ namespace AspireElection.Stores.Postgres;
 /// <summary>Options of the PostgreSQL store. All nodes of an election must use the same database and schema.</summary>
 public sealed class PostgresStoreOptions
 {
-    private const string FormatHelp =
-        "expected the format of Npgsql, such as Host=db;Database=app;Username=app;Password=…";
-
     /// <summary>
-    /// An Npgsql connection string, such as <c>Host=db;Database=app;Username=app;Password=…</c>. Its data source is
-    /// shared by the host's elections and disposed with the host. It takes precedence over a name passed to
-    /// <c>UsePostgres</c>. The default, null, uses that name, or else the host's <see cref="NpgsqlDataSource"/>.
+    /// An Npgsql connection string, such as <c>Host=db;Database=app;Username=app;Password=…</c>, a <c>postgres://</c>
+    /// URL, or libpq keywords. Its data source is shared by the host's elections and disposed with the host. It takes
+    /// precedence over a name passed to <c>UsePostgres</c>. The default, null, uses that name, or else the host's
+    /// <see cref="NpgsqlDataSource"/>.
     /// </summary>
     public string? ConnectionString { get; set; }
 
@@ -37,26 +35,9 @@ public sealed class PostgresStoreOptions
             yield return
                 $"{nameof(ConnectionString)} is set, but UsePostgres was also given a data source; remove one of them";
         }
-        else if (FindProblem(ConnectionString) is { } problem)
+        else if (!PostgresConnectionString.TryRead(ConnectionString, out _, out var problem))
         {
-            yield return $"{nameof(ConnectionString)} {problem}; {FormatHelp}";
-        }
-    }
-
-    private static string? FindProblem(string connectionString)
-    {
-        if (connectionString.Split("://") is ["postgres" or "postgresql", _, ..])
-            return "is a URL";
-        try
-        {
-            return string.IsNullOrWhiteSpace(new NpgsqlConnectionStringBuilder(connectionString).Host)
-                ? "has no Host"
-                : null;
-        }
-        catch (Exception exception) when (exception is ArgumentException or FormatException or KeyNotFoundException)
-        {
-            // The client's message quotes the input, which may be part of a password.
-            return "has an unknown keyword or an invalid value (not shown: it may contain a password)";
+            yield return $"{nameof(ConnectionString)} {problem}; expected {PostgresConnectionString.Formats}";
         }
     }
 }

@@ -160,7 +160,8 @@ public static class RedisElectionExtensions
         ElectionBuilder election, string connectionString)
     {
         var serviceKey = new ConnectionStringKey(connectionString);
-        election.Services.TryAddKeyedSingleton(serviceKey, (_, _) => new NamedClient(connectionString));
+        election.Services.TryAddKeyedSingleton(
+            serviceKey, (_, _) => new NamedClient(RedisStoreOptions.Read(connectionString)));
         return services => services.GetRequiredKeyedService<NamedClient>(serviceKey).Connect;
     }
 

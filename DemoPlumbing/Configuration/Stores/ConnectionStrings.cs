@@ -1,5 +1,8 @@
 using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Stores.Etcd;
+using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Redis;
+using Npgsql;
 using StackExchange.Redis;
 
 namespace AspireElection.DemoPlumbing.Stores;
@@ -49,31 +52,48 @@ internal sealed class ConnectionStrings(
 
     private static string? ReadRedis(SettingValue given, List<string> problems)
     {
-        var text = RedisUrl.IsUrl(given.Text) ? RedisUrl.Parse(given.Text) : given.Text;
+        var url = RedisUrl.Parse(given.Text);
+        // The worker's own client needs StackExchange.Redis's format, which cannot escape a comma.
+        var hasComma = $"{url?.User}{url?.Password}".Contains(',');
+        if (hasComma || new RedisConnectionString(given.Text, given.Source).Problem is not null)
+        {
+            problems.Add(FindUnknownRedisParameter(given.Text) is { } name
+                ? $"{given.Source} contains the unknown Redis parameter {name}; remove it"
+                : $"{given.Source} is {InvalidAndRedacted}; allowed: {RedisConnectionString.Formats}");
+            return null;
+        }
+
+        var text = url?.ToString(includePassword: true) ?? given.Text;
+        // By default the Redis client fails permanently if the server is unavailable at startup.
+        return text.Contains("abortConnect", StringComparison.OrdinalIgnoreCase) ? text : text + ",abortConnect=false";
+    }
+
+    private static string? FindUnknownRedisParameter(string text)
+    {
+        if (RedisUrl.IsUrl(text))
+            return null;
+
         try
         {
-            if (text is not null && ConfigurationOptions.Parse(text).EndPoints.Count > 0)
-            {
-                // By default the Redis client fails permanently if the server is unavailable at startup.
-                return text.Contains("abortConnect", StringComparison.OrdinalIgnoreCase)
-                    ? text
-                    : text + ",abortConnect=false";
-            }
-        }
-        catch (ArgumentException exception) when (IsSafeToPrint(exception.ParamName, text!.Split(',')))
-        {
-            problems.Add($"{given.Source} contains the unknown Redis parameter {exception.ParamName}; remove it");
+            ConfigurationOptions.Parse(text);
             return null;
         }
         catch (Exception exception) when (exception is ArgumentException or FormatException or OverflowException)
         {
-            // The Redis client's error message may contain the password, so a generic message is reported instead.
+            var name = (exception as ArgumentException)?.ParamName;
+            return IsSafeToPrint(name, text.Split(',')) ? name : null;
         }
+    }
 
-        problems.Add(
-            $"{given.Source} is {InvalidAndRedacted}; allowed: " +
-            "host:6379,password=…,ssl=false or redis://user:password@host:6379/0");
-        return null;
+    private static string? FindUnknownPostgresParameter(string text)
+    {
+        // If an @ follows, the question mark was part of an unescaped password.
+        if (!LibpqSyntax.IsUrl(text) || text.Split('?', 2) is not [_, var query] || query.Contains('@'))
+            return null;
+
+        var parts = query.Split('&');
+        return parts.Select(part => part.Split('=')[0])
+            .FirstOrDefault(name => !LibpqParameters.IsKnown(name) && IsSafeToPrint(name, parts));
     }
 
     private static string? FindUnknownEtcdParameter(string text)
@@ -87,19 +107,27 @@ internal sealed class ConnectionStrings(
     /// Returns whether text from a connection string is safe to print: it must be a parameter name, and not the tail of
     /// a password that contains the parameter separator.
     /// </summary>
-    private static bool IsSafeToPrint(string? name, string[] parts) =>
-        name is not null && name.All(char.IsAsciiLetter)
-        && Array.FindIndex(parts, part => part.TrimStart().StartsWith($"{name}=", StringComparison.OrdinalIgnoreCase))
-            is > 0 and var index
-        && !parts[index - 1].TrimStart().StartsWith("password", StringComparison.OrdinalIgnoreCase);
+    private static bool IsSafeToPrint(string? name, string[] parts)
+    {
+        if (name is null || !name.All(letter => char.IsAsciiLetter(letter) || letter == '_'))
+            return false;
+
+        return parts.TakeWhile(part => !part.Contains("password", StringComparison.OrdinalIgnoreCase))
+            .Any(part => part.TrimStart().StartsWith($"{name}=", StringComparison.OrdinalIgnoreCase));
+    }
 
     private static string? ReadPostgres(SettingValue given, List<string> problems)
     {
-        if (DatabaseUrl.Parse(given.Text, out var unknown) is { } settings)
-            return settings;
-        problems.Add(unknown is null
-            ? $"{given.Source} is {InvalidAndRedacted}; allowed: {DatabaseUrl.Allowed}"
-            : $"{given.Source} contains the unknown PostgreSQL parameter {unknown}; remove it");
+        if (PostgresConnectionString.TryRead(given.Text, out var converted, out _))
+        {
+            var settings = new NpgsqlConnectionStringBuilder(converted);
+            if (PostgresConnectionString.HasPlausibleHost(settings))
+                return settings.ConnectionString;
+        }
+
+        problems.Add(FindUnknownPostgresParameter(given.Text) is { } name
+            ? $"{given.Source} contains the unknown PostgreSQL parameter {name}; remove it"
+            : $"{given.Source} is {InvalidAndRedacted}; allowed: {PostgresConnectionString.Formats}");
         return null;
     }
 

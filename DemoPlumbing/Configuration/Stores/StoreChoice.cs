@@ -1,7 +1,8 @@
-using System.Net;
 using AspireElection.DemoPlumbing.Settings;
 using AspireElection.Stores.Files;
 using AspireElection.Stores.Kubernetes;
+using AspireElection.Stores.Postgres;
+using AspireElection.Stores.Redis;
 using Npgsql;
 using StackExchange.Redis;
 
@@ -30,9 +31,7 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
     /// <summary>The store and its location for display, without credentials: <c>redis at 127.0.0.1:6379</c>.</summary>
     public string Description => kind switch
     {
-        "redis" =>
-            "redis at " +
-            $"{string.Join(", ", ConfigurationOptions.Parse(addresses.Redis!).EndPoints.Select(FormatEndPoint))}",
+        "redis" => DescribeRedis(addresses.Redis!),
         "postgres" => DescribeDatabase(new NpgsqlConnectionStringBuilder(addresses.Postgres)),
         "etcd" => $"etcd at {addresses.Etcd}",
         "kubernetes" => $"kubernetes at {cluster}",
@@ -116,10 +115,18 @@ internal sealed class StoreChoice(string kind, string folder, ConnectionStrings 
         return Path.GetFullPath(folder.Text);
     }
 
-    private static string FormatEndPoint(EndPoint endPoint) =>
-        endPoint is DnsEndPoint dns ? $"{dns.Host}:{dns.Port}" : $"{endPoint}";
+    private string DescribeRedis(string text)
+    {
+        var address = new RedisConnectionString(text, addresses.RedisSetting!.Source).Address;
+        return $"redis at {address.Describe(ConfigurationOptions.Parse(text).EndPoints)}";
+    }
 
-    private static string DescribeDatabase(NpgsqlConnectionStringBuilder settings) =>
-        "postgres at " +
-        $"{settings.Host}:{settings.Port}{(settings.Database is { Length: > 0 } name ? $", database {name}" : "")}";
+    private static string DescribeDatabase(NpgsqlConnectionStringBuilder settings)
+    {
+        if (PostgresAddress.IsDoubtful(settings))
+            return PostgresAddress.Hidden;
+
+        var database = settings.Database is { Length: > 0 } name ? $", database {name}" : "";
+        return $"postgres at {settings.Host}:{settings.Port}{database}";
+    }
 }

@@ -51,7 +51,7 @@ internal sealed class DatabaseAddress
     private static string Describe(DbConnection connection)
     {
         var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
-        var server = SqlTarget.Find(settings, "Host", "Server", "DataSource", "Address", "Addr", "NetworkAddress");
+        var server = SqlTarget.FindServer(settings);
         var port = SqlTarget.Find(settings, "Port") is { } number ? $":{number}" : null;
         return $"{server}{port}, database {SqlTarget.Find(settings, "Database", "InitialCatalog", "DB")}";
     }

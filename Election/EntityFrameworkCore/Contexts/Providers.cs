@@ -17,6 +17,19 @@ internal static class Providers
     public static bool IsPostgres(DatabaseFacade database) =>
         database.ProviderName == "Npgsql.EntityFrameworkCore.PostgreSQL";
 
+    /// <inheritdoc cref="GetConnection"/>
+    public static bool HasDoubtfulAddress(DatabaseFacade database)
+    {
+        var connection = GetConnection(database);
+        var isKnownServer = IsPostgres(database) || IsOtherServer(database.ProviderName ?? "");
+        return isKnownServer && SqlTarget.HasDoubtfulAddress(new() { ConnectionString = connection.ConnectionString });
+
+        // A file name or the address syntax of another driver can have any character.
+        static bool IsOtherServer(string provider) =>
+            provider.Contains("MySql", StringComparison.OrdinalIgnoreCase) ||
+            provider.EndsWith("SqlServer", StringComparison.Ordinal);
+    }
+
     /// <exception cref="UnusableConnectionException">The connection string is invalid.</exception>
     public static DbConnection GetConnection(DatabaseFacade database)
     {
@@ -24,8 +37,7 @@ internal static class Providers
         {
             return database.GetDbConnection();
         }
-        catch (Exception exception)
-            when (exception is ArgumentException or FormatException or OverflowException or KeyNotFoundException)
+        catch (Exception exception) when (DoubtfulAddress.IsParseError(exception))
         {
             // The driver's message quotes the offending text, which may be part of a password.
             throw new UnusableConnectionException(

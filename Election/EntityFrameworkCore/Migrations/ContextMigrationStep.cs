@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Security.Cryptography;
 using System.Text;
 using AspireElection.Jobs;
@@ -22,6 +23,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly SearchPathCheck _searchPath;
+    private readonly bool _hasDoubtfulAddress;
     private readonly bool _hasSchema;
     private readonly bool _hasSeeding;
     private readonly bool _seedsSynchronously;
@@ -43,7 +45,7 @@ internal sealed class ContextMigrationStep : IMigrationStep
         _hasSchema = !Providers.IsInMemory(context.Database);
         // A migration run would log and record the driver's message, which may quote a password.
         if (context.Database.IsRelational())
-            Providers.GetConnection(context.Database);
+            _hasDoubtfulAddress = Providers.HasDoubtfulAddress(context.Database);
         var options = context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
         _seedsSynchronously = options is { Seeder: not null, AsyncSeeder: null };
         _hasSeeding = _seedsSynchronously || options?.AsyncSeeder is not null;
@@ -98,6 +100,20 @@ internal sealed class ContextMigrationStep : IMigrationStep
     }
 
     public async Task RunAsync(JobContext context, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ApplyPendingAsync(cancellationToken);
+        }
+        catch (Exception failure) when (_hasDoubtfulAddress && failure.GetBaseException() is DbException)
+        {
+            throw new InvalidOperationException(
+                $"Migrating {Name} threw {failure.GetType().Name} {DoubtfulAddress.Placeholder}. Check that its " +
+                "connection string has the form keyword=value;…, and see the log of EF Core.");
+        }
+    }
+
+    private async Task ApplyPendingAsync(CancellationToken cancellationToken)
     {
         // Even with nothing pending, EF Core would need the permission to create its history table.
         if (await IsUpToDateAsync(cancellationToken) == true)

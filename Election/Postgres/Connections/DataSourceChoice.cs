@@ -18,6 +18,9 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
     /// <summary>Called once if the host's data source is chosen.</summary>
     public Action? OnReplaced { get; init; }
 
+    /// <summary>Where the connection string was configured, or null if the application created the source.</summary>
+    public string? Setting { get; init; }
+
     public NpgsqlDataSource Current => Volatile.Read(ref _chosen) ?? configured;
 
     /// <summary>Such a login may be refused only briefly, while other replicas keep using it.</summary>
@@ -52,7 +55,8 @@ internal sealed class DataSourceChoice(NpgsqlDataSource configured, Func<NpgsqlD
         {
             // A timer that the application's factory starts would otherwise inherit the untraced scope.
             Activity.Current = null;
-            if (findHostSource!() is var host && IsSameDatabase(new(host.ConnectionString)))
+            var host = PostgresConnectionString.FromApplication(findHostSource!);
+            if (IsSameDatabase(new(host.ConnectionString)))
                 return host;
             throw;
         }

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Reflection;
 using Npgsql;
 
@@ -58,6 +59,9 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
     public async Task<NpgsqlConnection> OpenAsync(
         NpgsqlConnectionStringBuilder settings, CancellationToken cancellationToken)
     {
+        if (DoubtfulAddress.CannotResolve(settings.Host ?? ""))
+            throw new SocketException((int)SocketError.HostNotFound);
+
         var connection = await CreateAsync(settings.ConnectionString, cancellationToken);
         try
         {
@@ -121,7 +125,8 @@ internal sealed class DataSourceCopies(Func<NpgsqlDataSource> source, bool runsI
             ObjectDisposedException.ThrowIf(_disposed, typeof(PostgresStore));
             if (_copies.TryGetValue(connectionString, out var copy))
                 return copy;
-            copy = NpgsqlDataSource.Create(connectionString);
+            var name = PostgresAddress.PoolName(CreateSettings());
+            copy = new NpgsqlDataSourceBuilder(connectionString) { Name = name }.Build();
             foreach (var field in runsInitializer ? Security.Concat(Initializers) : Security)
                 field!.SetValue(copy, field.GetValue(Source));
             return _copies[connectionString] = copy;

@@ -18,6 +18,7 @@ internal static class MissingDatabase
         await using var template = source.CreateConnection();
         var name = template.Database;
         var errors = new PostgresErrors(source.ConnectionString);
+        var shownName = errors.HasDoubtfulAddress ? DoubtfulAddress.Placeholder : name;
         // The application's connection initializer is written for its own database.
         using var copies = new DataSourceCopies(() => source, runsInitializer: false);
         using var locator = new PrimaryLocator(copies, errors, BootClock.Instance);
@@ -28,18 +29,18 @@ internal static class MissingDatabase
                 PrimaryLocator.DefaultProbeDelay,
                 cancellationToken)).Connection;
             await connection.RunAsync([new($"CREATE DATABASE {Sql.Quoted(name)}")], cancellationToken);
-            return new DatabaseCreation(name, ByThisNode: true);
+            return new DatabaseCreation(shownName, ByThisNode: true);
         }
         catch (PostgresException exists)
             when (exists.SqlState is PostgresErrorCodes.DuplicateDatabase or PostgresErrorCodes.UniqueViolation)
         {
-            return new DatabaseCreation(name, ByThisNode: false);
+            return new DatabaseCreation(shownName, ByThisNode: false);
         }
         catch (PostgresException refused)
         {
             throw errors.CreateException(
-                $"the database does not exist, and creating it failed: {refused.MessageText} ({refused.SqlState}); " +
-                $"create it, or grant the user CREATEDB");
+                $"the database does not exist, and creating it failed: {errors.Quote(refused)} " +
+                $"({refused.SqlState}); create it, or grant the user CREATEDB");
         }
     }
 

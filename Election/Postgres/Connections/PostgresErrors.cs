@@ -8,7 +8,9 @@ namespace AspireElection.Stores.Postgres;
 /// Describes a failure in one line that names the server, the server's message, and what to do. The line never includes
 /// the password.
 /// </summary>
-internal sealed class PostgresErrors(Func<string> getConnectionString)
+/// <param name="getConnectionString">Returns the connection string of the current data source.</param>
+/// <param name="setting">Where it was configured, or null if the application created the data source.</param>
+internal sealed class PostgresErrors(Func<string> getConnectionString, string? setting = null)
 {
     private const int MaxRetries = 20;
     private const string CheckLocksAdvice = "whether another session has locked the election's tables (pg_locks)";
@@ -23,7 +25,11 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
     /// </summary>
     public string? Schema { get; set; }
 
-    private string User => new NpgsqlConnectionStringBuilder(getConnectionString()).Username ?? string.Empty;
+    public bool HasDoubtfulAddress => PostgresAddress.IsDoubtful(Settings);
+
+    private NpgsqlConnectionStringBuilder Settings => new(getConnectionString());
+
+    private string User => HasDoubtfulAddress ? "USER" : Settings.Username ?? string.Empty;
 
     /// <summary>
     /// Whether the retry limit allows another attempt at a statement that the server rolled back because of a conflict,
@@ -49,7 +55,7 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
             or PostgresErrorCodes.AdminShutdown;
 
     public StoreUnavailableException Unavailable(Exception exception) =>
-        new(FormatMessage(Describe(exception)), exception)
+        new(FormatMessage(Describe(exception)), Cause(exception))
         {
             IsUnsuitable = exception is UnsuitableServerException,
             IsDenied = IsDenial(exception),
@@ -67,11 +73,11 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
 
     public StoreUnavailableException SchemaIsInaccessible(string schema, PostgresException refused) => new(
         FormatMessage(
-            $"{FirstLine(refused.MessageText)} ({refused.SqlState}); " +
+            $"{Quote(refused)} ({refused.SqlState}); " +
             $"the schema {Sql.Quoted(schema)} is missing or inaccessible: as an administrator, run " +
                 $"CREATE SCHEMA IF NOT EXISTS {Sql.Quoted(schema)}; GRANT USAGE, " +
                 $"CREATE ON SCHEMA {Sql.Quoted(schema)} TO {Sql.Quoted(User)}"),
-        refused)
+        Cause(refused))
     {
         IsDenied = true,
     };
@@ -79,19 +85,29 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
     /// <summary>Reports each host's failure. The inner exception is a server's own error, if there is one.</summary>
     public StoreUnavailableException NoPrimary(IReadOnlyDictionary<string, Exception> failures)
     {
-        var hosts = failures.OrderBy(f => f.Key, StringComparer.Ordinal).Select(f => $"[{f.Key}] {Describe(f.Value)}");
+        var hosts = failures.OrderBy(f => f.Key, StringComparer.Ordinal)
+            .Select(f => HasDoubtfulAddress ? Describe(f.Value) : $"[{f.Key}] {Describe(f.Value)}")
+            .Distinct();
         return new(
             FormatMessage($"no host is a usable primary. {string.Join(". ", hosts)}"),
-            failures.Values.MaxBy(f => f is PostgresException))
+            Cause(failures.Values.MaxBy(f => f is PostgresException)))
         {
             IsDenied = failures.Values.Any(IsDenial),
         };
     }
 
+    /// <summary>Returns the first line of a message, or only the exception's type if the address is doubtful.</summary>
+    public string Quote(Exception exception)
+    {
+        if (HasDoubtfulAddress)
+            return exception.GetType().Name;
+
+        var text = exception is PostgresException refused ? refused.MessageText : exception.Message;
+        return text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
+    }
+
     private static bool IsDenial(Exception exception) => PostgresLogin.IsRefused(exception) ||
         exception is PostgresException { SqlState: PostgresErrorCodes.InsufficientPrivilege };
-
-    private static string FirstLine(string text) => text.Split('\n', 2)[0].TrimEnd().TrimEnd('.');
 
     private static IEnumerable<Exception> Causes(Exception exception)
     {
@@ -99,9 +115,14 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
             yield return cause;
     }
 
+    private Exception? Cause(Exception? cause) => HasDoubtfulAddress ? PostgresAddress.Conceal(cause) : cause;
+
     private string FormatMessage(string problem)
     {
-        var settings = new NpgsqlConnectionStringBuilder(getConnectionString());
+        if (HasDoubtfulAddress)
+            return $"{PostgresAddress.Hidden}: {problem}; {PostgresAddress.Advice(setting)}";
+
+        var settings = Settings;
         var host = settings.Host is { Length: > 0 } named ? named : "(no host)";
         var endpoint = host.Contains(',', StringComparison.Ordinal) || host.StartsWith('/')
             ? host
@@ -112,9 +133,9 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
     private string Describe(Exception exception)
     {
         if (exception is PostgresException refused)
-            return $"{FirstLine(refused.MessageText)} " +
+            return $"{Quote(refused)} " +
                 $"({refused.SqlState}){(Advice(refused) is { } advice ? $"; {advice}" : "")}";
-        var root = FirstLine(exception.GetBaseException().Message);
+        var root = Quote(exception.GetBaseException());
         return exception switch
         {
             UnsuitableServerException => exception.Message,
@@ -129,10 +150,10 @@ internal sealed class PostgresErrors(Func<string> getConnectionString)
             SocketException or { InnerException: SocketException } =>
                 $"not reached ({root}); check that the server is running, and the host and port",
             TimeoutException or { InnerException: TimeoutException } =>
-                $"no response in time ({FirstLine(exception.Message)}); check the server, the network, " +
+                $"no response in time ({Quote(exception)}); check the server, the network, " +
                 $"and {CheckLocksAdvice}",
             IOException or { InnerException: IOException } => $"the connection broke ({root}); reconnecting",
-            { InnerException: not null } => $"{FirstLine(exception.Message)} ({root})",
+            { InnerException: not null } => $"{Quote(exception)} ({root})",
             _ => root,
         };
     }

@@ -113,6 +113,7 @@ internal sealed class SqlMigrationStep(
     private async Task<Dictionary<string, string>> ReadAppliedAsync(CancellationToken cancellationToken)
     {
         using var untraced = Untraced.Start("migrations");
+        var errors = new PostgresErrors(Database.ConnectionString);
         try
         {
             return await AppliedMigrations.ReadAsync(Database, _searchPath, cancellationToken);
@@ -122,6 +123,10 @@ internal sealed class SqlMigrationStep(
             if (await MissingDatabase.CreateAsync(Database, cancellationToken) is { ByThisNode: true } creation)
                 JobLog.DatabaseCreated(logger, election, creation.Database);
             return await AppliedMigrations.ReadAsync(Database, _searchPath, cancellationToken);
+        }
+        catch (Exception exception) when (errors.HasDoubtfulAddress && PostgresErrors.IsServerError(exception))
+        {
+            throw errors.Unavailable(exception);
         }
     }
 

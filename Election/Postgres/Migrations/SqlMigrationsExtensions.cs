@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Stores.Postgres;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 
@@ -53,7 +54,7 @@ public static class SqlMigrationsExtensions
     private static Func<NpgsqlDataSource>? FindDatabase(IServiceProvider services, string election)
     {
         if (services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(NpgsqlDataSource)))
-            return services.GetRequiredService<NpgsqlDataSource>;
+            return () => PostgresConnectionString.FromApplication(services.GetRequiredService<NpgsqlDataSource>);
         if (services.GetKeyedService<ElectionDatabase>(election) is { } database)
             return () => database.Find(services);
         return null;

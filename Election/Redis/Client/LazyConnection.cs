@@ -1,5 +1,4 @@
 using AspireElection.Timing;
-using StackExchange.Redis;
 
 namespace AspireElection.Stores.Redis;
 
@@ -40,9 +39,10 @@ internal sealed class LazyConnection<T>(Func<T> connect)
         {
             return connect();
         }
-        catch (RedisConnectionException exception)
+        catch (Exception exception)
+            when (exception is not StoreUnavailableException && RedisErrors.ForClientFactory(exception) is { } error)
         {
-            throw RedisErrors.ForConnect(exception);
+            throw error;
         }
     }
 }

@@ -12,8 +12,8 @@ namespace AspireElection.Stores.Redis;
 /// Resolves the host's client, which is used instead if the connection string has no password, its login is refused,
 /// and both are for the same database: on Azure, only that client has a token. Null if it must not be used.
 /// </param>
-internal sealed class NamedClient(string connectionString, Func<IConnectionMultiplexer>? findHostClient = null)
-    : IAsyncDisposable
+internal sealed class NamedClient(
+    RedisConnectionString connectionString, Func<IConnectionMultiplexer>? findHostClient = null) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private IConnectionMultiplexer? _client;
@@ -27,22 +27,25 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     /// Looks up a named connection string. Used if the host has no Redis client with that name as its service key.
     /// </summary>
     /// <exception cref="InvalidOperationException">The host has no connection string with that name.</exception>
-    public static NamedClient FromConfiguration(IServiceProvider services, string name, Action onReplaced) => new(
-        NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
-            $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor " +
-            "a connection string of that name. Add one to the ConnectionStrings configuration section."),
-        services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer)) == true
-            ? services.GetRequiredService<IConnectionMultiplexer>
-            : null)
+    public static NamedClient FromConfiguration(IServiceProvider services, string name, Action onReplaced)
     {
-        OnReplaced = onReplaced,
-    };
+        var text = NamedConnectionString.Find(services, name) ?? throw new InvalidOperationException(
+            $"This host has neither an {nameof(IConnectionMultiplexer)} with the key {UntrustedText.Name(name)} nor " +
+            "a connection string of that name. Add one to the ConnectionStrings configuration section.");
+        var hasClient = services.GetService<IServiceProviderIsService>()?.IsService(typeof(IConnectionMultiplexer));
+        return new NamedClient(
+            new RedisConnectionString(text, NamedConnectionString.Setting(name)),
+            hasClient == true ? services.GetRequiredService<IConnectionMultiplexer> : null)
+        {
+            OnReplaced = onReplaced,
+        };
+    }
 
     /// <summary>Connects to the server, blocking the caller. Can be called again after it throws.</summary>
     /// <exception cref="StoreUnavailableException">The client cannot connect.</exception>
     public IConnectionMultiplexer Connect()
     {
-        var options = ConfigurationOptions.Parse(connectionString);
+        var options = connectionString.CreateOptions();
         var mayUseHostClient = findHostClient is not null && string.IsNullOrEmpty(options.Password);
         // Otherwise a refused login may return a client that keeps reconnecting, which is the default on Azure.
         options.AbortOnConnectFail |= mayUseHostClient;
@@ -53,11 +56,11 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
         try
         {
             lock (_lock)
-                return _hostClient ?? (_client ??= ConnectionMultiplexer.Connect(options.Clone()));
+                return _hostClient ?? (_client ??= CreateClient(options));
         }
         catch (RedisConnectionException exception)
         {
-            var error = RedisErrors.ForConnect(exception, options, Diagnose(options));
+            var error = RedisErrors.ForConnect(exception, connectionString.Address, options, Diagnose(options));
             if (!mayUseHostClient || !error.IsDenied || (findHostClient!() is var host && !IsFor(host, options)))
             {
                 _refusal = error.IsDenied && options.EndPoints.Count == 1 ? error : null;
@@ -72,6 +75,13 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     {
         if (_client is { } client)
             await client.DisposeAsync();
+    }
+
+    private ConnectionMultiplexer CreateClient(ConfigurationOptions options)
+    {
+        var client = ConnectionMultiplexer.Connect(options.Clone());
+        connectionString.Address.AttachTo(client);
+        return client;
     }
 
     private IConnectionMultiplexer Adopt(IConnectionMultiplexer host)
@@ -98,9 +108,10 @@ internal sealed class NamedClient(string connectionString, Func<IConnectionMulti
     {
         var options = client.CopyOptions();
         options.SetDefaultPorts();
+        var servers = options.EndPoints.Where(server => !RedisAddress.CannotResolve(server));
         return options.ServiceName == named.ServiceName &&
             client.GetDatabase().Database == (named.DefaultDatabase ?? 0) &&
-            options.EndPoints.Select(RedisErrors.Name).ToHashSet(StringComparer.OrdinalIgnoreCase)
+            servers.Select(RedisErrors.Name).ToHashSet(StringComparer.OrdinalIgnoreCase)
                 .SetEquals(named.EndPoints.Select(RedisErrors.Name));
     }
 }

@@ -28,7 +28,7 @@ internal static class RedisErrors
 
     public static StoreUnavailableException Unavailable(
         IConnectionMultiplexer connection, string problem, Exception? exception = null) =>
-        new($"redis {Servers(connection)} {problem}", exception) { IsDenied = ErrorResponses.IsDenial(problem) };
+        RedisAddress.Of(connection).CreateException(Servers(connection), problem, exception);
 
     /// <summary>The error for a request that failed or did not complete within <paramref name="timeout"/>.</summary>
     public static StoreUnavailableException ForRequest(
@@ -37,14 +37,34 @@ internal static class RedisErrors
 
     /// <summary>The error for a client that could not be created.</summary>
     /// <param name="exception">What the client threw.</param>
-    /// <param name="options">The client's options, if they are known.</param>
+    /// <param name="address">The address in the connection string.</param>
+    /// <param name="options">The client's options.</param>
     /// <param name="diagnosis">The result of <see cref="ServerDiagnosis.Run"/>, if any.</param>
     public static StoreUnavailableException ForConnect(
-        RedisConnectionException exception, ConfigurationOptions? options = null, string? diagnosis = null)
+        RedisConnectionException exception, RedisAddress address, ConfigurationOptions options, string? diagnosis)
     {
-        var servers = options is null ? "" : string.Join(", ", options.EndPoints.Select(Name)) + " ";
-        var problem = DescribeRejection(exception, options) ?? diagnosis ?? DescribeUnreachable(exception, options);
-        return new($"redis {servers}{problem}", exception) { IsDenied = ErrorResponses.IsDenial(problem) };
+        var problem = DescribeRejection(exception, options)
+            ?? diagnosis
+            ?? DescribeUnreachable(exception, options, address.IsDoubtful);
+        return address.CreateException(address.Describe(options.EndPoints), problem, exception);
+    }
+
+    /// <summary>
+    /// The error for a client that the application could not create, or null if the cause is not the client. Its
+    /// address is unknown, so it is treated as doubtful.
+    /// </summary>
+    public static StoreUnavailableException? ForClientFactory(Exception exception)
+    {
+        if (Causes(exception).OfType<RedisConnectionException>().FirstOrDefault() is { } failure)
+        {
+            var problem = DescribeRejection(failure, null) ?? DescribeUnreachable(failure, null, isDoubtful: true);
+            return new($"redis {problem}") { IsDenied = ErrorResponses.IsDenial(problem) };
+        }
+
+        if (!DoubtfulAddress.HasParseError(exception))
+            return null;
+
+        return new($"redis: creating the client threw {exception.GetType().Name}; {RedisAddress.ClientAdvice}");
     }
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>
@@ -58,7 +78,7 @@ internal static class RedisErrors
             NotSupportedException => $"gets no dedicated connection, because {Quote(error.Message, options)}",
             AuthenticationException tls => TlsFailed(tls, options),
             { Message: ['-', .. var response] } => DescribeErrorResponse(response, options),
-            _ => $"did not accept the leader's dedicated connection ({Quote(error.Message, options)}); "
+            _ => $"did not accept the leader's dedicated connection ({Quote(error, connection)}); "
                 + "check maxclients, and that the server is reachable",
         };
         return $"redis {Servers(connection)} {problem}";
@@ -85,11 +105,19 @@ internal static class RedisErrors
         return UntrustedText.Line(text, MaxQuoteLength);
     }
 
+    /// <summary>Makes an exception of the client safe to log.</summary>
+    public static string Quote(Exception exception, IConnectionMultiplexer connection) =>
+        Quote(exception, connection.CopyOptions(), RedisAddress.Of(connection).IsDoubtful);
+
+    /// <summary>The unmasked name. Show configured servers with <see cref="RedisAddress.Describe"/>.</summary>
     public static string Name(EndPoint server) => server switch
     {
         DnsEndPoint name => $"{name.Host}:{name.Port}",
         _ => server.ToString() ?? "?",
     };
+
+    private static string Quote(Exception exception, ConfigurationOptions? options, bool isDoubtful) =>
+        isDoubtful ? exception.GetType().Name : Quote(exception.Message, options);
 
     private static string Describe(
         IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan timeout)
@@ -102,7 +130,7 @@ internal static class RedisErrors
         // A disconnected client queues requests, so they time out instead of failing.
         if (exception is RedisConnectionException || (exception is TimeoutException && !connection.IsConnected))
             return DescribeRejection(exception, options) ?? diagnosis.Latest()
-                ?? DescribeUnreachable(exception, options);
+                ?? DescribeUnreachable(exception, options, RedisAddress.Of(connection).IsDoubtful);
         var limit = exception is RedisTimeoutException
             ? "the client's asyncTimeout"
             : string.Create(CultureInfo.InvariantCulture, $"{timeout.TotalMilliseconds:0} ms");
@@ -111,7 +139,7 @@ internal static class RedisErrors
             RedisServerException => DescribeErrorResponse(exception.Message, options),
             TimeoutException =>
                 $"did not respond within {limit}; check whether it is overloaded, stopped or unreachable",
-            _ => $"cannot be used ({Quote(exception.Message, options)}); check the client's configuration",
+            _ => $"cannot be used ({Quote(exception, connection)}); check the client's configuration",
         };
     }
 
@@ -128,11 +156,11 @@ internal static class RedisErrors
             : null;
     }
 
-    private static string DescribeUnreachable(Exception exception, ConfigurationOptions? options)
+    private static string DescribeUnreachable(Exception exception, ConfigurationOptions? options, bool isDoubtful)
     {
         if (exception.Message.StartsWith("Sentinel:", StringComparison.Ordinal))
         {
-            return $"has no primary that Sentinel can name ({Quote(exception.Message, options)}); check that "
+            return $"has no primary that Sentinel can name ({Quote(exception, options, isDoubtful)}); check that "
                 + "serviceName is the name of a monitored primary, and the addresses and password of the Sentinels";
         }
 
@@ -140,7 +168,7 @@ internal static class RedisErrors
             .LastOrDefault(e => e.FailureType != ConnectionFailureType.UnableToResolvePhysicalConnection)?.FailureType;
         if (failure == ConnectionFailureType.AuthenticationFailure)
         {
-            return $"refused the password ({Quote(Causes(exception).Last().Message, options)}); "
+            return $"refused the password ({Quote(Causes(exception).Last(), options, isDoubtful)}); "
                 + "set the correct user and password in the connection string or the client";
         }
 
@@ -160,7 +188,7 @@ internal static class RedisErrors
     {
         try
         {
-            return string.Join(", ", connection.GetEndPoints(true).Select(Name));
+            return RedisAddress.Of(connection).Describe(connection.GetEndPoints(true));
         }
         catch (ObjectDisposedException)
         {

@@ -49,7 +49,7 @@ internal static class AtomicityProbe
         }
         catch (Exception exception) when (RedisErrors.IsClientError(exception))
         {
-            throw Unverified(connection, RedisErrors.Quote(exception.Message, options), exception);
+            throw Unverified(connection, RedisErrors.Quote(exception, connection), exception);
         }
 
         throw Unverified(connection, "it did not serve a second connection in time", null);

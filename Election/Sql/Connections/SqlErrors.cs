@@ -55,8 +55,15 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
             _ when found.Contains("pool", StringComparison.OrdinalIgnoreCase) => PoolAdvice,
             _ => "check the server, the network and the connection string",
         };
+        var isDenied = failure is SqlFailure.LoginFailed or SqlFailure.PermissionDenied;
+        // A server reports a missing database only after the login, so the host and the user are real names.
+        if (!target.IsDoubtful || failure is SqlFailure.MissingDatabase)
+            return Create($"{found}; {remedy}", exception, isDenied);
+
         return Create(
-            $"{found}; {remedy}", exception, failure is SqlFailure.LoginFailed or SqlFailure.PermissionDenied);
+            $"{exception.GetType().Name}; {remedy}; the connection string must have the form keyword=value;…",
+            DoubtfulAddress.Conceal(exception),
+            isDenied);
     }
 
     private StoreUnavailableException Create(string problem, Exception? cause = null, bool isDenied = false) =>

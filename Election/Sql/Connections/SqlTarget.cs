@@ -20,6 +20,9 @@ internal sealed record SqlTarget(
     /// <inheritdoc cref="Drivers.IsMySqlData"/>
     public bool IsMySqlData { get; init; }
 
+    /// <summary>Whether the driver's messages may quote a password. See <see cref="DoubtfulAddress"/>.</summary>
+    public bool IsDoubtful { get; init; }
+
     /// <exception cref="ArgumentException">The connections are unusable. The message has no secret.</exception>
     public static SqlTarget Inspect(Func<DbConnection> createConnection, SqlDialect? specified)
     {
@@ -30,8 +33,7 @@ internal sealed record SqlTarget(
             return Inspect(createConnection, connection, ReferenceEquals(connection, another), specified);
         }
         catch (Exception exception)
-            when (exception is ArgumentException or FormatException or OverflowException or KeyNotFoundException &&
-                exception is not UnusableConnectionException)
+            when (DoubtfulAddress.IsParseError(exception) && exception is not UnusableConnectionException)
         {
             // The driver's message quotes the offending text, which may be part of a password.
             throw new UnusableConnectionException(
@@ -51,6 +53,10 @@ internal sealed record SqlTarget(
             throw new UnusableConnectionException("The connection string is empty; check the configuration.");
         var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
         var description = dialect.Kind == SqlDialect.Sqlite ? DescribeFile(settings) : DescribeServer(connection);
+        var isDoubtful = dialect.Kind != SqlDialect.Sqlite && HasDoubtfulAddress(settings);
+        if (isDoubtful)
+            description = DoubtfulAddress.Placeholder;
+
         return new(
             createConnection,
             dialect,
@@ -62,6 +68,7 @@ internal sealed record SqlTarget(
                 ? TimeSpan.FromSeconds(seconds)
                 : null,
             IsMySqlData = Drivers.IsMySqlData(connection),
+            IsDoubtful = isDoubtful,
         };
     }
 
@@ -90,6 +97,14 @@ internal sealed record SqlTarget(
 
         return database.Length == 0 ? server : $"{server}, database {database}";
     }
+
+    public static bool HasDoubtfulAddress(DbConnectionStringBuilder settings) =>
+        DoubtfulAddress.IsHost(FindServer(settings)) ||
+        DoubtfulAddress.IsName(Find(settings, "Database", "InitialCatalog", "DB")) ||
+        DoubtfulAddress.IsName(Find(settings, "Username", "UserId", "User", "Uid"));
+
+    public static string? FindServer(DbConnectionStringBuilder settings) =>
+        Find(settings, "Host", "Server", "DataSource", "Address", "Addr", "NetworkAddress");
 
     /// <summary>Returns a setting by any of its names, ignoring case and spaces.</summary>
     public static string? Find(DbConnectionStringBuilder settings, params string[] synonyms) =>

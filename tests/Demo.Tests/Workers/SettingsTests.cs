@@ -192,6 +192,21 @@ public sealed class SettingsTests
     }
 
     [Theory]
+    [InlineData("DATABASE_URL", "postgres://u:p@h/db?colour=red", true)]
+    [InlineData("DATABASE_URL", "postgres://u:pass?colour=secret@h/db", false)]
+    [InlineData("DATABASE_URL", "postgres://h/db?password=a&colour=b", false)]
+    [InlineData("ConnectionStrings__redis", "h:1,colour=red,password=a", true)]
+    [InlineData("ConnectionStrings__redis", "h:1,password=a,b,colour=c", false)]
+    [InlineData("ConnectionStrings__redis", "redis://u:a%2Ccolour@h", false)]
+    public void An_unknown_parameter_is_named_unless_it_may_be_part_of_a_password(
+        string variable, string value, bool isNamed)
+    {
+        var line = Assert.Single(Read("", (variable, value)).Problems);
+
+        Assert.Equal(isNamed, line.Contains("colour", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(" 0123456789abcdef")]
     [InlineData("0123456789abcdef ")]
     [InlineData("0123456789abcdef\r")]

@@ -78,7 +78,7 @@ public sealed class ConnectErrorTests(RedisServer server) : RedisTests(server)
     private async Task AssertErrorAsync(bool named, string connectionString, params string[] expected)
     {
         connectionString += ",connectTimeout=1000,connectRetry=1";
-        await using var client = new NamedClient(connectionString);
+        await using var client = new NamedClient(RedisStoreOptions.Read(connectionString));
         IConnectionMultiplexer Connect() =>
             named ? client.Connect() : DisposeAfterTest(ConnectionMultiplexer.Connect(connectionString));
         await using var store = new LazyRedisStore(Connect, connection => new RedisStore(connection), 0);

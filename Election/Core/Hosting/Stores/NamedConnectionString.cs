@@ -14,6 +14,9 @@ internal static partial class NamedConnectionString
                 configuration.GetConnectionString(NonPortablePart().Replace(name, "_"))
             : null;
 
+    /// <summary>Names the setting in an error. Call it only for a name that was found, which is no secret.</summary>
+    public static string Setting(string name) => $"ConnectionStrings:{name}";
+
     [GeneratedRegex("[^A-Za-z0-9]+|^(?=[0-9])")]
     private static partial Regex NonPortablePart();
 }

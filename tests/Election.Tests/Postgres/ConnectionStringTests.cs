@@ -1,10 +1,10 @@
-using AspireElection.DemoPlumbing.Stores;
+using AspireElection.Stores.Postgres;
 using Npgsql;
 
-namespace AspireElection.Tests.Workers;
+namespace AspireElection.Tests.Postgres;
 
 /// <summary>Tests the parsing of PostgreSQL URIs, libpq keyword strings and Npgsql connection strings.</summary>
-public sealed class DatabaseUrlTests
+public sealed class ConnectionStringTests
 {
     [Theory]
     [InlineData("postgres://u:p%40s%2Fs@db.example:6543/my%20db?sslmode=verify-full&application_name=x")]
@@ -17,7 +17,7 @@ public sealed class DatabaseUrlTests
         "Host=db.example;Port=6543;Username=u;Password=p@s/s;Database=my db;SSL Mode=VerifyFull;Application Name=x")]
     public void All_PostgreSQL_connection_string_formats_produce_the_same_settings(string text)
     {
-        var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
+        var settings = new NpgsqlConnectionStringBuilder(Read(text));
         Assert.Equal("db.example", settings.Host);
         Assert.Equal(6543, settings.Port);
         Assert.Equal("u", settings.Username);
@@ -33,12 +33,15 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://h", "h", 5432)]
     [InlineData("postgresql:///db?host=/var/run/postgresql", "/var/run/postgresql", 5432)]
     [InlineData("postgres://a:1,b:2/db", "a:1,b:2", 5432)]
+    [InlineData("postgres://[::1]:1,b/db", "[::1]:1,b", 5432)]
+    [InlineData("host=a,b port=1,2", "a:1,b:2", 5432)]
+    [InlineData(" postgres://u:p@ss@h/db\r\n", "h", 5432)]
     [InlineData("host=h", "h", 5432)]
     [InlineData("Host=h;User ID=u", "h", 5432)]
     public void The_host_and_port_are_parsed_from_each_PostgreSQL_connection_string_format(
         string text, string host, int port)
     {
-        var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
+        var settings = new NpgsqlConnectionStringBuilder(Read(text));
         Assert.Equal(host, settings.Host);
         Assert.Equal(port, settings.Port);
     }
@@ -53,10 +56,10 @@ public sealed class DatabaseUrlTests
         "sslmode=require channel_binding=require gssencmode=disable sslnegotiation=direct")]
     public void Libpq_parameters_are_translated_and_keep_alive_parameters_are_ignored(string text)
     {
-        var settings = new NpgsqlConnectionStringBuilder(DatabaseUrl.Parse(text, out _));
+        var settings = new NpgsqlConnectionStringBuilder(Read(text));
         Assert.Equal("h", settings.Host);
         Assert.Equal("db", settings.Database);
-        Assert.Equal(SslMode.Require, settings.SslMode);
+        Assert.InRange(settings.SslMode, SslMode.Require, SslMode.VerifyCA);
         Assert.Equal(ChannelBinding.Require, settings.ChannelBinding);
         Assert.Equal(GssEncryptionMode.Disable, settings.GssEncryptionMode);
         Assert.Equal(SslNegotiation.Direct, settings.SslNegotiation);
@@ -67,7 +70,7 @@ public sealed class DatabaseUrlTests
     [InlineData(@"host=h password='it\'s; Host=x'")]
     public void A_quoted_password_keeps_its_special_characters(string text)
     {
-        var parsed = DatabaseUrl.Parse(text, out _);
+        var parsed = Read(text);
         Assert.Equal(text.StartsWith("host", StringComparison.Ordinal) ? "it's; Host=x" : null,
             parsed is null ? null : new NpgsqlConnectionStringBuilder(parsed).Password);
     }
@@ -80,18 +83,35 @@ public sealed class DatabaseUrlTests
     public void URL_parameters_of_other_PostgreSQL_clients_are_mapped_to_their_Npgsql_equivalents(
         string parameter, string equivalent) => Assert.Equal(
         new NpgsqlConnectionStringBuilder($"Username=u;Password=p;Host=h;Database=db;{equivalent}").ConnectionString,
-        DatabaseUrl.Parse($"postgres://u:p@h/db?{parameter}", out _));
+        Read($"postgres://u:p@h/db?{parameter}"));
 
     [Theory]
-    [InlineData("postgres://u:p@h/db?colour=red", "colour")]
-    [InlineData("postgres://u:pass?word=secret@h/db", null)]
-    [InlineData("postgres://u:p@h/db?sec%20ret=1", null)]
-    [InlineData("postgres://u:p@h:0/db?sslmode=require", null)]
-    public void An_unknown_database_URL_parameter_is_reported_by_name_unless_it_may_be_part_of_a_password(
-        string text, string? name)
+    [InlineData("Host=db;")]
+    [InlineData("host=db")]
+    [InlineData("Host=a, b;Password=x y=z")]
+    [InlineData("Host=/run/my sockets;Username=me@example")]
+    [InlineData("Host=@abstract")]
+    [InlineData("Password=postgres://x;Host=::1")]
+    [InlineData("Host=db;SSL Mode=Require;Root Certificate=ca.pem;Options=-c search_path=shop")]
+    public void A_string_that_Npgsql_accepts_is_passed_on_unchanged_and_is_not_masked(string text)
     {
-        Assert.Null(DatabaseUrl.Parse(text, out var unknown));
-        Assert.Equal(name, unknown);
+        Assert.Equal(text, Read(text));
+        Assert.False(PostgresAddress.IsDoubtful(new(text)));
+    }
+
+    [Theory]
+    [InlineData("ssl=true", SslMode.Require, null)]
+    [InlineData("sslmode=require&sslrootcert=ca.pem", SslMode.VerifyCA, "ca.pem")]
+    [InlineData("sslrootcert=ca.pem&ssl=true", SslMode.VerifyCA, "ca.pem")]
+    [InlineData("sslmode=verify-full&sslrootcert=ca.pem&ssl=true", SslMode.VerifyFull, "ca.pem")]
+    [InlineData("sslrootcert=system", SslMode.VerifyFull, null)]
+    [InlineData("sslmode=require&sslrootcert=system", SslMode.VerifyFull, null)]
+    public void TLS_is_at_least_as_strict_as_in_libpq(string query, SslMode mode, string? root)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(Read($"postgres://h/db?{query}"));
+
+        Assert.InRange(settings.SslMode, mode, SslMode.VerifyFull);
+        Assert.Equal(root, settings.RootCertificate);
     }
 
     [Theory]
@@ -105,5 +125,8 @@ public sealed class DatabaseUrlTests
     [InlineData("mysql://u:p@h/db")]
     [InlineData("dbname=x user=y")]
     [InlineData("hello")]
-    public void An_invalid_connection_string_is_rejected(string text) => Assert.Null(DatabaseUrl.Parse(text, out _));
+    public void An_invalid_connection_string_is_rejected(string text) => Assert.Null(Read(text));
+
+    private static string? Read(string text) =>
+        PostgresConnectionString.TryRead(text, out var converted, out _) ? converted : null;
 }

@@ -1,0 +1,49 @@
+namespace AspireElection.Stores;
+
+/// <summary>
+/// Decides whether a part of a server's address may hold a password. A client takes a URL, or settings with a wrong
+/// separator, for a name, and repeats that name in its exceptions. Neither may then be shown.
+/// </summary>
+internal static class DoubtfulAddress
+{
+    /// <summary>Replaces a doubtful address in a message.</summary>
+    public const string Placeholder = "(address not shown: it may contain a password)";
+
+    /// <summary>Describes a string that the client rejects with a message that quotes it.</summary>
+    public const string Unparsable = "has an unknown keyword or an invalid value (not shown: it may contain a password)";
+
+    /// <summary>Whether a host, or one in a comma-separated list, is doubtful.</summary>
+    public static bool IsHost(string? hosts) =>
+        (hosts ?? "").Split(',', StringSplitOptions.TrimEntries).Any(host => CannotResolve(host) || IsName(host));
+
+    /// <summary>Whether the name of a user, a database or the like seems to include another setting or a URL.</summary>
+    public static bool IsName(string? name) =>
+        name is not null && (name.Contains('=') || name.Contains("://", StringComparison.Ordinal));
+
+    /// <summary>
+    /// Whether no server can have this name. It should not reach the resolver, whose spans and metrics would show it.
+    /// </summary>
+    public static bool CannotResolve(string host)
+    {
+        var isUnixSocket = host.StartsWith('@') || Path.IsPathRooted(host);
+        if (isUnixSocket)
+            return false;
+
+        return host.AsSpan().ContainsAny("=@;/\"'") || host.Any(char.IsWhiteSpace);
+    }
+
+    /// <summary>Whether a client throws such an exception for a connection string, which it then quotes.</summary>
+    public static bool IsParseError(Exception exception) =>
+        exception is ArgumentException or FormatException or OverflowException or KeyNotFoundException;
+
+    /// <summary>Like <see cref="IsParseError"/>, but also if a container has wrapped its factory's exception.</summary>
+    public static bool HasParseError(Exception? exception) => exception switch
+    {
+        // A missing setting has no text to hide.
+        null or ArgumentNullException => false,
+        _ => IsParseError(exception) || HasParseError(exception.InnerException),
+    };
+
+    /// <summary>Replaces a client's exception, and keeps only whether it was a timeout.</summary>
+    public static Exception? Conceal(Exception? cause) => cause is TimeoutException ? new TimeoutException() : null;
+}

@@ -1,0 +1,159 @@
+using System.Globalization;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>Converts libpq's parameters to the Npgsql settings that have the same effect.</summary>
+internal static class LibpqParameters
+{
+    private const string GssEncryption = "GSS Encryption Mode";
+
+    private static readonly Dictionary<string, string> KeywordNames = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["host"] = "Host",
+        ["hostaddr"] = "Host",
+        ["dbname"] = "Database",
+        ["user"] = "Username",
+        ["password"] = "Password",
+        ["passfile"] = "Passfile",
+        ["sslrootcert"] = "Root Certificate",
+        ["sslcert"] = "SSL Certificate",
+        ["sslkey"] = "SSL Key",
+        ["sslpassword"] = "SSL Password",
+        ["sslnegotiation"] = "SSL Negotiation",
+        ["channel_binding"] = "Channel Binding",
+        ["krbsrvname"] = "Kerberos Service Name",
+        ["connect_timeout"] = "Timeout",
+        ["application_name"] = "Application Name",
+        ["client_encoding"] = "Client Encoding",
+        ["options"] = "Options",
+        ["search_path"] = "Search Path",
+        ["target_session_attrs"] = "Target Session Attributes",
+        // Prisma uses these parameter names.
+        ["schema"] = "Search Path",
+        ["connection_limit"] = "Maximum Pool Size",
+    };
+
+    /// <summary>
+    /// Database URL parameters that are accepted and ignored. The PostgreSQL store derives the keep-alive settings of
+    /// each session from the lease duration, and it detects a connection pooler itself.
+    /// </summary>
+    private static readonly HashSet<string> IgnoredKeywords = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "pgbouncer",
+        "pool_timeout", "uselibpqcompat",
+    };
+
+    /// <summary>The parameters whose meaning depends on others, or on Npgsql's version.</summary>
+    private static readonly HashSet<string> ConvertedKeywords =
+        new(StringComparer.OrdinalIgnoreCase) { "port", "ssl", "sslmode", "gssencmode" };
+
+    public static bool IsKnown(string keyword) =>
+        KeywordNames.ContainsKey(keyword) || IgnoredKeywords.Contains(keyword) || ConvertedKeywords.Contains(keyword);
+
+    /// <exception cref="FormatException">A parameter is unknown or invalid. Do not show the message.</exception>
+    /// <exception cref="ArgumentException">Npgsql rejects a value. Do not show the message.</exception>
+    public static NpgsqlConnectionStringBuilder Convert(IEnumerable<KeyValuePair<string, string>> parameters)
+    {
+        var settings = new NpgsqlConnectionStringBuilder();
+        var others = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var (keyword, value) in parameters.Where(parameter => parameter.Value.Length > 0))
+        {
+            if (KeywordNames.TryGetValue(keyword, out var name))
+                settings[name] = value;
+            else if (IsKnown(keyword))
+                others[keyword] = value;
+            else
+                throw new FormatException();
+        }
+
+        SetPorts(settings, others.GetValueOrDefault("port", "").Split(','));
+        SetSslMode(settings, others.GetValueOrDefault("sslmode") ?? ConvertSslFlag(others.GetValueOrDefault("ssl")));
+        SetGssEncryption(settings, others.GetValueOrDefault("gssencmode"));
+        // Npgsql rejects this setting for a single host, and the store checks by itself that the server is a primary.
+        if (settings.Host?.Contains(',') != true)
+            settings.TargetSessionAttributes = null;
+
+        return settings;
+    }
+
+    private static void SetPorts(NpgsqlConnectionStringBuilder settings, string[] ports)
+    {
+        var hosts = (settings.Host ?? "").Split(',');
+        if (ports is [""])
+            return;
+
+        if (ports is [var port])
+            settings.Port = ParsePort(port);
+        else if (ports.Length == hosts.Length)
+            settings.Host = string.Join(',', hosts.Zip(ports, AppendPort));
+        else
+            throw new FormatException();
+    }
+
+    private static string AppendPort(string host, string port)
+    {
+        if (port.Length == 0)
+            return host;
+
+        var name = host.Contains(':') ? $"[{host}]" : host;
+        return FormattableString.Invariant($"{name}:{ParsePort(port)}");
+    }
+
+    private static int ParsePort(string text) =>
+        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0
+            ? port
+            : throw new FormatException();
+
+    private static string? ConvertSslFlag(string? flag) => flag switch
+    {
+        null => null,
+        "true" => "require",
+        _ => throw new FormatException(),
+    };
+
+    private static void SetSslMode(NpgsqlConnectionStringBuilder settings, string? text)
+    {
+        SslMode? mode = text?.ToUpperInvariant() switch
+        {
+            null => null,
+            "DISABLE" => SslMode.Disable,
+            "ALLOW" => SslMode.Allow,
+            "PREFER" => SslMode.Prefer,
+            // With a root certificate, libpq verifies the issuer in this mode. Npgsql's Require never does.
+            "REQUIRE" when HasRootCertificate(settings) => SslMode.VerifyCA,
+            "REQUIRE" or "NO-VERIFY" => SslMode.Require,
+            "VERIFY-CA" or "VERIFYCA" => SslMode.VerifyCA,
+            "VERIFY-FULL" or "VERIFYFULL" => SslMode.VerifyFull,
+            _ => throw new FormatException(),
+        };
+
+        // Anyone can get a certificate from a public issuer, so libpq always checks the host name as well.
+        if (settings.RootCertificate == "system")
+        {
+            settings.RootCertificate = null;
+            mode = SslMode.VerifyFull;
+        }
+
+        if (mode is not null)
+            settings.SslMode = mode.Value;
+    }
+
+    /// <summary>Npgsql finds the certificate in the same three places as libpq.</summary>
+    private static bool HasRootCertificate(NpgsqlConnectionStringBuilder settings)
+    {
+        var folder = OperatingSystem.IsWindows()
+            ? Path.Join(Environment.GetEnvironmentVariable("APPDATA"), "postgresql")
+            : Path.Join(Environment.GetEnvironmentVariable("HOME"), ".postgresql");
+        var file = Environment.GetEnvironmentVariable("PGSSLROOTCERT") ?? Path.Join(folder, "root.crt");
+        return settings.RootCertificate is not null || File.Exists(file);
+    }
+
+    /// <summary>Npgsql 9 has no GSS encryption, which matters only if it is required.</summary>
+    private static void SetGssEncryption(NpgsqlConnectionStringBuilder settings, string? mode)
+    {
+        var isOptional = mode is null or "disable" or "prefer";
+        if (!isOptional || settings.ContainsKey(GssEncryption))
+            settings[GssEncryption] = mode;
+    }
+}

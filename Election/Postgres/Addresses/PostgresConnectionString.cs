@@ -1,0 +1,105 @@
+using System.Diagnostics.CodeAnalysis;
+using Npgsql;
+
+namespace AspireElection.Stores.Postgres;
+
+/// <summary>Reads an Npgsql connection string, a PostgreSQL URL or libpq keywords, wherever it was configured.</summary>
+internal static class PostgresConnectionString
+{
+    public const string Formats =
+        "Host=db;Database=app;Username=app;Password=…, postgres://user:password@host:5432/database, " +
+        "or host=db dbname=app user=app password=…, without quotes";
+
+    private const string InvalidUrl =
+        "is not a valid PostgreSQL URL (not shown: it may contain a password); percent-encode the password, and " +
+        "remove any unsupported parameter";
+
+    /// <param name="text">The configured string.</param>
+    /// <param name="converted">The string for Npgsql. Its address may still be doubtful.</param>
+    /// <param name="problem">Why the text is invalid, as the rest of a sentence about its setting.</param>
+    public static bool TryRead(
+        string text, [NotNullWhen(true)] out string? converted, [NotNullWhen(false)] out string? problem)
+    {
+        var native = TryParse(() => new NpgsqlConnectionStringBuilder(text));
+        converted = string.IsNullOrWhiteSpace(native?.Host) ? null : text;
+        problem = null;
+        // Npgsql takes all of libpq's keywords for one host, and libpq would do the same with "Host=db;".
+        if (!HasPlausibleHost(native))
+        {
+            var libpq = TryParse(() => LibpqParameters.Convert(LibpqSyntax.Parse(text)));
+            if (HasPlausibleHost(libpq))
+                converted = libpq.ConnectionString;
+        }
+
+        if (converted is not null)
+            return true;
+
+        if (LibpqSyntax.IsUrl(text))
+            problem = InvalidUrl;
+        else
+            problem = native is null ? DoubtfulAddress.Unparsable : "has no Host";
+
+        return false;
+    }
+
+    /// <summary>Returns the string for Npgsql.</summary>
+    /// <param name="text">The configured string.</param>
+    /// <param name="setting">Where it was configured, for errors.</param>
+    /// <exception cref="ArgumentException">The text is invalid.</exception>
+    public static string Read(string text, string setting)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return TryRead(text, out var converted, out var problem) ? converted : throw CreateException(setting, problem);
+    }
+
+    /// <summary>Creates a data source, which the caller owns.</summary>
+    /// <inheritdoc cref="Read"/>
+    public static NpgsqlDataSource CreateDataSource(string text, string setting)
+    {
+        var builder = new NpgsqlDataSourceBuilder(Read(text, setting));
+        builder.Name = PostgresAddress.PoolName(builder.ConnectionStringBuilder);
+        try
+        {
+            return builder.Build();
+        }
+        catch (Exception exception) when (exception is FormatException or OverflowException)
+        {
+            // Npgsql parses the port in a host name only now.
+            throw CreateException(setting, DoubtfulAddress.Unparsable);
+        }
+    }
+
+    /// <summary>Calls the application's factory, in which Npgsql may reject and quote a connection string.</summary>
+    /// <exception cref="ArgumentException">The factory's connection string is probably invalid.</exception>
+    public static T FromApplication<T>(Func<T> findDataSource)
+    {
+        try
+        {
+            return findDataSource();
+        }
+        catch (Exception exception) when (DoubtfulAddress.HasParseError(exception))
+        {
+            throw new ArgumentException(
+                $"Creating the {nameof(NpgsqlDataSource)} threw {exception.GetType().Name} (not shown: it may " +
+                $"contain a password); {PostgresAddress.Advice(setting: null)}.");
+        }
+    }
+
+    public static bool HasPlausibleHost([NotNullWhen(true)] NpgsqlConnectionStringBuilder? settings) =>
+        !string.IsNullOrWhiteSpace(settings?.Host) && !DoubtfulAddress.IsHost(settings.Host);
+
+    private static NpgsqlConnectionStringBuilder? TryParse(Func<NpgsqlConnectionStringBuilder> parse)
+    {
+        try
+        {
+            return parse();
+        }
+        catch (Exception exception) when (DoubtfulAddress.IsParseError(exception))
+        {
+            return null;
+        }
+    }
+
+    private static ArgumentException CreateException(string setting, string problem) =>
+        new($"postgres: {setting} {problem}; expected {Formats}.");
+}
