@@ -20,7 +20,9 @@ internal sealed class BlobErrors(Uri container)
 
     /// <summary>Returns the address for a message. After a wrong separator, its path includes a key or a SAS.</summary>
     public static string Describe(Uri url) =>
-        DoubtfulAddress.IsName(Uri.UnescapeDataString(url.AbsolutePath)) ? DoubtfulAddress.Placeholder : GetAddress(url);
+        DoubtfulAddress.IsName(Uri.UnescapeDataString(url.AbsolutePath))
+            ? DoubtfulAddress.Placeholder
+            : GetAddress(url);
 
     public StoreUnavailableException TimedOut() =>
         Create("did not respond in time, or the credential returned no token in time; check the network");

@@ -57,8 +57,12 @@ internal static class LibpqParameters
     {
         var settings = new NpgsqlConnectionStringBuilder();
         var others = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (var (keyword, value) in parameters.Where(parameter => parameter.Value.Length > 0))
+        foreach (var (keyword, value) in parameters)
         {
+            // An empty mode, as from an unset variable, must not select the default.
+            if (value.Length == 0 && keyword != "sslmode")
+                continue;
+
             if (KeywordNames.TryGetValue(keyword, out var name))
                 settings[name] = value;
             else if (IsKnown(keyword))
@@ -68,7 +72,7 @@ internal static class LibpqParameters
         }
 
         SetPorts(settings, others.GetValueOrDefault("port", "").Split(','));
-        SetSslMode(settings, others.GetValueOrDefault("sslmode") ?? ConvertSslFlag(others.GetValueOrDefault("ssl")));
+        SetSslMode(settings, ApplySslFlag(others.GetValueOrDefault("ssl"), others.GetValueOrDefault("sslmode")));
         SetGssEncryption(settings, others.GetValueOrDefault("gssencmode"));
         // Npgsql rejects this setting for a single host, and the store checks by itself that the server is a primary.
         if (settings.Host?.Contains(',') != true)
@@ -105,10 +109,10 @@ internal static class LibpqParameters
             ? port
             : throw new FormatException();
 
-    private static string? ConvertSslFlag(string? flag) => flag switch
+    private static string? ApplySslFlag(string? flag, string? mode) => flag switch
     {
-        null => null,
-        "true" => "require",
+        null => mode,
+        "true" => mode?.StartsWith("verify", StringComparison.OrdinalIgnoreCase) == true ? mode : "require",
         _ => throw new FormatException(),
     };
 
@@ -123,7 +127,8 @@ internal static class LibpqParameters
             // With a root certificate, libpq verifies the issuer in this mode. Npgsql's Require never does.
             "REQUIRE" when HasRootCertificate(settings) => SslMode.VerifyCA,
             "REQUIRE" or "NO-VERIFY" => SslMode.Require,
-            "VERIFY-CA" or "VERIFYCA" => SslMode.VerifyCA,
+            // Without a root certificate, libpq refuses this mode, and Npgsql would accept any public certificate.
+            "VERIFY-CA" or "VERIFYCA" => HasRootCertificate(settings) ? SslMode.VerifyCA : SslMode.VerifyFull,
             "VERIFY-FULL" or "VERIFYFULL" => SslMode.VerifyFull,
             _ => throw new FormatException(),
         };
@@ -145,8 +150,8 @@ internal static class LibpqParameters
         var folder = OperatingSystem.IsWindows()
             ? Path.Join(Environment.GetEnvironmentVariable("APPDATA"), "postgresql")
             : Path.Join(Environment.GetEnvironmentVariable("HOME"), ".postgresql");
-        var file = Environment.GetEnvironmentVariable("PGSSLROOTCERT") ?? Path.Join(folder, "root.crt");
-        return settings.RootCertificate is not null || File.Exists(file);
+        var named = settings.RootCertificate ?? Environment.GetEnvironmentVariable("PGSSLROOTCERT");
+        return !string.IsNullOrEmpty(named) || File.Exists(Path.Join(folder, "root.crt"));
     }
 
     /// <summary>Npgsql 9 has no GSS encryption, which matters only if it is required.</summary>

@@ -9,16 +9,19 @@ internal static class PostgresAddress
 
     public static bool IsDoubtful(NpgsqlConnectionStringBuilder settings)
     {
-        // After an unescaped slash in a URL's password, the rest of the login is taken for the database.
-        if (DoubtfulAddress.IsHost(settings.Host) || settings.Database?.Contains('@') == true)
+        if (DoubtfulAddress.IsHost(settings.Host) || DoubtfulAddress.IsUser(settings.Username))
             return true;
 
-        return settings.Keys.Except(["Password", "SSL Password", "Options"], StringComparer.OrdinalIgnoreCase)
-            .Any(keyword => DoubtfulAddress.IsName(settings[keyword] as string));
+        // After an unescaped slash in a URL's password, the rest of the login is taken for the database.
+        if (DoubtfulAddress.IsName(settings.Database) || settings.Database?.Contains('@') == true)
+            return true;
+
+        return settings.Keys.Any(key => key != "Password" && DoubtfulAddress.IsText(settings[key] as string));
     }
 
-    /// <summary>Null selects Npgsql's default, which puts the connection string into spans and metrics.</summary>
-    public static string? PoolName(NpgsqlConnectionStringBuilder settings) => IsDoubtful(settings) ? Hidden : null;
+    /// <summary>Null selects Npgsql's default, which puts all settings but Password into spans and metrics.</summary>
+    public static string? PoolName(NpgsqlConnectionStringBuilder settings) =>
+        IsDoubtful(settings) || settings.SslPassword is not null ? Hidden : null;
 
     /// <param name="setting">Where the string was configured, or null if the application created the source.</param>
     public static string Advice(string? setting) => setting is null

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace AspireElection.Stores.Postgres;
 
-/// <summary>Reads an Npgsql connection string, a PostgreSQL URL or libpq keywords, wherever it was configured.</summary>
+/// <summary>Reads an Npgsql connection string, a URL or libpq keywords, wherever it was configured.</summary>
 internal static class PostgresConnectionString
 {
     public const string Formats =
@@ -80,8 +80,8 @@ internal static class PostgresConnectionString
         catch (Exception exception) when (DoubtfulAddress.HasParseError(exception))
         {
             throw new ArgumentException(
-                $"Creating the {nameof(NpgsqlDataSource)} threw {exception.GetType().Name} (not shown: it may " +
-                $"contain a password); {PostgresAddress.Advice(setting: null)}.");
+                $"Creating the {nameof(NpgsqlDataSource)} threw {DoubtfulAddress.DescribeParseError(exception)}; " +
+                $"{PostgresAddress.Advice(setting: null)}.");
         }
     }
 

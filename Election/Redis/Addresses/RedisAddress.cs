@@ -19,8 +19,9 @@ internal sealed class RedisAddress
     /// <param name="setting">Where the address was configured, or null if the application created the client.</param>
     public RedisAddress(EndPoint[] servers, ConfigurationOptions? options, bool mayHaveSplitPassword, string? setting)
     {
-        string?[] names = [options?.User, options?.ServiceName, options?.ClientName, options?.SslHost];
-        IsDoubtful = mayHaveSplitPassword || servers.Any(CannotResolve) || names.Any(DoubtfulAddress.IsName);
+        string?[] names = [options?.User, options?.ServiceName, options?.SslHost, .. servers.Select(RedisErrors.Name)];
+        var hasDoubtfulName = names.Any(DoubtfulAddress.IsName) || DoubtfulAddress.IsText(options?.ClientName);
+        IsDoubtful = mayHaveSplitPassword || hasDoubtfulName || servers.Any(CannotResolve);
         _setting = setting;
     }
 
@@ -36,9 +37,9 @@ internal sealed class RedisAddress
 
     public static RedisAddress Of(IConnectionMultiplexer client) => s_ofClients.GetValue(client, Inspect);
 
-    /// <summary>A colon remains in a host name only if the text had several and was not an IPv6 address.</summary>
+    /// <summary>Unlike on PostgreSQL, a leading @ does not name a socket.</summary>
     public static bool CannotResolve(EndPoint server) =>
-        server is DnsEndPoint name && (DoubtfulAddress.IsHost(name.Host) || name.Host.AsSpan().ContainsAny(':', '@'));
+        server is DnsEndPoint name && (DoubtfulAddress.IsHost(name.Host) || name.Host.Contains('@'));
 
     public static bool LacksPort(EndPoint? server) => server is DnsEndPoint { Port: 0 } or IPEndPoint { Port: 0 };
 

@@ -64,7 +64,8 @@ internal static class RedisErrors
         if (!DoubtfulAddress.HasParseError(exception))
             return null;
 
-        return new($"redis: creating the client threw {exception.GetType().Name}; {RedisAddress.ClientAdvice}");
+        var thrown = DoubtfulAddress.DescribeParseError(exception);
+        return new($"redis: creating the client threw {thrown}; {RedisAddress.ClientAdvice}");
     }
 
     /// <summary>Explains why a leader has no dedicated connection.</summary>

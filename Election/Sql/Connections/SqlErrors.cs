@@ -57,7 +57,8 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
         };
         var isDenied = failure is SqlFailure.LoginFailed or SqlFailure.PermissionDenied;
         // A server reports a missing database only after the login, so the host and the user are real names.
-        if (!target.IsDoubtful || failure is SqlFailure.MissingDatabase)
+        var quotesOnlyRealNames = failure is SqlFailure.MissingDatabase && !DoubtfulAddress.IsName(found);
+        if (!target.IsDoubtful || quotesOnlyRealNames)
             return Create($"{found}; {remedy}", exception, isDenied);
 
         return Create(

@@ -101,7 +101,7 @@ internal sealed record SqlTarget(
     public static bool HasDoubtfulAddress(DbConnectionStringBuilder settings) =>
         DoubtfulAddress.IsHost(FindServer(settings)) ||
         DoubtfulAddress.IsName(Find(settings, "Database", "InitialCatalog", "DB")) ||
-        DoubtfulAddress.IsName(Find(settings, "Username", "UserId", "User", "Uid"));
+        DoubtfulAddress.IsUser(Find(settings, "Username", "UserId", "User", "Uid"));
 
     public static string? FindServer(DbConnectionStringBuilder settings) =>
         Find(settings, "Host", "Server", "DataSource", "Address", "Addr", "NetworkAddress");

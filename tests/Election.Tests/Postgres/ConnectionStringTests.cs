@@ -91,6 +91,7 @@ public sealed class ConnectionStringTests
     [InlineData("Host=a, b;Password=x y=z")]
     [InlineData("Host=/run/my sockets;Username=me@example")]
     [InlineData("Host=@abstract")]
+    [InlineData("Host=[::1]:1,[::1],fe80::1%1;Application Name=env=test")]
     [InlineData("Password=postgres://x;Host=::1")]
     [InlineData("Host=db;SSL Mode=Require;Root Certificate=ca.pem;Options=-c search_path=shop")]
     public void A_string_that_Npgsql_accepts_is_passed_on_unchanged_and_is_not_masked(string text)
@@ -100,6 +101,7 @@ public sealed class ConnectionStringTests
     }
 
     [Theory]
+    [InlineData("sslmode=prefer&ssl=true", SslMode.Require, null)]
     [InlineData("ssl=true", SslMode.Require, null)]
     [InlineData("sslmode=require&sslrootcert=ca.pem", SslMode.VerifyCA, "ca.pem")]
     [InlineData("sslrootcert=ca.pem&ssl=true", SslMode.VerifyCA, "ca.pem")]
@@ -124,6 +126,7 @@ public sealed class ConnectionStringTests
     [InlineData("postgres://u:p@/db")]
     [InlineData("mysql://u:p@h/db")]
     [InlineData("dbname=x user=y")]
+    [InlineData("postgres://h/db?sslmode=")]
     [InlineData("hello")]
     public void An_invalid_connection_string_is_rejected(string text) => Assert.Null(Read(text));
 

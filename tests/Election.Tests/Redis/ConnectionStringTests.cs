@@ -37,8 +37,9 @@ public sealed class ConnectionStringTests
     {
         var read = RedisStoreOptions.Read("password=a,tail");
         var servers = read.CreateOptions().EndPoints;
+        var timeout = new TimeoutException("tail");
 
-        var error = read.Address.CreateException(read.Address.Describe(servers), "failed", new TimeoutException("tail"));
+        var error = read.Address.CreateException(read.Address.Describe(servers), "failed", timeout);
 
         Assert.Single(servers);
         Assert.DoesNotContain("tail", error.ToString());

@@ -71,7 +71,8 @@ internal sealed class ObservedApplication : ILoggerProvider, ILogger
         EventId eventId,
         TState state,
         Exception? exception,
-        Func<TState, Exception?, string> formatter) => _output.Enqueue($"log: {formatter(state, exception)} {exception}");
+        Func<TState, Exception?, string> formatter) =>
+        _output.Enqueue($"log: {formatter(state, exception)} {exception}");
 
     public void Dispose()
     {
@@ -84,7 +85,9 @@ internal sealed class ObservedApplication : ILoggerProvider, ILogger
         await Wait.UntilAsync(
             async () =>
             {
-                Error = job is null ? election.StoreError : (await election.GetJobsAsync()).SingleOrDefault()?.LastError;
+                Error = job is null
+                    ? election.StoreError
+                    : (await election.GetJobsAsync()).SingleOrDefault()?.LastError;
                 return Error is not null;
             },
             "an error is reported",

@@ -37,6 +37,7 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
         "127.0.0.1:PORT,ssl=true;password=SECRET",
         "127.0.0.1:PORT,name=shop;password=SECRET",
         "127.0.0.1:PORT,password=a,SECRET=",
+        "!missing.sock;password=SECRET",
         PasswordWithComma,
     ];
 
@@ -50,6 +51,9 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
         "jdbc:postgresql://127.0.0.1:PORT/d?user=u&password=SECRET",
         "host=127.0.0.1 port=PORT user=u password=SECRET",
         "host=127.0.0.1 port=PORT password=SECRET colour=red",
+        "postgres://u@127.0.0.1:PORT/d?sslpassword=SECRET",
+        "Host=127.0.0.1:PORT:shop:u:SECRET",
+        "Host=127.0.0.1:LIVE;Password=wrong;Username=u:SECRET",
         "Host=u:SECRET@127.0.0.1;Port=PORT",
         "Host=127.0.0.1:PORT,Username=u,Password=SECRET",
         "Host=127.0.0.1:PORT;Password=a;SECRET;Username=u",
@@ -181,7 +185,10 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
 
     private static void AddCache(ElectionBuilder election, string? connectionName) =>
         election.UseInProcess().AddCacheWarming(
-            "catalog", TimeSpan.FromMinutes(1), (_, _) => Task.FromResult("value"), o => o.ConnectionName = connectionName);
+            "catalog",
+            TimeSpan.FromMinutes(1),
+            (_, _) => Task.FromResult("value"),
+            o => o.ConnectionName = connectionName);
 
     private static void AddSqlFiles(ElectionBuilder election, string text) =>
         AddDataSource(election, text).UseInProcess().AddSqlMigrations(_ => Array.Empty<SqlMigration>());

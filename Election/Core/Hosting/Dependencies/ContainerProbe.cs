@@ -98,7 +98,7 @@ internal sealed class ContainerProbe(IServiceProvider services)
             var instances = Resolve(service, scope);
             var inSameScope = Resolve(service, scope);
             var inOtherScope = Resolve(service, otherScope);
-            isShared = instances.Count > 0 && instances.SetEquals(inOtherScope);
+            isShared = instances.Overlaps(inOtherScope);
             return [.. instances.Select(instance => Classify(instance, inSameScope, inOtherScope))];
         }
         finally

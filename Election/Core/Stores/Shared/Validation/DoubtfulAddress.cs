@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace AspireElection.Stores;
 
 /// <summary>
@@ -10,7 +12,8 @@ internal static class DoubtfulAddress
     public const string Placeholder = "(address not shown: it may contain a password)";
 
     /// <summary>Describes a string that the client rejects with a message that quotes it.</summary>
-    public const string Unparsable = "has an unknown keyword or an invalid value (not shown: it may contain a password)";
+    public const string Unparsable =
+        "has an unknown keyword or an invalid value (not shown: it may contain a password)";
 
     /// <summary>Whether a host, or one in a comma-separated list, is doubtful.</summary>
     public static bool IsHost(string? hosts) =>
@@ -19,6 +22,14 @@ internal static class DoubtfulAddress
     /// <summary>Whether the name of a user, a database or the like seems to include another setting or a URL.</summary>
     public static bool IsName(string? name) =>
         name is not null && (name.Contains('=') || name.Contains("://", StringComparison.Ordinal));
+
+    /// <summary>Whether a user name is doubtful, also because it has the form <c>user:password</c>.</summary>
+    public static bool IsUser(string? user) => IsName(user) || user?.Contains(':') == true;
+
+    /// <summary>Whether free text, such as a client's name or a path, includes a password setting.</summary>
+    public static bool IsText(string? text) =>
+        text is not null && (text.Contains("password=", StringComparison.OrdinalIgnoreCase) ||
+            text.Contains("pwd=", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>
     /// Whether no server can have this name. It should not reach the resolver, whose spans and metrics would show it.
@@ -29,7 +40,8 @@ internal static class DoubtfulAddress
         if (isUnixSocket)
             return false;
 
-        return host.AsSpan().ContainsAny("=@;/\"'") || host.Any(char.IsWhiteSpace);
+        var hasExtraColon = host.AsSpan().Count(':') > 1 && !IPEndPoint.TryParse(host, out _);
+        return hasExtraColon || host.AsSpan().ContainsAny("=@;/\"'") || host.Any(char.IsWhiteSpace);
     }
 
     /// <summary>Whether a client throws such an exception for a connection string, which it then quotes.</summary>
@@ -43,6 +55,14 @@ internal static class DoubtfulAddress
         null or ArgumentNullException => false,
         _ => IsParseError(exception) || HasParseError(exception.InnerException),
     };
+
+    /// <summary>Names a parse error and where it was thrown, which may be other code of a factory.</summary>
+    public static string DescribeParseError(Exception exception)
+    {
+        var cause = exception.GetBaseException();
+        var frame = cause.StackTrace?.Split('(')[0].Trim();
+        return $"{cause.GetType().Name} {frame} (not shown: it may contain a password)";
+    }
 
     /// <summary>Replaces a client's exception, and keeps only whether it was a timeout.</summary>
     public static Exception? Conceal(Exception? cause) => cause is TimeoutException ? new TimeoutException() : null;
