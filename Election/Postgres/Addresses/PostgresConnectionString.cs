@@ -12,7 +12,7 @@ internal static class PostgresConnectionString
 
     private const string InvalidUrl =
         "is not a valid PostgreSQL URL (not shown: it may contain a password); percent-encode the password, and " +
-        "remove any unsupported parameter";
+        "check that its parameters are spelled correctly and supported";
 
     /// <param name="text">The configured string.</param>
     /// <param name="converted">The string for Npgsql. Its address may still be doubtful.</param>
@@ -34,7 +34,9 @@ internal static class PostgresConnectionString
         if (converted is not null)
             return true;
 
-        if (LibpqSyntax.IsUrl(text))
+        if (DoubtfulAddress.IsQuoted(text))
+            problem = DoubtfulAddress.Quoted;
+        else if (LibpqSyntax.IsUrl(text))
             problem = InvalidUrl;
         else
             problem = native is null ? DoubtfulAddress.Unparsable : "has no Host";

@@ -72,7 +72,12 @@ internal sealed class RedisConnectionString
             var servers when servers.Any(IsPartOfUrl) => InvalidHost,
             _ => null,
         };
-        return problem is not null && RedisUrl.IsUrl(text) ? InvalidUrl : problem;
+        if (problem is null)
+            return null;
+        if (DoubtfulAddress.IsQuoted(text))
+            return DoubtfulAddress.Quoted;
+
+        return RedisUrl.IsUrl(text) ? InvalidUrl : problem;
     }
 
     private static bool IsPartOfUrl(EndPoint server) =>

@@ -150,11 +150,13 @@ internal sealed class ServerDiagnosis
     private static string? Explain(string? response, ConfigurationOptions options) => response switch
     {
         null => "accepts connections but does not respond; check whether it is stopped, or is not a Redis server",
-        ['+' or '-', ..] when options.Ssl => "does not use TLS; remove ssl=true from the connection string",
+        ['+' or '-', ..] when options.Ssl =>
+            "does not use TLS; remove ssl=true from the connection string, or use redis:// in a URL",
         ['-', ..] => RedisErrors.DescribeErrorResponse(response[1..].Split('\r')[0], options),
         ['+' or '*', ..] => null,
         _ when IsTls(response) =>
-            "closes connections without a response; if it requires TLS, add ssl=true to the connection string",
+            "closes connections without a response; if it requires TLS, add ssl=true to the connection string, or " +
+            "use rediss:// in a URL",
         _ when response.StartsWith("HTTP/", StringComparison.Ordinal) => "is a web server; correct the address",
         _ => "is not a Redis server; correct the address",
     };

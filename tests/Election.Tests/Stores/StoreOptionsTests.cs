@@ -24,6 +24,8 @@ public sealed class StoreOptionsTests
     [InlineData("Redis", $"ConnectionString=password={Secret}", "ConnectionString names no server; expected")]
     [InlineData("Redis", $"ConnectionString=redis://u:{Secret}@127.0.0.1:1/a", "ConnectionString is not a valid")]
     [InlineData("Redis", $"ConnectionString=127.0.0.1:1,password=a,{Secret}=b", "ConnectionString has an unknown")]
+    [InlineData("Redis", $"ConnectionString='redis://u:{Secret}@127.0.0.1'", "ConnectionString starts with a quote")]
+    [InlineData("Postgres", $"ConnectionString='postgres://u:{Secret}@h'", "ConnectionString starts with a quote")]
     [InlineData("Redis", "KeyPrefix=shop", "KeyPrefix is 'shop'; allowed: letters")]
     [InlineData("Redis", "KeyPrefix=election:", "KeyPrefix is 'election:', but the store's keys already")]
     [InlineData("Redis", "ConfirmByReplicas=-1", "ConfirmByReplicas is -1; allowed: 0 or more")]

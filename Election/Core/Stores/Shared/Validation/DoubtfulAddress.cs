@@ -15,6 +15,12 @@ internal static class DoubtfulAddress
     public const string Unparsable =
         "has an unknown keyword or an invalid value (not shown: it may contain a password)";
 
+    /// <summary>Describes a string for which <see cref="IsQuoted"/> is true.</summary>
+    public const string Quoted = "starts with a quote, which is a part of the value; remove the quotes around it";
+
+    /// <summary>Some readers of environment files keep the quotes that a shell removes.</summary>
+    public static bool IsQuoted(string text) => text.TrimStart() is ['"' or '\'', ..];
+
     /// <summary>Whether a host, or one in a comma-separated list, is doubtful.</summary>
     public static bool IsHost(string? hosts) =>
         (hosts ?? "").Split(',', StringSplitOptions.TrimEntries).Any(host => CannotResolve(host) || IsName(host));
