@@ -15,6 +15,12 @@ public sealed class WarmCacheEntry<T>
     /// <summary>False if this replica loaded the value for itself.</summary>
     internal bool IsShared { get; init; }
 
+    /// <summary>
+    /// Whether this replica loaded the value because Redis was unavailable for a refresh. It has then passed through
+    /// JSON, so that readers get what the leader would serve.
+    /// </summary>
+    internal bool ReplacesShared { get; init; }
+
     /// <summary>The shared value's version or, for a replica's own load, what it knew when the load began.</summary>
     internal CacheVersion Version { get; init; } = CacheVersion.None;
 

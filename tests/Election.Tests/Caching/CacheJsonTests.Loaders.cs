@@ -122,6 +122,49 @@ public sealed partial class CacheJsonTests
         Assert.Same(outage, Record.Exception(() => Json<IEnumerable<int>>().Encode(rows)));
     }
 
+    [Fact]
+    public void A_deferred_sequence_that_throws_is_a_failed_load_at_any_depth()
+    {
+        var rows = Enumerable.Range(0, 3).Select(id => id < 2 ? id : throw new JsonException("bad row"));
+        var deep = Enumerable.Range(0, 30).Aggregate((object)rows, (inner, _) => new Box<object>(inner));
+
+        Fails(rows);
+        Fails(new Dictionary<string, Box<IEnumerable<int>>[]> { ["a"] = [new([1]), new(rows)] });
+        Fails(deep);
+        Fails((IPAddress.Loopback, LoadTeam(), rows));
+
+        static void Fails<T>(T value)
+        {
+            var error = Record.Exception(() => Json<T>().ThrowIfUnreadable(Json<T>().Encode(value).Served));
+            Assert.Equal("bad row", error?.GetBaseException().Message);
+        }
+    }
+
+    [Fact]
+    public void A_deferred_sequence_that_throws_only_once_is_a_failed_load()
+    {
+        var calls = 0;
+        var rows = Enumerable.Range(0, 3).Select(id => ++calls == 2 ? throw new IOException() : id);
+
+        Assert.Throws<IOException>(() => Json<IEnumerable<int>>().Encode(rows));
+    }
+
+    [Fact]
+    public void A_throwing_getter_an_unassigned_array_and_an_endless_graph_stay_unshared()
+    {
+        Unshared(Enumerable.Range(0, 3).Select(_ => IPAddress.Loopback));
+        Unshared(new Box<ImmutableArray<Employee>>(default));
+        Unshared(new Box<IEnumerable<int>>(default(ImmutableArray<int>)));
+        Unshared(LoadTeam());
+        Unshared(new Amount(1));
+
+        static void Unshared<T>(T value)
+        {
+            Assert.NotNull(Json<T>().Encode(value).Difference);
+            Json<T>().ThrowIfUnreadable(value);
+        }
+    }
+
     private static void SharedAsLoaded<T>(T loaded, Func<T, object> read) =>
         Assert.Equal(read(loaded), read(Shared(loaded)));
 
@@ -133,6 +176,11 @@ public sealed partial class CacheJsonTests
     }
 
     private sealed class QueryException : DbException;
+
+    private sealed class Amount(int cents)
+    {
+        public Amount Negated => new(-cents);
+    }
 
     private sealed class Employee
     {

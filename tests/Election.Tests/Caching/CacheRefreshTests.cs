@@ -11,7 +11,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace AspireElection.Tests.Caching;
 
 /// <summary>How an edit of the source reaches the replicas, with default options in simulated time.</summary>
-public sealed class CacheRefreshTests : SimulatedHostTests
+public sealed partial class CacheRefreshTests : SimulatedHostTests
 {
     private const string Name = "price";
 

@@ -6,6 +6,7 @@ using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Servers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using NSubstitute;
 using StackExchange.Redis;
 
 namespace AspireElection.Tests.Caching;
@@ -49,6 +50,24 @@ public sealed class CacheNotificationTests(RedisServer redis) : IClassFixture<Re
 
         Assert.InRange((await database.KeyIdleTimeAsync(Key))!.Value.TotalSeconds, 0, 60);
         Assert.InRange((await database.KeyTimeToLiveAsync(Key))!.Value.TotalMinutes, 9, 10);
+    }
+
+    [Fact]
+    public async Task A_stopped_cache_leaves_no_handler_on_the_client_of_the_application()
+    {
+        var client = Substitute.For<IConnectionMultiplexer>();
+        var shared = new RedisSharedValue(new(() => client, ""), "shop", "price", NullLogger.Instance);
+        using var stopping = new CancellationTokenSource();
+        await shared.TrySubscribeAsync(_ => { }, () => { }, stopping.Token);
+
+        await stopping.CancelAsync();
+
+        var added = Assert.Single(HandlersOf("add_ConnectionRestored"));
+        Assert.Equal([added], HandlersOf("remove_ConnectionRestored"));
+
+        IEnumerable<object?> HandlersOf(string accessor) => client.ReceivedCalls()
+            .Where(call => call.GetMethodInfo().Name == accessor)
+            .Select(call => call.GetArguments()[0]);
     }
 
     internal static async Task AssertRefreshSpreadsAsync(string connectionString)

@@ -31,6 +31,9 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
         {
             // The application's getters and converters can throw any exception.
             var part = contract is null ? Members.NameOf(typeof(T)) : UnwritablePart.Describe(value, contract);
+            if (part is null)
+                throw;
+
             var problem = $"JSON cannot write {part}: it throws {error.GetType().Name}. " +
                 "Select the data into records without cycles, or add a JSON converter.";
             if (cache.Options.AllowLossyJson)
@@ -43,7 +46,18 @@ internal sealed class CacheJson<T>(CacheDefinition<T> cache)
         return Verify(value, json.GetBuffer().AsMemory(0, (int)json.Length), contract);
     }
 
-    /// <summary>A deferred query runs while it is written. If it fails, readers must keep the last value.</summary>
+    /// <summary>Checks a value that is served as it was loaded. Call it after the loader's scope has ended.</summary>
+    /// <exception cref="InvalidOperationException">Its readers would get an exception.</exception>
+    public void ThrowIfUnreadable(T value)
+    {
+        if (DeferredSequences.FindFailure(value, DeferredSequences.OrNull(() => Contract)) is { } error)
+        {
+            throw new InvalidOperationException(
+                $"A deferred sequence in the cache '{cache.Name}' throws. Call ToList in the loader.", error);
+        }
+    }
+
+    /// <summary>A lazy navigation runs its query in a getter. If it fails, readers must keep the last value.</summary>
     private static bool IsFailedQuery(Exception? error) =>
         error is not null && (error is DbException || IsFailedQuery(error.InnerException));
 

@@ -10,9 +10,13 @@ internal static class UnwritablePart
     private const int MaxDepth = 16;
 
     /// <summary>Names the innermost part that cannot be written, without any data.</summary>
-    public static string Describe(object? value, JsonTypeInfo contract)
+    /// <returns>Null if the value's shape is not the cause: a deferred sequence throws, or nothing does now.</returns>
+    public static string? Describe(object? value, JsonTypeInfo contract)
     {
         var part = new Part(value, contract, "the value");
+        if (!IsUnwritable(part))
+            return null;
+
         var path = new HashSet<object?>(ReferenceEqualityComparer.Instance) { value };
         while (path.Count < MaxDepth && FindInner(part) is { } inner)
         {
@@ -20,6 +24,9 @@ internal static class UnwritablePart
             if (!path.Add(part.Value))
                 return $"the cycle through {Members.NameOf(part.Contract.Type)} in {part.Place}";
         }
+
+        if (DeferredSequences.FindFailure(part.Value, contract: null) is not null)
+            return null;
 
         return $"the type {Members.NameOf(part.Contract.Type)} in {part.Place}";
     }

@@ -1,4 +1,5 @@
 using AspireElection.Jobs;
+using AspireElection.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace AspireElection.Caching;
@@ -19,6 +20,9 @@ internal sealed record CacheContext<T>(
     public MemoryCopy<T> Copy { get; } = new(Node.Context.Clock);
 
     public JobDemand Job { get; } = new(Node, Definition.Name);
+
+    /// <summary>Makes the background check start before its time.</summary>
+    public WakeSignal CheckNow { get; } = new(Node.Context.Clock, checkInterval: TimeSpan.FromMinutes(1));
 
     public string Election => Definition.Election;
 

@@ -12,6 +12,7 @@ internal sealed class CacheFetcher<T>
     private volatile FetchResult? _last;
     private FetchResult? _unusable;
     private FetchResult? _timedOut;
+    private CacheVersion? _firstAfterOutage;
     private long _nextTransferAt;
     private bool _isDegraded;
 
@@ -23,6 +24,18 @@ internal sealed class CacheFetcher<T>
     }
 
     public FetchResult Last => _last ?? FetchResult.NoResponse;
+
+    /// <summary>Why Redis is unavailable, if that is known without waiting for a request to time out.</summary>
+    public string? Outage => Last switch
+    {
+        { IsOutage: true } failed => failed.Reason,
+        _ => _cache.Shared.IsDisconnected ? FetchResult.NoResponse.Reason : null,
+    };
+
+    private bool IsBackingOff => _timedOut is not null && _cache.Clock.GetTimestamp() < _nextTransferAt;
+
+    /// <summary>Whether a transfer that has timed out may delay even a small request.</summary>
+    private bool IsCongested => IsBackingOff && !_cache.Shared.IsDisconnected;
 
     /// <summary>Updates the copy with a read that begins after this call. Never throws.</summary>
     public Task<FetchResult> FetchAsync() => _fetch.JoinAsync();
@@ -42,8 +55,15 @@ internal sealed class CacheFetcher<T>
 
             return found;
         }
+        catch (StoreUnavailableException error) when (error.InnerException is TimeoutException && IsCongested)
+        {
+            return _timedOut!;
+        }
         catch (Exception error)
         {
+            if (!Last.IsOutage)
+                _cache.CheckNow.Set();
+
             // The message of another exception may quote the connection string.
             var reason = error is StoreUnavailableException
                 ? error.Message
@@ -51,7 +71,7 @@ internal sealed class CacheFetcher<T>
             if (_last?.State != SharedValueState.Unavailable && !_cache.Stopping.IsCancellationRequested)
                 CacheLog.Unavailable(_cache.Logger, _cache.Election, _cache.Name, reason);
 
-            return new(SharedValueState.Unavailable, $"Redis is unavailable: {reason}");
+            return new(SharedValueState.Unavailable, $"Redis is unavailable: {reason}") { IsOutage = true };
         }
     }
 
@@ -63,8 +83,8 @@ internal sealed class CacheFetcher<T>
             return known;
 
         // A transfer that has timed out still occupies the connection, which the election may share.
-        if (_timedOut is not null && _cache.Clock.GetTimestamp() < _nextTransferAt)
-            return _timedOut;
+        if (IsBackingOff)
+            return _timedOut!;
 
         try
         {
@@ -100,7 +120,22 @@ internal sealed class CacheFetcher<T>
         if (version.IsLossy)
             return Reject(version, "it loses data in JSON, as the leader's event 125 explains");
 
-        return copy is not null && version.IsOlderThan(copy.Version) ? FetchResult.Missing : null;
+        var isOlder = copy is not null && version.IsOlderThan(copy.Version);
+        return isOlder || MayPrecedeOutage(version) ? FetchResult.Missing : null;
+    }
+
+    /// <summary>
+    /// An earlier release names no request, so the first value after an outage may lack a refresh during the outage.
+    /// </summary>
+    private bool MayPrecedeOutage(CacheVersion version)
+    {
+        if (version.Request is not null || _cache.Copy.Usable is not { ReplacesShared: true } own)
+            return false;
+
+        if (_firstAfterOutage?.Request != own.Version.Request)
+            _firstAfterOutage = version with { Request = own.Version.Request };
+
+        return version.IsSameWriteAs(_firstAfterOutage);
     }
 
     private static bool IsServed(CacheVersion version, WarmCacheEntry<T>? copy) =>

@@ -3,9 +3,9 @@ using AspireElection.Timing;
 
 namespace AspireElection.Caching;
 
-/// <summary>Keeps a replica's copy current in the background: at each message, and by polling for lost ones.</summary>
+/// <summary>Keeps a replica's copy current in the background: at each message and reconnect, and by polling.</summary>
 internal sealed class CacheFollower<T>(
-    CacheContext<T> cache, CacheFetcher<T> fetcher, CacheCheck<T> check, LocalLoader<T> local)
+    CacheContext<T> cache, CacheFetcher<T> fetcher, CacheCheck<T> check, LocalLoader<T> local, MissedRun<T> missed)
 {
     private readonly NextCall<bool> _requestsRead = new(cache.Job.ReadRequestsAsync);
     private readonly ScheduleGapWarning<T> _gapWarning = new(cache);
@@ -33,6 +33,7 @@ internal sealed class CacheFollower<T>(
     public async Task RunAsync()
     {
         await cache.Node.Context.Threads.YieldAsync();
+        using var onStopping = cache.CheckNow.SetOn(cache.Stopping);
         var startupEndsAt = cache.Clock.After(cache.Definition.Options.ReadTimeout);
         while (!cache.Stopping.IsCancellationRequested)
         {
@@ -43,19 +44,23 @@ internal sealed class CacheFollower<T>(
             _isJobOffByIntent = job?.Outlook == RunOutlook.Suspended || cache.Job.ExpectsNoLeader;
             OnFetched(found);
             _gapWarning.Check();
+            if (!found.IsOutage)
+                await missed.RepeatAsync();
 
             // A starting replica should have the value before its first reader comes. One that cannot use the value
-            // must notice when it has migrated or leads.
+            // must notice when it has migrated or leads. No event announces that a server has loaded its data, or that
+            // a client could be created.
             var isStarting = cache.Copy.Usable is null && cache.Clock.GetTimestamp() < startupEndsAt;
-            var isEager = isStarting || found.State == SharedValueState.Unusable;
+            var awaitsRedis = found.IsOutage || missed.IsPending;
+            var isEager = isStarting || awaitsRedis || found.State == SharedValueState.Unusable;
             var interval = isEager ? TimeSpan.FromSeconds(1) : cache.Definition.CheckInterval;
-            await cache.Clock.PauseAsync(interval, cache.Stopping);
+            await cache.CheckNow.WaitUntilAsync(cache.Clock.After(interval));
         }
     }
 
     private async Task<bool> SubscribeAsync()
     {
-        if (!await cache.Shared.TrySubscribeAsync(OnMessage, cache.Stopping))
+        if (!await cache.Shared.TrySubscribeAsync(OnMessage, OnReconnected, cache.Stopping))
             return false;
 
         // A write may have preceded the subscription.
@@ -69,6 +74,13 @@ internal sealed class CacheFollower<T>(
             _ = DetachedTask.Start(_requestsRead.JoinAsync);
         else
             _ = DetachedTask.Start(FetchAsync);
+    }
+
+    /// <summary>A check alone could join one that began before the subscription was restored.</summary>
+    private void OnReconnected()
+    {
+        _ = DetachedTask.Start(FetchAsync);
+        cache.CheckNow.Set();
     }
 
     private async Task FetchAsync() => OnFetched(await fetcher.FetchAsync());

@@ -104,6 +104,9 @@ internal sealed class CacheRefresher<T>
             if (_cache.LoadsWithoutLeader)
                 return await LoadWithoutLeaderAsync(request, patience);
 
+            if (_cache.MayLoad && _fetcher.Outage is { } outage)
+                return await LoadLocallyAsync(request, outage, patience, replacesShared: true);
+
             await WaitAsync(Task.WhenAny(nextCopy, poll), patience, reason ?? "the run has not ended");
             if (!poll.IsCompleted || FindCopy(request) is not null)
                 continue;
@@ -116,9 +119,9 @@ internal sealed class CacheRefresher<T>
                 return fetched;
 
             var whyNoRunComes = patience.FindWhyNoRunComes(job);
-            reason = whyNoRunComes ?? value.Reason;
+            reason = value.IsOutage ? value.Reason : whyNoRunComes ?? value.Reason;
             if (_cache.MayLoad && NeedsOwnLoad(value, hasRunEnded: outcome is not null, whyNoRunComes is null))
-                return await LoadLocallyAsync(request, reason!, patience);
+                return await LoadLocallyAsync(request, reason!, patience, replacesShared: value.IsOutage);
 
             ThrowIfFailed(outcome, job?.Job.Record.State);
             earlier = job ?? earlier;
@@ -131,7 +134,7 @@ internal sealed class CacheRefresher<T>
     {
         SharedValueState.Unusable => hasRunEnded || !isRunExpected,
         SharedValueState.Missing => !isRunExpected,
-        _ => false,
+        _ => value.IsOutage,
     };
 
     private void ThrowIfFailed(string? outcome, JobState? state)
@@ -154,13 +157,24 @@ internal sealed class CacheRefresher<T>
         return await LoadLocallyAsync(request, RunPatience<T>.NoLeader, patience);
     }
 
-    private async Task<WarmCacheEntry<T>> LoadLocallyAsync(long request, string reason, RunPatience<T> patience)
+    private async Task<WarmCacheEntry<T>> LoadLocallyAsync(
+        long request, string reason, RunPatience<T> patience, bool replacesShared = false)
     {
         // A load that is running may have begun before the request, and a shared value may overtake the next one.
         const int MaxLoads = 3;
         for (var load = 0; load < MaxLoads; load++)
         {
-            await WaitAsync(_local.LoadAsync(reason), patience, "this replica's own load has not ended");
+            var mayPrecedeEdit = load == 0 && _local.IsRunning;
+            var loading = _local.LoadAsync(reason, replacesShared);
+            try
+            {
+                await WaitAsync(loading, patience, "this replica's own load has not ended");
+            }
+            catch (Exception) when (mayPrecedeEdit && loading.IsFaulted)
+            {
+                // The caller's edit may have removed the cause.
+            }
+
             if (FindCopy(request) is { } entry)
                 return entry;
         }

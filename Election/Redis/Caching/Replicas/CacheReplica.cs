@@ -32,11 +32,13 @@ internal sealed class CacheReplica<T> : IHostedService, IReplicaCache, IDisposab
         _cache = new(definition, services.GetElection(definition.Election), shared, _stopping.Token);
         var copy = _cache.Copy;
         _metrics = new(_cache.Node.Telemetry, definition.Name, () => copy.Age, () => copy.Latest?.Version.Size);
-        _writer = new(_cache, _metrics);
+        var loader = new ScopedLoad<T>(_cache, services.GetRequiredService<IServiceScopeFactory>());
+        var missed = new MissedRun<T>(_cache);
+        _writer = new(_cache, loader, missed, _metrics);
         _fetcher = new(_cache);
         _check = new(_cache, _fetcher);
-        _local = new(_cache, _fetcher, _metrics, services.GetRequiredService<IServiceScopeFactory>());
-        _follower = new(_cache, _fetcher, _check, _local);
+        _local = new(_cache, _fetcher, _metrics, loader);
+        _follower = new(_cache, _fetcher, _check, _local, missed);
         _refresher = new(_cache, _fetcher, _local);
     }
 

@@ -5,7 +5,8 @@ using AspireElection.Timing;
 namespace AspireElection.Caching;
 
 /// <summary>The cache's job: loads the value on the leader, writes it, and notifies the replicas.</summary>
-internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics)
+internal sealed class CacheWriter<T>(
+    CacheContext<T> cache, ScopedLoad<T> loader, MissedRun<T> missed, CacheMetrics metrics)
 {
     private readonly ConcurrentDictionary<string, bool> _loggedMembers = new();
     private long _writes;
@@ -14,14 +15,13 @@ internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics
 
     public async Task RunAsync(JobContext run, CancellationToken cancellationToken)
     {
-        // Each retry during an outage of Redis would otherwise query the database in vain.
-        await cache.Shared.ReadAsync(withJson: false, cancellationToken);
+        await CheckRedisAsync(cancellationToken);
         cache.Copy.LearnRequest(cache.Job.KnownRequest);
         var request = cache.Copy.Known.Request;
         var startedAt = cache.Clock.GetTimestamp();
-        var value = await metrics.CountAsync("leader", cache.Definition.LoadAsync(run.Services, cancellationToken));
+        var encoded = await metrics.CountAsync("leader", loader.LoadEncodedAsync(cancellationToken));
         var loadedAt = cache.Clock.GetTimestamp();
-        var encoded = Encode(value);
+        LogLosses(encoded);
         var version = new CacheVersion(run.Term.Token, Interlocked.Increment(ref _writes))
         {
             Request = request,
@@ -44,15 +44,29 @@ internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics
         LogFirstLoad(run.Term.Token, encoded.Json.Length, cache.Clock.GetElapsedTime(startedAt, loadedAt));
     }
 
+    /// <summary>Each retry during an outage of Redis would otherwise query the database in vain.</summary>
+    private async Task CheckRedisAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await cache.Shared.ReadAsync(withJson: false, cancellationToken);
+            missed.Clear();
+        }
+        catch (StoreUnavailableException)
+        {
+            missed.Record();
+            throw;
+        }
+    }
+
     private void LogFirstLoad(long term, int bytes, TimeSpan duration)
     {
         if (Interlocked.Exchange(ref _loggedTerm, term) != term)
             CacheLog.FirstLoad(cache.Logger, cache.Election, cache.Name, term, bytes, duration.TotalMilliseconds);
     }
 
-    private EncodedValue<T> Encode(T value)
+    private void LogLosses(EncodedValue<T> encoded)
     {
-        var encoded = cache.Json.Encode(value);
         if (encoded.Difference is { } difference && difference != _loggedDifference)
             CacheLog.LosesData(cache.Logger, cache.Election, cache.Name, difference);
 
@@ -62,8 +76,6 @@ internal sealed class CacheWriter<T>(CacheContext<T> cache, CacheMetrics metrics
             if (_loggedMembers.TryAdd(member, true))
                 CacheLog.IgnoresMember(cache.Logger, cache.Election, cache.Name, member);
         }
-
-        return encoded;
     }
 
     private async Task WriteAsync(Term term, StoredValue value, CancellationToken cancellationToken)

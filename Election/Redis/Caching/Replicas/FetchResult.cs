@@ -19,6 +19,9 @@ internal enum SharedValueState
 /// <param name="Version">The version of a current or unusable value.</param>
 internal sealed record FetchResult(SharedValueState State, string? Reason = null, CacheVersion? Version = null)
 {
+    /// <summary>Whether a request to Redis has failed, for another reason than a transfer that timed out.</summary>
+    public bool IsOutage { get; init; }
+
     public static FetchResult Missing { get; } = new(SharedValueState.Missing, "there is no shared value");
 
     public static FetchResult NoResponse { get; } = new(SharedValueState.Unavailable, "Redis is unavailable");

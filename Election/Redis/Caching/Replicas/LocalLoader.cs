@@ -1,11 +1,10 @@
 using AspireElection.Timing;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Caching;
 
 /// <summary>Loads the value for this replica alone, one load at a time. It writes nothing to Redis.</summary>
 internal sealed class LocalLoader<T>(
-    CacheContext<T> cache, CacheFetcher<T> fetcher, CacheMetrics metrics, IServiceScopeFactory scopes)
+    CacheContext<T> cache, CacheFetcher<T> fetcher, CacheMetrics metrics, ScopedLoad<T> loader)
 {
     private static readonly TimeSpan DelayAfterFailure = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
@@ -16,8 +15,10 @@ internal sealed class LocalLoader<T>(
     private long _nextStartLogAt = long.MinValue;
     private long _nextFailureLogAt = long.MinValue;
 
+    public bool IsRunning => _load is { IsCompleted: false };
+
     /// <summary>Whether a load is running, or has just failed.</summary>
-    public bool IsBusy => _load is { IsCompleted: false } || RecentFailure is not null;
+    public bool IsBusy => IsRunning || RecentFailure is not null;
 
     /// <summary>The load that has just failed, whose exception readers receive instead of another load.</summary>
     public Task? RecentFailure =>
@@ -30,19 +31,21 @@ internal sealed class LocalLoader<T>(
     public bool HasLoadedWithin(TimeSpan time) => _load is not null && SinceLastLoad < time;
 
     /// <summary>Starts a load, or joins the one that is running.</summary>
-    public Task LoadAsync(string reason)
+    /// <param name="reason">Why the replica loads for itself, for the log.</param>
+    /// <param name="replacesShared">See <see cref="WarmCacheEntry{T}.ReplacesShared"/>.</param>
+    public Task LoadAsync(string reason, bool replacesShared = false)
     {
         lock (_gate)
         {
             // The loader gets a dedicated thread, because it may block.
             if (_load is null or { IsCompleted: true })
-                _load = cache.Node.Context.Threads.StartLongRunning(() => RunLoggedAsync(reason));
+                _load = cache.Node.Context.Threads.StartLongRunning(() => RunLoggedAsync(reason, replacesShared));
 
             return _load;
         }
     }
 
-    private async Task RunLoggedAsync(string reason)
+    private async Task RunLoggedAsync(string reason, bool replacesShared)
     {
         cache.Stopping.ThrowIfCancellationRequested();
         // An unusable value is normal in a rollout, and has its own event.
@@ -51,10 +54,13 @@ internal sealed class LocalLoader<T>(
 
         try
         {
+            // Later loads keep the form of the value, until a shared one arrives.
+            replacesShared |= cache.Copy.Latest is { ReplacesShared: true };
             var known = cache.Copy.Known;
-            var value = await metrics.CountAsync("replica", LoadWithinLimitAsync());
+            var value = await metrics.CountAsync("replica", LoadWithinLimitAsync(replacesShared));
             cache.Copy.Offer(new(value)
             {
+                ReplacesShared = replacesShared,
                 Version = known,
                 LoadedAt = cache.Clock.GetTimestamp(),
                 ExpiresAt = cache.Clock.After(cache.Definition.MaxAge),
@@ -73,7 +79,7 @@ internal sealed class LocalLoader<T>(
         }
     }
 
-    private async Task<T> LoadWithinLimitAsync()
+    private async Task<T> LoadWithinLimitAsync(bool replacesShared)
     {
         var limit = cache.Definition.TimeLimit;
         using var stopping = cache.Node.Context.Threads.Isolate(cache.Stopping);
@@ -81,7 +87,8 @@ internal sealed class LocalLoader<T>(
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token, timeout.Token);
         try
         {
-            var value = await LoadInScopeAsync(end.Token).AbandonOn(end.Token);
+            var load = replacesShared ? LoadAsLeaderWouldAsync(end.Token) : loader.LoadAsync(end.Token);
+            var value = await load.AbandonOn(end.Token);
             end.Token.ThrowIfCancellationRequested();
             return value;
         }
@@ -91,11 +98,8 @@ internal sealed class LocalLoader<T>(
         }
     }
 
-    private async Task<T> LoadInScopeAsync(CancellationToken cancellationToken)
-    {
-        await using var scope = scopes.CreateAsyncScope();
-        return await cache.Definition.LoadAsync(scope.ServiceProvider, cancellationToken);
-    }
+    private async Task<T> LoadAsLeaderWouldAsync(CancellationToken cancellationToken) =>
+        (await loader.LoadEncodedAsync(cancellationToken)).Served;
 
     private bool IsLogDue(ref long dueAt)
     {

@@ -3,6 +3,9 @@ namespace AspireElection.Caching;
 /// <summary>The place in which the leader stores a cache's value for all replicas.</summary>
 internal interface ISharedValue
 {
+    /// <summary>Whether the client has no connection, so that a request would wait for its timeout.</summary>
+    bool IsDisconnected => false;
+
     /// <summary>Returns null if there is no value.</summary>
     /// <exception cref="StoreUnavailableException">The server is unavailable, or has refused the read.</exception>
     Task<StoredValue?> ReadAsync(bool withJson, CancellationToken cancellationToken);
@@ -15,8 +18,11 @@ internal interface ISharedValue
     void Publish(string message);
 
     /// <summary>Receives the messages of all replicas until the token is canceled.</summary>
+    /// <param name="onMessage">Receives each message.</param>
+    /// <param name="onReconnected">Called when messages may have been lost, and are received again.</param>
+    /// <param name="stopping">Ends the subscription.</param>
     /// <returns>False if the subscription has failed, and should be tried again later.</returns>
-    Task<bool> TrySubscribeAsync(Action<string> onMessage, CancellationToken stopping);
+    Task<bool> TrySubscribeAsync(Action<string> onMessage, Action onReconnected, CancellationToken stopping);
 }
 
 /// <param name="Version">Identifies the write.</param>

@@ -22,7 +22,7 @@ internal sealed class InMemorySharedValue(TimeProvider clock) : ISharedValue
 
     public void Publish(string message) => Published?.Invoke(message);
 
-    public Task<bool> TrySubscribeAsync(Action<string> onMessage, CancellationToken stopping)
+    public Task<bool> TrySubscribeAsync(Action<string> onMessage, Action onReconnected, CancellationToken stopping)
     {
         Published += onMessage;
         stopping.Register(() => Published -= onMessage);

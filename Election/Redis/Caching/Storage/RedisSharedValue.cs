@@ -16,6 +16,9 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
     private readonly RedisKey _valueKey = RedisKeys.Cache(election, name);
     private readonly RedisKey _versionKey = RedisKeys.CacheVersion(election, name);
     private readonly LazyConnection<Connection> _connection = new(() => Connect(location, election, name, logger));
+    private bool _watchesReconnects;
+
+    public bool IsDisconnected => _connection.Opened is { Client.IsConnected: false };
 
     public async Task<StoredValue?> ReadAsync(bool withJson, CancellationToken cancellationToken)
     {
@@ -55,13 +58,18 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
         }
     }
 
-    public async Task<bool> TrySubscribeAsync(Action<string> onMessage, CancellationToken stopping)
+    public async Task<bool> TrySubscribeAsync(
+        Action<string> onMessage, Action onReconnected, CancellationToken stopping)
     {
         using var untraced = Untraced.StartRequest();
         Action<RedisChannel, RedisValue> handler = (_, message) => onMessage(message.ToString());
         try
         {
             var (client, _) = await _connection.OpenAsync(stopping);
+            // A client that may not subscribe still reconnects.
+            if (!Interlocked.Exchange(ref _watchesReconnects, true))
+                WatchReconnects(client, onReconnected, stopping);
+
             await client.GetSubscriber().SubscribeAsync(ChannelOf(client), handler);
             stopping.Register(() => Unsubscribe(handler));
             return true;
@@ -81,6 +89,35 @@ internal sealed class RedisSharedValue(RedisLocation location, string election, 
             CacheLog.SentinelsInaccessible(logger, election, name);
 
         return new Connection(client, SentinelPrimary.For(client, BootClock.Instance));
+    }
+
+    private static void WatchReconnects(IConnectionMultiplexer client, Action onReconnected, CancellationToken stopping)
+    {
+        client.ConnectionRestored += OnRestored;
+        stopping.Register(() => client.ConnectionRestored -= OnRestored);
+
+        void OnRestored(object? sender, ConnectionFailedEventArgs restored) => _ = DetachedTask.Start(async () =>
+        {
+            if (restored.ConnectionType == ConnectionType.Subscription)
+                await WaitForSubscriptionsAsync(client);
+
+            if (!stopping.IsCancellationRequested)
+                onReconnected();
+        });
+    }
+
+    /// <summary>The client raises its event before the server has confirmed the restored subscriptions.</summary>
+    private static async Task WaitForSubscriptionsAsync(IConnectionMultiplexer client)
+    {
+        try
+        {
+            using var untraced = Untraced.StartRequest();
+            await client.GetSubscriber().PingAsync();
+        }
+        catch (Exception)
+        {
+            // The check that follows reports an outage.
+        }
     }
 
     private RedisChannel ChannelOf(IConnectionMultiplexer client) => RedisKeys.CacheChannel(

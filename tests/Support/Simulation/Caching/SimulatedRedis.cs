@@ -10,7 +10,19 @@ internal sealed class SimulatedRedis(TimeProvider clock, Random random) : IShare
     private InMemorySharedValue? _beforeLastWrite;
     private long _fence;
 
-    public bool IsDown { get; set; }
+    private event Action? Reconnected;
+
+    public bool IsDown
+    {
+        get;
+        set
+        {
+            var hasReturned = field && !value;
+            field = value;
+            if (hasReturned)
+                Reconnected?.Invoke();
+        }
+    }
 
     public bool LosesMessages { get; set; }
 
@@ -58,8 +70,15 @@ internal sealed class SimulatedRedis(TimeProvider clock, Random random) : IShare
             _channel.Publish(message);
     }
 
-    public Task<bool> TrySubscribeAsync(Action<string> onMessage, CancellationToken stopping) =>
-        IsDown ? Task.FromResult(false) : _channel.TrySubscribeAsync(onMessage, stopping);
+    public Task<bool> TrySubscribeAsync(Action<string> onMessage, Action onReconnected, CancellationToken stopping)
+    {
+        if (IsDown)
+            return Task.FromResult(false);
+
+        Reconnected += onReconnected;
+        stopping.Register(() => Reconnected -= onReconnected);
+        return _channel.TrySubscribeAsync(onMessage, onReconnected, stopping);
+    }
 
     private async Task TravelAsync()
     {
