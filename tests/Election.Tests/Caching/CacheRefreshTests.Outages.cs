@@ -36,6 +36,17 @@ public sealed partial class CacheRefreshTests
     });
 
     [Fact]
+    public void A_refresh_waits_for_at_most_one_timeout_of_a_frozen_Redis() => Run(async () =>
+    {
+        await using Replica leader = await WarmAsync("leader"), follower = await WarmAsync("follower");
+        Redis.IsFrozen = true;
+        Redis.Publish("a message that starts a read");
+        _price = 6;
+
+        Assert.Equal(6, await RefreshAsync(follower).WaitAsync(TimeSpan.FromSeconds(6) + _loadTime, World.Clock));
+    });
+
+    [Fact]
     public void A_timed_out_transfer_causes_no_own_load_and_keeps_its_backoff_across_reconnects() => Run(async () =>
     {
         await using Replica leader = await WarmAsync("leader"), follower = await WarmAsync("follower");

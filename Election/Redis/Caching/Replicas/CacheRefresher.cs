@@ -107,7 +107,9 @@ internal sealed class CacheRefresher<T>
             if (_cache.MayLoad && _fetcher.Outage is { } outage)
                 return await LoadLocallyAsync(request, outage, patience, replacesShared: true);
 
-            await WaitAsync(Task.WhenAny(nextCopy, poll), patience, reason ?? "the run has not ended");
+            // The poll can be queued behind another read, which is the first to find an outage.
+            var tick = _cache.Clock.PauseAsync(RunPatience<T>.PollInterval, _cache.Stopping);
+            await WaitAsync(Task.WhenAny(nextCopy, poll, tick), patience, reason ?? "the run has not ended");
             if (!poll.IsCompleted || FindCopy(request) is not null)
                 continue;
 

@@ -24,6 +24,9 @@ internal sealed class SimulatedRedis(TimeProvider clock, Random random) : IShare
         }
     }
 
+    /// <summary>Whether each request fails after the client's default timeout.</summary>
+    public bool IsFrozen { get; set; }
+
     public bool LosesMessages { get; set; }
 
     public bool TransfersTimeOut { get; set; }
@@ -83,6 +86,12 @@ internal sealed class SimulatedRedis(TimeProvider clock, Random random) : IShare
     private async Task TravelAsync()
     {
         await Task.Delay(TimeSpan.FromMilliseconds(random.Next(1, 5)), clock);
+        if (IsFrozen)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(5), clock);
+            throw new StoreUnavailableException("redis did not respond", new TimeoutException());
+        }
+
         if (IsDown)
             throw new StoreUnavailableException("redis refused the connection");
     }
