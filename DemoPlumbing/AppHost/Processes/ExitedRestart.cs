@@ -17,10 +17,28 @@ internal sealed partial class ExitedRestart(
 {
     private static readonly TimeSpan s_delay = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long a shutdown waits for a restart, which may itself be waiting for a stopped server.</summary>
+    private static readonly TimeSpan s_shutdownLimit = TimeSpan.FromSeconds(10);
+
+    /// <summary>Stops before Aspire does, because it logs a stack trace for a start that is interrupted.</summary>
+    public override Task StoppingAsync(CancellationToken cancellationToken) => StopAsync(cancellationToken);
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var lastStates = new ConcurrentDictionary<string, (string State, int Changes)>();
         var restarts = new List<Task>();
+        try
+        {
+            await WatchAsync(restarts, stoppingToken);
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            await Task.WhenAll(restarts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task WatchAsync(List<Task> restarts, CancellationToken stoppingToken)
+    {
+        var lastStates = new ConcurrentDictionary<string, (string State, int Changes)>();
         await foreach (var change in notifications.WatchAsync(stoppingToken))
         {
             if (change.Resource != resource || change.Snapshot.State?.Text is not { } state) continue;
@@ -51,8 +69,10 @@ internal sealed partial class ExitedRestart(
         Console.WriteLine($"{replica} exited with code {exitCode}; restarting it in {s_delay.TotalSeconds} s");
         await Task.Delay(s_delay, clock, stoppingToken);
         if (!stillExited()) return;
-        var result = await commands.ExecuteCommandAsync(replica, KnownResourceCommands.StartCommand, stoppingToken);
-        if (!result.Success) LogNotStarted(replica, result.Message);
+        using var limit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
+        using var onStopping = stoppingToken.Register(() => limit.CancelAfter(s_shutdownLimit));
+        var result = await commands.ExecuteCommandAsync(replica, KnownResourceCommands.StartCommand, limit.Token);
+        if (!result.Success && !stoppingToken.IsCancellationRequested) LogNotStarted(replica, result.Message);
     }
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Failed to restart {Replica}: {Reason}")]

@@ -102,6 +102,27 @@ public sealed class AppHostProcessTests
                 !l.StartsWith("dashboard-admin: ", StringComparison.Ordinal));
     }
 
+    [Theory, Suite(TestSuite.Topology)]
+    [InlineData(4700)]
+    [InlineData(5050)]
+    public async Task Stopping_the_AppHost_around_the_restart_of_a_worker_prints_no_error(int millisecondsAfterExit)
+    {
+        AppHostProcess.SkipUnlessLinux();
+        using var host = new AppHostProcess(s_emptyEnvironment, "--store", "file", "--replicas", "2");
+        await host.AddressAsync("worker");
+        var worker = host.Processes.Last(id => LinuxProcess.Describe([id]).Contains("Workers"));
+        LinuxProcess.Send([worker], Signal.Kill);
+        Assert.True(SpinWait.SpinUntil(() => host.Lines.Any(line => line.Contains("restarting it")), Wait.Startup));
+
+        // The restart begins five seconds after that line, and prints nothing to wait for.
+        await Task.Delay(TimeSpan.FromMilliseconds(millisecondsAfterExit));
+        host.Send(Signal.Terminate);
+        await host.WaitForExitAsync(Wait.Startup);
+
+        var output = string.Join('\n', host.Lines.Concat(host.Errors));
+        Assert.False(output.Contains("Exception") || output.Contains("Failed to restart"), output);
+    }
+
     /// <summary>Aspire's startup does not complete until the workers are created, and they wait for Redis.</summary>
     [Fact, Suite(TestSuite.Topology), AlsoTimed]
     public async Task The_AppHost_prints_the_Aspire_dashboard_link_and_handles_SIGTERM_while_Redis_is_unhealthy()
