@@ -24,8 +24,9 @@ internal sealed class BlobErrors(Uri container)
             ? DoubtfulAddress.Placeholder
             : GetAddress(url);
 
-    public StoreUnavailableException TimedOut() =>
-        Create("did not respond in time, or the credential returned no token in time; check the network");
+    public StoreUnavailableException TimedOut() => Create(
+        "did not respond in time, or the credential returned no token in time; check the network",
+        new TimeoutException());
 
     public StoreUnavailableException NotSent(Exception cause) =>
         Create(

@@ -38,6 +38,7 @@ public sealed class PostgresStore : IElectionStore, IDatabaseStore, IStoreCapabi
             new()
             {
                 LeaseEndsWithProcess = true,
+                HidesRenewals = true,
                 DisconnectFailover = DisconnectFailover.OptOut,
                 MaxPartitions = PartitionElections.MaxPartitions,
             });

@@ -96,10 +96,15 @@ public sealed partial class QuorumStore
         _reporter.ReportReachability(election, tally.Reached, tally.Voters.Count);
         if (!tally.IsMajority)
         {
-            var state = IsIsolated() ? "isolated by a failover test" : "did not respond";
+            var isIsolated = IsIsolated();
+            var state = isIsolated ? "isolated by a failover test" : "did not respond";
             throw new StoreUnavailableException(
                 $"{tally.NoMajorityMessage} ({string.Join(", ", tally.Unresponsive)} {state})" +
-                _connections.DescribeFailures(tally.Unresponsive));
+                _connections.DescribeFailures(tally.Unresponsive),
+                new TimeoutException())
+            {
+                IsInjected = isIsolated,
+            };
         }
     }
 }

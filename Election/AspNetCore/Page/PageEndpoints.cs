@@ -42,12 +42,16 @@ internal static class PageEndpoints
     public static RequestDelegate ToDelegate(Func<HttpContext, Task<IResult>> handler) =>
         async http => await (await handler(http)).ExecuteAsync(http);
 
-    private static IResult ServeAsset(HttpContext http, string asset)
+    /// <summary>Drops the trace of a request that is so frequent that it would bury those of the election.</summary>
+    public static void DropTrace(HttpContext http)
     {
-        // Each view of the page requests about ten assets, whose traces would bury those of the election.
         if (http.Features.Get<IHttpActivityFeature>()?.Activity is { } request)
             request.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
+    }
 
+    private static IResult ServeAsset(HttpContext http, string asset)
+    {
+        DropTrace(http);
         return Results.Stream(OwnAssembly.GetManifestResourceStream(asset)!, ContentTypes[Path.GetExtension(asset)]);
     }
 

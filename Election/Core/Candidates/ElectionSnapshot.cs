@@ -12,7 +12,10 @@ namespace AspireElection;
 /// </param>
 /// <param name="IsLeader">Whether this node was the leader when the snapshot was taken.</param>
 /// <param name="Leader">The current leader, or null if none is known.</param>
-/// <param name="LeaseRemaining">The time until the leader's lease expires, as far as this node knows.</param>
+/// <param name="LeaseRemaining">
+/// The time until the leader's lease expires, as far as this node knows. A follower on PostgreSQL sees no renewals, and
+/// counts the lease duration from its last read.
+/// </param>
 /// <param name="Priority">The priority of this node.</param>
 /// <param name="Transitions">The number of leaders that this node has observed so far.</param>
 /// <param name="Members">

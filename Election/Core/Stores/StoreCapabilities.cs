@@ -50,6 +50,12 @@ internal sealed record StoreCapabilities
     public bool LeaseEndsWithProcess { get; init; }
 
     /// <summary>
+    /// Whether other nodes see only that a database session holds the lease, and not when it was renewed. An observed
+    /// expiry is then the time of the read plus the lease duration.
+    /// </summary>
+    public bool HidesRenewals { get; init; }
+
+    /// <summary>
     /// Reads whether a term still holds the lease. Null unless the store polls, in which case the last observation can
     /// be seconds old.
     /// </summary>

@@ -36,6 +36,9 @@ public sealed class StoreUnavailableException : Exception
     /// </summary>
     internal bool IsUnsuitable { get; init; }
 
+    /// <summary>Whether a failover test has caused the failure, while the store itself may be available.</summary>
+    internal bool IsInjected { get; init; }
+
     /// <summary>Whether a write was refused because the ledger has reached its maximum size.</summary>
     internal bool IsLedgerFull { get; init; }
 

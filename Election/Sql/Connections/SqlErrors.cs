@@ -19,9 +19,11 @@ internal sealed class SqlErrors(SqlTarget target, TableName table)
         ? "SQLite has one writer at a time, so give the election a separate database file"
         : $"check the server's load, the network, and whether a transaction has locked {table}";
 
-    public StoreUnavailableException TimedOut(bool isOpening) => Create(isOpening
-        ? $"no connection could be opened in time; check the server and the network, and {PoolAdvice}"
-        : $"a statement did not complete in time; {LockAdvice}");
+    public StoreUnavailableException TimedOut(bool isOpening) => Create(
+        isOpening
+            ? $"no connection could be opened in time; check the server and the network, and {PoolAdvice}"
+            : $"a statement did not complete in time; {LockAdvice}",
+        new TimeoutException());
 
     public StoreUnavailableException AutocommitIsOff() => Create(
         "a session started without autocommit, so its writes would never be committed; turn autocommit on for the " +

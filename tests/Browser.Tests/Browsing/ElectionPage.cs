@@ -129,5 +129,8 @@ internal sealed class ElectionPage : IAsyncDisposable
 internal sealed record PageState(
     long At, string Leader, long Term, string Condition, string Sentence, string Transition, string Drill, string Board)
 {
+    /// <summary>The term that the newest leader change began, or 0 until that change is recorded.</summary>
+    public long TransitionTerm { get; init; }
+
     public DateTimeOffset When => DateTimeOffset.FromUnixTimeMilliseconds(At);
 }

@@ -11,6 +11,8 @@
       condition: board.querySelector("[data-condition]")?.dataset.condition ?? "",
       sentence: text(board, "h1"),
       transition: text(board, ".transitions li .what"),
+      transitionTerm:
+        Number(board.querySelector(".transitions li:first-child .export")?.search.split("term=")[1]) || 0,
       drill: text(board, "[data-drill]"),
       board: text(document, "#board"),
     };

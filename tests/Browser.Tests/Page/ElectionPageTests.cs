@@ -52,9 +52,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         var shown = await page.WaitForRecordedStateAsync("the next leader", s => s.Term > before.Term);
         var gap = await page.WaitForRecordedStateAsync(
             $"the leaderless time before term {shown.Term}",
-            s =>
-                s.Term == shown.Term &&
-                s.Transition.Contains($"term …{shown.Term % 10_000:0000}", StringComparison.Ordinal) && ShowsGap(s));
+            s => s.Term == shown.Term && s.TransitionTerm == shown.Term && ShowsGap(s));
         var after = (await run.AgreeAsync(afterTerm: before.Term)).Single(v => v.IsLeader);
 
         Assert.Equal((after.NodeId, after.Term), (shown.Leader, shown.Term));
@@ -78,7 +76,7 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
         }
 
         var drill = await admin.WaitForCurrentStateAsync("the result of the drill", s =>
-            s.Drill.Contains($"became leader in term …{after.Term % 10_000:0000}", StringComparison.Ordinal));
+            s.Drill.Contains($"{after.NodeId} became leader", StringComparison.Ordinal));
         output.WriteLine($"{run.Store}: {drill.Drill}");
         Assert.Contains(before.NodeId, drill.Drill, StringComparison.Ordinal);
         page.AssertNoBrowserErrors();
@@ -138,6 +136,8 @@ public abstract partial class ElectionPageTests(ElectionRun run, ITestOutputHelp
             s => s.Leader is not ("" or "none") && s.Condition is "fine" or "attention",
             since: outage.When);
 
+        var states = await page.EvaluateAsync<PageState[]>("window.states");
+        Assert.DoesNotContain(states, state => state.Board.Contains("no workers are running"));
         output.WriteLine($"{run.Store}: unavailable from {outage.When:HH:mm:ss.fff} to {recovery.When:HH:mm:ss.fff}");
         page.AssertNoBrowserErrors();
     }

@@ -45,6 +45,7 @@ public sealed class InteractionTests(RedisRun run)
         await page.Page.Keyboard.PressAsync("Enter");
         await AspireRun.Expect(page.Page.Locator("[data-drill]", new() { HasText = "Run now: stale-members" }))
             .ToHaveCountAsync(2);
+        await AspireRun.Expect(page.Page.Locator(".last-test")).ToContainTextAsync("Last command: Run now");
         page.AssertNoBrowserErrors();
 
         Task<string> FormNonceAsync() => button.EvaluateAsync<string>("button => button.form.elements.number.value");
@@ -74,6 +75,23 @@ public sealed class InteractionTests(RedisRun run)
         Assert.Contains("Kill process?", Assert.Single(page.Confirmations), StringComparison.Ordinal);
         Assert.Equal(drills, await page.Page.Locator("[data-drill]").CountAsync());
         Assert.Equal(leader.Term, (await run.AgreeAsync()).Single(v => v.IsLeader).Term);
+    }
+
+    [Fact]
+    public async Task The_timeline_is_on_the_first_screen_and_a_phone_shows_the_status_before_the_buttons()
+    {
+        await using var page = await run.OpenSettledAsync(width: 1366);
+        await page.Page.SetViewportSizeAsync(1366, 850);
+        var kill = page.Page.GetByRole(AriaRole.Button, new() { Name = "Kill process" });
+        await AspireRun.Expect(kill).ToBeInViewportAsync();
+        await AspireRun.Expect(page.Page.Locator(".lane-texts")).ToBeInViewportAsync(new() { Ratio = 0.99f });
+
+        await page.Page.SetViewportSizeAsync(390, 850);
+
+        var status = (await page.Page.Locator(".status-banner").BoundingBoxAsync())!;
+        var election = (await page.Page.Locator("#board .card").First.BoundingBoxAsync())!;
+        Assert.InRange((await kill.BoundingBoxAsync())!.Y, status.Y + status.Height, election.Y);
+        await kill.ClickAsync(new() { Trial = true });
     }
 
     [Fact]

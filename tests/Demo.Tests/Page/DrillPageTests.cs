@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
@@ -12,7 +11,7 @@ namespace AspireElection.Tests.Page;
 [Suite(TestSuite.Smoke)]
 public sealed class DrillPageTests : PageTestBase
 {
-    private const string ResultsCaption = "Failover test results <span class=\"count\">";
+    private const string ResultsCaption = " results <span class=\"count\">";
 
     [Fact]
     public async Task Resign_hands_over_between_real_processes_and_is_listed_with_its_leaderless_time()
@@ -29,9 +28,7 @@ public sealed class DrillPageTests : PageTestBase
         Assert.Equal(HttpStatusCode.SeeOther, (await admin.SendAsync("resign")).Status);
         var page = await dashboard.PageAsync("data-state=\"changed\"", "Healthy: n2 has led");
 
-        var result = Regex.Match(page, "n2 became leader in term &#x2026;(\\d+)</td>");
-        Assert.True(result.Success, page);
-        Assert.True(long.Parse(result.Groups[1].Value, CultureInfo.InvariantCulture) > 0);
+        Assert.Contains("n2 became leader</td>", page, StringComparison.Ordinal);
         await Wait.UntilAsync(
             async () =>
                 Regex.IsMatch(await dashboard.PageAsync(), "data-label=\"Leaderless time\"[^>]*>[\\d.]+ (ms|s)</td>"),
@@ -145,7 +142,7 @@ public sealed class DrillPageTests : PageTestBase
         var dashboard = await AdminDashboardAsync();
         using var visitor = new Visitor(dashboard);
         Assert.Contains(
-            "<h1>Failover tests require admin access to the election page.</h1>",
+            "<h1>Commands and failover tests require admin access to the election page.</h1>",
             (await visitor.SendAsync("resign")).Text,
             StringComparison.Ordinal);
         using var wrong = await visitor.Http.GetAsync("/admin?token=another");

@@ -108,7 +108,7 @@ public sealed class JobsTableTests : PageTestBase
         var page = await dashboard.PageAsync("aria-label=\"Recent runs of reindex: 19 done, 1 failed\"");
         Assert.Equal(20, Regex.Count(page, @"M\d+ \d+h5v"));
         Assert.Matches(
-            "(?s)<b data-outcome=\"failed\">failed</b>.{0,300}22 ms.{0,100}n1.{0,100}data-term=\"1797993619423483\"" +
+            "(?s)<b data-outcome=\"failed\">failed</b>.{0,300}22 ms.{0,100}Term 1797993619423483\">n1" +
             ".{0,200}no &lt;space&gt; left",
             await dashboard.Http.GetStringAsync(PageOf("reindex")));
         // A waiting job shows the outcome of its last run, and its runs appear below the timeline.
@@ -135,7 +135,7 @@ public sealed class JobsTableTests : PageTestBase
         Assert.Matches($"<h1>.*but the jobs {LinkTo("job-17")} and {LinkTo("job-38")} failed", page);
         Assert.Matches(@"(?s)job-17</a></th>.*?IOException:</b>\s*Line one. Line two.", visible);
         Assert.Contains("every 30 min", visible, StringComparison.Ordinal);
-        Assert.DoesNotContain("class=\"timeline\"", visible, StringComparison.Ordinal);
+        Assert.DoesNotContain("class=\"transitions\"", visible, StringComparison.Ordinal);
         Assert.Matches(@"(?s)""lane-job""[^>]*>job-17<.*>job-38<.*>job-00<.*and 32 more jobs with runs", page);
 
         static string LinkTo(string job) => $@"<a href=""job\?election={Election}&amp;job={job}"">{job}</a>";

@@ -30,7 +30,7 @@ public sealed class PageTests : PageTestBase
         var term = (await first.ElectionAsync()).GetProperty("term").GetInt64();
         Assert.Contains(
             $"<span class=\"value number\"><span class=\"term\" title=\"{term}\" " +
-            $"data-term=\"{term}\">&#x2026;{term % 10_000:0000}</span>",
+            $"data-term=\"{term}\">{term}</span>",
             page,
             StringComparison.Ordinal);
         Assert.Contains("<span class=\"name\">n1</span>", page, StringComparison.Ordinal);

@@ -19,7 +19,7 @@ public sealed class TimelinePageTests : PageTestBase
                 "node-1 resigned; node-2 took over after 12 ms",
                 "<p>node-1 resigned; node-2 took over after 12 ms.</p>", "<b>drain</b> <span>3.2 ms</span>",
                 "class=\"gap-text", ">12 ms</text>", "class=\"box n0\"", "class=\"box n1\"",
-                "last failover 12 ms, graceful");
+                "last handover 12 ms", "Last handover, ");
             Assert.Contains($"?election={Election}&amp;term={second.Token}", page, StringComparison.Ordinal);
             Assert.Contains("no leader for 12 ms", page, StringComparison.Ordinal);
             Assert.Contains("aria-current=\"true\">Auto</a>", page, StringComparison.Ordinal);
@@ -91,7 +91,7 @@ public sealed class TimelinePageTests : PageTestBase
         var history = await Transition.ReadAllAsync(Memory, Election, CancellationToken.None);
         var historical = await dashboard.Http.GetStringAsync(Path(history[0].At.AddSeconds(20)));
         Assert.Contains(
-            $"node-1 had led {Election} in term &#x2026;{first.Token % 10_000:0000} since",
+            $"node-1 had led {Election} in term {first.Token} since",
             historical,
             StringComparison.Ordinal);
         Assert.Contains("Then there was no leader for 12 ms: node-1 resigned.", historical, StringComparison.Ordinal);
@@ -102,7 +102,7 @@ public sealed class TimelinePageTests : PageTestBase
         var link =
             historical.Split("class=\"when\" href=\"")[1].Split('"')[0].Replace("&amp;", "&", StringComparison.Ordinal);
         Assert.Contains(
-            $"node-2 had led {Election} in term &#x2026;{second.Token % 10_000:0000}",
+            $"node-2 had led {Election} in term {second.Token}",
             await dashboard.Http.GetStringAsync(new Uri(link, UriKind.Relative)),
             StringComparison.Ordinal);
         Assert.Contains(

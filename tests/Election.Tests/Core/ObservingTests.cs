@@ -310,6 +310,24 @@ public sealed class ObservingTests
         Assert.Equal(TimeSpan.Zero, candidate.StoreOutage);
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_outage_of_an_idle_follower_starts_at_its_first_failure_unless_that_is_a_timeout(bool isTimeout) =>
+        SimulatedWorld.Run(async world =>
+        {
+            var (candidate, interceptor) = await StartFollowerWithoutWatchAsync(world);
+            Exception cause = isTimeout ? new TimeoutException() : new IOException();
+            interceptor.HeartbeatResult = _ => throw new StoreUnavailableException("Down.", cause);
+
+            await world.UntilAsync(() => candidate.StoreError == "Down.", Nodes.LeaseDuration * 2, "a request fails");
+
+            Assert.NotEqual(TimeSpan.Zero, candidate.StoreOutage);
+            Assert.Equal(isTimeout, candidate.StoreOutage > Nodes.LeaseDuration / 2);
+            await world.DelayAsync(Nodes.LeaseDuration);
+            Assert.True(candidate.StoreOutage >= Nodes.LeaseDuration);
+        });
+
     [Fact]
     public void An_unresponsive_store_is_detected_before_a_request_with_a_lease_long_timeout_fails() =>
         SimulatedWorld.Run(async world =>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.History;
+using AspireElection.Hosting;
 using AspireElection.Telemetry;
 using AspireElection.Tests.Hosting;
 using AspireElection.Tests.Jobs.Ordinary;
@@ -97,6 +98,26 @@ public sealed class FailoverAccountTests
             Assert.StartsWith($"node-1 {ending};", await ReadPageAsync(cluster));
             AssertLogged(cluster, ending, "");
             Assert.Equal(count, cluster.Measure("election.failovers"));
+        });
+
+    [Theory]
+    [InlineData(false, "stopped renewing its lease")]
+    [InlineData(true, "lost its lease during a store outage")]
+    public void A_failover_test_of_the_successor_is_no_store_outage_and_hides_none(bool hasRealOutage, string ending) =>
+        Run(async (cluster, old, next) =>
+        {
+            using var drill = new Drill(Poll.Clock);
+            await cluster.StartAsync(_ => { }, store: new DrilledStore(next.Store, drill));
+            drill.Cut(TimeSpan.FromSeconds(15));
+            next.Store.Failure = hasRealOutage ? _down : null;
+            await cluster.DelayAsync(22);
+            next.Store.Failure = null;
+            await cluster.DelayAsync(6);
+
+            old.Store.Failure = _down;
+            await cluster.DelayAsync(15);
+
+            Assert.StartsWith($"node-1 {ending};", await ReadPageAsync(cluster));
         });
 
     [Fact]

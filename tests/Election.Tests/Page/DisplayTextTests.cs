@@ -80,24 +80,14 @@ public sealed class DisplayTextTests
     }
 
     [Fact]
-    public void Health_summary_names_the_node_count_the_leader_and_the_last_failover()
+    public void Health_summary_names_the_node_count_and_the_last_leader_change()
     {
-        Assert.Equal("0 nodes, node-2 has led since 14:03, last failover 12 ms, graceful", HealthOf(s_afterHandover));
-        Assert.Equal(
-            "0 nodes, n1 has led since 20 Nov 14:03, no failovers recorded",
-            HealthOf(Led("n1", 5, "14:03") with
-            {
-                Leader = new Leader("n1", "1", null, 5, FixedClock.At("14:03").AddDays(-1)),
-            }));
+        Assert.Equal("0 nodes, last handover 12 ms", HealthOf(s_afterHandover));
+        Assert.Equal("0 nodes, no failovers recorded", HealthOf(Led("n1", 5, "14:03")));
         Assert.EndsWith("last failover 2.1 s, after n1 stopped renewing its lease", HealthOf(
             Led("n2", 6, "14:03", Change(6, "n2", "14:03", 2100, "expired", 5, "n1"))), StringComparison.Ordinal);
         Assert.EndsWith("last failover 30 ms, after the process of n1 exited", HealthOf(
             Led("n2", 6, "14:03", Change(6, "n2", "14:03", 30, "died", 5, "n1"))), StringComparison.Ordinal);
-        Assert.Contains(
-            "no leader since 14:09",
-            HealthOf(
-                s_afterHandover with { Leader = null, Vacancy = new(FixedClock.At("14:09:30"), false, null, true) }),
-            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -117,6 +117,37 @@ public sealed class LaneTests
     }
 
     [Theory]
+    [InlineData(19, "14:04", false)]
+    [InlineData(20, "14:04", true)]
+    [InlineData(20, "14:01", true)]
+    public void The_time_before_the_kept_runs_of_a_job_has_no_data(int count, string to, bool hasNoData)
+    {
+        var timeline = LeadershipTimeline.Build(Led("n1", 5, "14:00"), new FixedClock());
+        var lane = Lane.Create(timeline, FixedClock.At("14:00"), FixedClock.At(to), TimelineRange.Minute);
+        var first = FixedClock.At("14:02");
+        var runs = Enumerable.Range(0, count).Select(second =>
+            new PastRun { Started = first.AddSeconds(second), Node = "n1", Term = 5, Outcome = "done" });
+
+        var rows = JobRunsLane.Create([new JobState { Job = "cache", Schedule = "1 s", LastRuns = [.. runs] }], lane);
+
+        Assert.Equal(hasNoData ? first : null, Assert.Single(rows).KeptSince);
+    }
+
+    [Theory]
+    [InlineData(1700, "The phases cover 10.5 s, from the previous leader's last known sign of life to the first job")]
+    [InlineData(10_490, null)]
+    public void Phases_that_exceed_the_time_without_a_leader_are_explained(double gapMs, string? explanation)
+    {
+        var change = Change(6, "n2", "14:03", gapMs, "expired", 5, "n1") with
+        {
+            Steps = [new("silence", 9000), new("grant", 1490), new("first job", 10)],
+        };
+        var timeline = LeadershipTimeline.Build(Led("n2", 6, "14:03", change), new FixedClock());
+
+        Assert.Equal(explanation, FailoverBreakdown.OfLast(timeline)!.ExplainTotal()?.Split(". ")[0]);
+    }
+
+    [Theory]
     [InlineData("outbox", 6, "14:03", 100)]
     [InlineData("outbox", 5, "14:01", 75)]
     [InlineData("migrations", 5, "14:01", 100)]

@@ -1,6 +1,7 @@
 using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Watching;
 using AspireElection.History;
+using AspireElection.Stores.Postgres;
 using static AspireElection.Tests.Page.Snapshots;
 
 namespace AspireElection.Tests.Page;
@@ -88,6 +89,39 @@ public sealed class LeaderLivenessTests
     {
         var late = StatusOf(s_healthy with { RenewalInterval = TimeSpan.FromSeconds(3) });
         Assert.Equal((Condition.Warning, "a, the leader of e, has missed a renewal."), (late.Condition, late.Headline));
+    }
+
+    [Fact]
+    public async Task On_PostgreSQL_a_late_read_of_the_page_is_neither_a_missed_renewal_nor_an_expiry()
+    {
+        await using var store = new PostgresStore("Host=unused", new FixedClock());
+        var late = s_healthy with { Store = store.Kind, RenewalInterval = TimeSpan.FromSeconds(3) };
+
+        Assert.Equal(Condition.Healthy, StatusOf(late).Condition);
+        Assert.Equal(Condition.Healthy, StatusOf(late with { LeaseEndsAt = 0 }).Condition);
+    }
+
+    [Fact]
+    public void A_leader_that_denies_its_leadership_has_stepped_down()
+    {
+        var led = LeaderLiveness.After(null, 6, FixedClock.At("14:09:58"), ProbeResult.Leader);
+        var denied = LeaderLiveness.After(led, 6, FixedClock.At("14:09:59"), ProbeResult.NotLeader);
+
+        Assert.Equal("a, the leader of e, has stepped down.", StatusOf(s_healthy with { Liveness = denied }).Headline);
+    }
+
+    [Theory]
+    [InlineData("14:09:55", false, false)]
+    [InlineData("14:09:30", false, true)]
+    [InlineData("14:09:55", true, true)]
+    public void A_store_that_has_lost_its_members_proves_that_no_workers_run_only_after_their_heartbeats_are_due(
+        string since, bool wasReleased, bool isKnown)
+    {
+        var vacancy = new Vacancy(FixedClock.At(since), false, s_healthy.Leader, wasReleased);
+
+        var status = StatusOf(s_healthy with { Leader = null, Vacancy = vacancy, Members = [] });
+
+        Assert.Equal(isKnown, status.Headline.Contains("no workers are running", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -76,7 +76,7 @@ public sealed class LeadershipTimelineTests
         Assert.Equal(
             ["Unknown - 14:01:00.000", "Led n1 14:01:00.000 14:09:58.000", "Leaderless 14:09:58.000 14:10:00.000"],
             Describe(snapshot));
-        Assert.Equal("n1 released the lease", Build(snapshot).Segments[^1].Reason);
+        Assert.Equal("the term of n1 ended", Build(snapshot).Segments[^1].Reason);
 
         // If there was no leader at the page's first read, the end of the last term is unknown.
         var observedLate = snapshot with { Vacancy = new Vacancy(FixedClock.At("14:09:58"), true, null, false) };

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using AspireElection.Hosting;
+using AspireElection.Jobs;
 using AspireElection.Tests.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -12,14 +13,15 @@ namespace AspireElection.Tests.Page;
 public sealed class PageTraceTests
 {
     [Fact]
-    public async Task The_page_is_traced_but_its_assets_are_not()
+    public async Task The_page_is_traced_but_its_assets_and_the_polls_of_a_job_page_are_not()
     {
         using var listener = Spans.Listen(_ => { }, "Microsoft.AspNetCore");
         var requests = new ConcurrentDictionary<string, Activity>();
         var builder = WebApplication.CreateBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
-        builder.AddElection("shop", options => options.WarmUp = false).UseInProcess();
+        builder.AddElection("shop", options => options.WarmUp = false).UseInProcess()
+            .AddLeaderJob("report", JobSchedule.Every(TimeSpan.FromHours(1)), (_, _) => Task.CompletedTask);
         await using var app = builder.Build();
         app.Use((context, next) =>
         {
@@ -29,9 +31,11 @@ public sealed class PageTraceTests
         app.MapElectionDashboard("/election").AllowAnonymous();
         await app.StartAsync();
         using var http = new HttpClient();
+        var page = new Uri($"{app.Urls.Single()}/election/");
+        await Wait.UntilAsync(async () => (await http.GetStringAsync(page)).Contains("job=report"), "the job is shown");
 
-        foreach (var path in new[] { "", "page.css", "page.js", "fine.svg" })
-            await http.GetStringAsync(new Uri($"{app.Urls.Single()}/election/{path}"));
+        foreach (var path in new[] { "", "page.css", "page.js", "fine.svg", "job?election=shop&job=report" })
+            await http.GetStringAsync(new Uri(page, path));
 
         Assert.Equal("/election/", Assert.Single(requests, request => request.Value.Recorded).Key);
     }

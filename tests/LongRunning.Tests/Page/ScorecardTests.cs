@@ -38,7 +38,7 @@ public sealed class ScorecardTests : PageTestBase
             Assert.True(
                 Regex.IsMatch(
                     card,
-                    $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d became leader (again )?in term …\d{{4}} \|$"),
+                    $@"(?m)^\| {fault} \| [\d.]+ m?s \| never \| n\d became leader (again )?\|$"),
                 $"{fault}:\n{card}");
     }
 }

@@ -48,7 +48,7 @@ internal static class DrillEndpoints
         if (!session.IsEnabled)
             return RejectAsync(
                 page,
-                "Failover tests are disabled. The election page explains how to enable them.",
+                "Commands and failover tests are disabled. The election page explains how to enable them.",
                 StatusCodes.Status404NotFound);
         // A browser may discard a prefetched page, which would waste the single-use admin link.
         if (http.Request.Headers["Sec-Purpose"].Count > 0)
@@ -199,9 +199,9 @@ internal static class DrillEndpoints
 
     private static TimelineRange RangeOf(string? name) => TimelineRange.Find(name) ?? TimelineRange.Default;
 
-    private const string AccessDenied = "Failover tests require admin access to the election page.";
+    private const string AccessDenied = "Commands and failover tests require admin access to the election page.";
 
-    private const string TooManyTests = "Too many failover tests are running. Wait for them to finish.";
+    private const string TooManyTests = "Too many commands and failover tests are running. Wait for them to finish.";
 
     private const string CrossOrigin =
         "The form was not sent from this page's origin. If a proxy replaces the Host header, it must set " +

@@ -1,4 +1,3 @@
-using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Timeline;
 using AspireElection.Dashboard.Watching;
 
@@ -14,13 +13,22 @@ internal static class DrillText
         _ => drill.Kind.Title,
     };
 
+    /// <summary>Names what a list of results contains.</summary>
+    public static string Caption(IReadOnlyList<DrillRun> drills)
+    {
+        var commands = drills.Count(drill => drill.Kind.JobCommand is not null);
+        if (commands == 0)
+            return "Failover test results";
+
+        return commands == drills.Count ? "Job command results" : "Failover test and job command results";
+    }
+
     public static string Result(DrillRun drill) => drill switch
     {
         { State: DrillState.Asked } => "sending the request…",
         { State: DrillState.Watched } => "accepted; waiting for the next leader…",
-        { NextLeader: { } next } when next.NodeId == drill.PreviousLeader =>
-            $"{next.NodeId} became leader again in term {DisplayFormat.Term(next.Term)}",
-        { NextLeader: { } next } => $"{next.NodeId} became leader in term {DisplayFormat.Term(next.Term)}",
+        { NextLeader: { } next } when next.NodeId == drill.PreviousLeader => $"{next.NodeId} became leader again",
+        { NextLeader: { } next } => $"{next.NodeId} became leader",
         _ => drill.Note ?? "",
     };
 

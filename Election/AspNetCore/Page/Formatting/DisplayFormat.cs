@@ -15,11 +15,6 @@ internal static class DisplayFormat
             when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm:ss" : "d MMM HH:mm:ss",
             CultureInfo.InvariantCulture);
 
-    /// <summary>Formats the time of day without seconds, with the date if it is not today.</summary>
-    public static string ShortTime(DateTimeOffset when, DateTimeOffset now) =>
-        when.UtcDateTime.ToString(
-            when.UtcDateTime.Date == now.UtcDateTime.Date ? "HH:mm" : "d MMM HH:mm", CultureInfo.InvariantCulture);
-
     public static string Iso(DateTimeOffset when) =>
         when.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
@@ -33,9 +28,6 @@ internal static class DisplayFormat
         { TotalHours: < 24 } => Invariant($"{duration.Hours} h {duration.Minutes} min"),
         _ => Invariant($"{duration.Days} d {duration.Hours} h"),
     };
-
-    /// <summary>Abbreviates a term to its last four digits, for example <c>…7527</c>.</summary>
-    public static string Term(long term) => term < 10_000 ? Invariant($"{term}") : Invariant($"…{term % 10_000:0000}");
 
     /// <summary>Formats a remaining time in whole seconds, rounded up, for example <c>6 s</c>.</summary>
     public static string Seconds(TimeSpan left) => Invariant($"{Math.Max(0, Math.Ceiling(left.TotalSeconds))} s");

@@ -22,7 +22,7 @@ public sealed record HistoricalSummary(Condition Condition, string Headline, str
         {
             SegmentKind.Led => new(
                 Condition.Healthy,
-                $"{when}, {segment.Node} had led {election} in term {DisplayFormat.Term(segment.Term)}{since}.",
+                $"{when}, {segment.Node} had led {election} in term {segment.Term}{since}.",
                 next is null
                     ? $"It is still the leader after {DisplayFormat.Duration(now - segment.From)}."
                     : $"{DescribeEnd(segment, next, now)} {DescribeNext(next)}",
@@ -39,7 +39,7 @@ public sealed record HistoricalSummary(Condition Condition, string Headline, str
                 Condition.Loading,
                 $"The leader of {election} at {DisplayFormat.Time(at, now)} UTC is unknown because {segment.Reason}.",
                 (segment.Node is { } node
-                    ? $"{node} led in term {DisplayFormat.Term(segment.Term)}{since}, " +
+                    ? $"{node} led in term {segment.Term}{since}, " +
                       "but the end of that term is unknown. "
                     : "")
                     + (next is null
@@ -54,7 +54,7 @@ public sealed record HistoricalSummary(Condition Condition, string Headline, str
 
     private static string DescribeNext(TimelineSegment next) => next.Kind switch
     {
-        SegmentKind.Led => $"Then {next.Node} became leader in term {DisplayFormat.Term(next.Term)}.",
+        SegmentKind.Led => $"Then {next.Node} became leader in term {next.Term}.",
         SegmentKind.Leaderless =>
             "Then there was no leader for " +
             $"{TransitionText.ShortDuration(next.Length)}{(next.Reason.Length > 0 ? $": {next.Reason}" : "")}.",

@@ -16,7 +16,7 @@ internal static class MemberLiveness
     /// </summary>
     public static bool IsUnresponsive(this MonitorSnapshot snapshot, Member member, DateTimeOffset now)
     {
-        var timeout = snapshot.LeaseDuration * 2 > MinTimeout ? snapshot.LeaseDuration * 2 : MinTimeout;
+        var timeout = HeartbeatTimeout(snapshot);
         var knownUntil = snapshot is { Outage: not null, LastResponseAt: { } lastResponseAt } ? lastResponseAt : now;
         return snapshot.NewestHeartbeat - member.LastHeartbeat > timeout ||
             knownUntil - member.LastHeartbeat > timeout + ClockTolerance;
@@ -53,5 +53,20 @@ internal static class MemberLiveness
     /// <summary>Whether the election has neither a leader nor a responsive member.</summary>
     public static bool HasNoLiveNodes(this MonitorSnapshot snapshot, DateTimeOffset now) =>
         snapshot is { Outage: null, IsComplete: true, Leader: null } &&
-        snapshot.Members.All(m => snapshot.IsUnresponsive(m, now));
+        snapshot.Members.All(m => snapshot.IsUnresponsive(m, now)) &&
+        (snapshot.IsUnused || !AwaitsHeartbeats(snapshot, now));
+
+    /// <summary>Whether running nodes may be missing, because the store was unavailable or has lost its data.</summary>
+    private static bool AwaitsHeartbeats(MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        // A leader that stops releases its lease, and one that crashes stays a member.
+        var lostAt = snapshot is { Members: [], Vacancy: { PreviousLeader: not null, Released: false } vacancy }
+            ? vacancy.Since
+            : DateTimeOffset.MinValue;
+        var timeout = HeartbeatTimeout(snapshot);
+        return now - snapshot.RecoveredAt < timeout || now - lostAt < timeout;
+    }
+
+    private static TimeSpan HeartbeatTimeout(MonitorSnapshot snapshot) =>
+        snapshot.LeaseDuration * 2 > MinTimeout ? snapshot.LeaseDuration * 2 : MinTimeout;
 }

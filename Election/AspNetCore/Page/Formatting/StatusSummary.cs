@@ -21,8 +21,6 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
     /// <summary>The latest time at which another node takes over as leader, or null if none can.</summary>
     public DateTimeOffset? FailoverBy { get; init; }
 
-    internal static readonly TimeSpan ExpiryGrace = TimeSpan.FromMilliseconds(300);
-
     /// <summary>Returns the status of one election.</summary>
     public static StatusSummary Create(MonitorSnapshot snapshot, TimeProvider clock)
     {
@@ -38,7 +36,7 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
             return Leaderless(snapshot, now);
 
         var overdue = -snapshot.LeaseRemaining(clock);
-        if (overdue > ExpiryGrace)
+        if (snapshot.HasLeaseExpired(clock))
             return Expired(snapshot, leader, now - overdue, now);
         if (snapshot.UnresponsiveSince(leader) is { } unresponsiveSince)
             return Unresponsive(snapshot, leader, unresponsiveSince + snapshot.LeaseDuration, now - overdue, now);
@@ -89,19 +87,26 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
         DateTimeOffset reportedExpiry,
         DateTimeOffset now)
     {
-        var hasRenewedSinceProbe = now >= latestExpiry + ExpiryGrace;
-        if (hasRenewedSinceProbe)
+        var hasSteppedDown = snapshot.Liveness!.HasSteppedDown;
+        var symptom = hasSteppedDown ? "has stepped down" : "is not responding";
+        if (now < latestExpiry + LeaseSnapshotExtensions.ExpiryGrace)
         {
-            return new(
-                Condition.Warning,
-                $"{leader.NodeId}, the leader of {snapshot.Election}, " +
-                "is renewing its lease but not responding to this page.",
-                $"▲ {leader.NodeId} is not responding · {snapshot.Election}",
-                leader.Since);
+            var failoverBy = snapshot.SeesRenewals && reportedExpiry < latestExpiry ? reportedExpiry : latestExpiry;
+            return Suspect(snapshot, leader, symptom, "Failover occurs within", failoverBy, now);
         }
 
-        var failoverBy = reportedExpiry < latestExpiry ? reportedExpiry : latestExpiry;
-        return Suspect(snapshot, leader, "is not responding", "Failover occurs within", failoverBy, now);
+        // The leader has renewed since it denied leading, so the probe was about another of the node's elections.
+        if (snapshot.SeesRenewals && hasSteppedDown)
+            return HasLeader(snapshot, leader, now);
+
+        var contradiction = snapshot.SeesRenewals
+            ? "is renewing its lease but not responding to this page"
+            : "was last seen to hold the lock, but does not confirm that to this page";
+        return new(
+            Condition.Warning,
+            $"{leader.NodeId}, the leader of {snapshot.Election}, {contradiction}.",
+            $"▲ {leader.NodeId} is not responding · {snapshot.Election}",
+            leader.Since);
     }
 
     private static StatusSummary Suspect(
@@ -151,7 +156,7 @@ public sealed record StatusSummary(Condition Condition, string Headline, string 
             Condition.Leaderless,
             $"{snapshot.Election} has had no "
             + $"leader since {DisplayFormat.Time(unresponsiveSince ?? expiredAt, now)} UTC: "
-                + (unresponsiveSince is null
+                + (unresponsiveSince is null || snapshot.Liveness!.HasSteppedDown
                     ? $"the lease of {leader.NodeId} expired."
                     : $"{leader.NodeId} is not responding."),
             $"✖ no leader · {snapshot.Election}",

@@ -13,6 +13,9 @@ internal static class JobEndpoint
 
     private static async Task<IResult> RenderAsync(HttpContext http, ElectionPage page)
     {
+        // An open page requests itself every two seconds.
+        PageEndpoints.DropTrace(http);
+        using var untraced = Untraced.Start("job page");
         var monitors = page.Get<ElectionMonitors>();
         string? election = http.Request.Query[DrillSubmission.ElectionField];
         string? name = http.Request.Query[DrillSubmission.JobField];

@@ -68,7 +68,12 @@ internal sealed class NodeClient : IDisposable
         {
             using var response = await _http.GetAsync(
                 new Uri(baseUrl, "leader"), HttpCompletionOption.ResponseHeadersRead, cancellation.Token);
-            return response.IsSuccessStatusCode ? ProbeResult.Leader : ProbeResult.NotLeader;
+            return response switch
+            {
+                { IsSuccessStatusCode: true } => ProbeResult.Leader,
+                { StatusCode: HttpStatusCode.ServiceUnavailable } => ProbeResult.NotLeader,
+                _ => ProbeResult.Error,
+            };
         }
         catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException)
         {

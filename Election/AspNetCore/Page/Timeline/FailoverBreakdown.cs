@@ -13,7 +13,9 @@ public sealed record FailoverBreakdown(PlacedTransition Transition, IReadOnlyLis
     private const int MaxPhases = 12;
     private const double MaxMs = 1e9;
 
-    /// <summary>Returns the phases of the last failover, or null if there has been no failover.</summary>
+    internal string Kind => Transition.Transition.IsHandover ? "handover" : "failover";
+
+    /// <summary>Returns the phases of the last failover or handover, or null if there has been none.</summary>
     public static FailoverBreakdown? OfLast(LeadershipTimeline timeline)
     {
         if (timeline.Transitions.LastOrDefault(t => TransitionText.IsFailover(t.Transition)) is not { } last)
@@ -32,6 +34,23 @@ public sealed record FailoverBreakdown(PlacedTransition Transition, IReadOnlyLis
         }
 
         return new FailoverBreakdown(last, phases, total);
+    }
+
+    /// <summary>Says why the phases add up to more than the time without a leader, or null if they do not.</summary>
+    internal string? ExplainTotal()
+    {
+        var total = TransitionText.ShortDuration(TimeSpan.FromMilliseconds(TotalMs));
+        if (Transition.Gap is not { } gap || TotalMs < gap.TotalMilliseconds || total == TransitionText.Gap(Transition))
+            return null;
+
+        var start = Phases[0].Step.Name switch
+        {
+            "silence" => "the previous leader's last known sign of life",
+            "drain" or "release" => "the start of the handover",
+            _ => "the end of the previous term",
+        };
+        var end = Phases[^1].Step.Name == "first job" ? "the first job" : "the new term";
+        return $"The phases cover {total}, from {start} to {end}. The time above is only the part without a leader.";
     }
 }
 

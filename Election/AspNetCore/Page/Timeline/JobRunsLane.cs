@@ -19,18 +19,32 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
     private const double MinWidth = 0.3;
     private const string Running = "running";
 
+    /// <summary>The time before which the job's runs are no longer kept, or null if the lane has them all.</summary>
+    internal DateTimeOffset? KeptSince { get; private init; }
+
     /// <summary>
-    /// Creates one timeline row for each job that ran in the interval of <paramref name="lane"/>. Failed jobs come
-    /// first, and then those with an unsuccessful run in it.
+    /// Creates one timeline row for each job that ran, or may have, in the interval of <paramref name="lane"/>. Failed
+    /// jobs come first, and then those with an unsuccessful run in it.
     /// </summary>
     public static IReadOnlyList<JobRunsLane> Create(IReadOnlyList<JobState> jobs, Lane lane) =>
     [
         .. from job in jobs
         let runs = ListRuns(job, lane).Where(run => EndOf(run, lane) >= lane.From && run.Started <= lane.To).ToList()
-        where runs.Count > 0
-        orderby JobFailure.Of(job) is null, runs.TrueForAll(IsHealthy)
-        select new JobRunsLane(job.Job, runs.ConvertAll(run => Place(run, lane))),
+        let keptSince = FindKeptSince(job.LastRuns, lane)
+        where runs.Count > 0 || keptSince is not null
+        orderby JobFailure.Of(job) is null, runs.TrueForAll(IsHealthy), runs.Count == 0
+        select new JobRunsLane(job.Job, runs.ConvertAll(run => Place(run, lane))) { KeptSince = keptSince },
     ];
+
+    private static DateTimeOffset? FindKeptSince(IReadOnlyList<PastRun> runs, Lane lane)
+    {
+        if (runs.Count < PastRun.Kept)
+            return null;
+
+        // The last attempt is kept even if later retries and misses have been dropped.
+        var oldest = ReferenceEquals(runs[0], PastRun.LastAttemptOf(runs)) ? runs[1] : runs[0];
+        return oldest.Started > lane.From ? oldest.Started : null;
+    }
 
     private static bool IsHealthy(PastRun run) => run.Outcome is PastRun.Done or PastRun.Stopped or Running;
 

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using AspireElection.Dashboard.Formatting;
 using AspireElection.Dashboard.Watching;
 
 namespace AspireElection.Dashboard.Timeline;
@@ -87,7 +86,7 @@ public sealed class LeadershipTimeline
         }
 
         var overdue = -snapshot.LeaseRemaining(clock);
-        if (snapshot.Outage is null && overdue > StatusSummary.ExpiryGrace && builder.Current.Term == leader.Term)
+        if (snapshot.Outage is null && snapshot.HasLeaseExpired(clock) && builder.Current.Term == leader.Term)
             builder.StartSegment(new TimelineSegment(
                 SegmentKind.Leaderless,
                 knownUntil - overdue,

@@ -316,7 +316,11 @@ internal sealed class ElectionMonitor(
             if (after.Leader is { Address: null } leader && after.Members.FirstOrDefault(after.IsLedBy) is { } member)
                 after = after with { Leader = leader with { Address = member.Address } };
             if (before.Outage is not null && outage is null)
+            {
+                after = after with { RecoveredAt = now };
                 PageLog.StoreRecovered(logger, kind, election, (now - before.Outage.Since).TotalSeconds);
+            }
+
             isUrgent = IsUrgent(before, after);
             Volatile.Write(ref _snapshot, after);
         }

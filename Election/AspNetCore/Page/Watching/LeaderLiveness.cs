@@ -28,6 +28,9 @@ public sealed record LeaderLiveness(
     /// </summary>
     internal bool LedUntilEnd => HasConfirmedLeadership && UnresponsiveSince - RespondedAt <= MaxProbeSpacing;
 
+    /// <summary>Whether the node responded to the last probe, but denied that it still leads.</summary>
+    internal bool HasSteppedDown { get; init; }
+
     /// <summary>
     /// Returns the leader's liveness after another probe. Failed probes of a leader that has never responded are
     /// ignored, because it may be unreachable only from the election page.
@@ -36,9 +39,14 @@ public sealed record LeaderLiveness(
     {
         var known = before?.Term == term ? before : null;
         var hasConfirmed = known?.HasConfirmedLeadership == true || result == ProbeResult.Leader;
-        if (result == ProbeResult.NoResponse || (result == ProbeResult.NotLeader && hasConfirmed))
-            return known is null ? before : known with { UnresponsiveSince = known.UnresponsiveSince ?? sentAt };
-        return new LeaderLiveness(term, sentAt, hasConfirmed, null);
+        var hasFailed = hasConfirmed ? result != ProbeResult.Leader : result == ProbeResult.NoResponse;
+        if (!hasFailed)
+            return new LeaderLiveness(term, sentAt, hasConfirmed, null);
+        if (known is null)
+            return before;
+
+        var hasSteppedDown = result == ProbeResult.NotLeader;
+        return known with { UnresponsiveSince = known.UnresponsiveSince ?? sentAt, HasSteppedDown = hasSteppedDown };
     }
 }
 
@@ -55,4 +63,7 @@ internal enum ProbeResult
     /// The probed node is not the leader of its first registered election, which is the only one that the probe covers.
     /// </summary>
     NotLeader,
+
+    /// <summary>The node, or a proxy, responded with a status that says nothing about its role.</summary>
+    Error,
 }

@@ -4,6 +4,7 @@ namespace AspireElection.Dashboard.Watching;
 internal static class LeaseSnapshotExtensions
 {
     private static readonly TimeSpan RenewalTolerance = TimeSpan.FromMilliseconds(300);
+    public static readonly TimeSpan ExpiryGrace = TimeSpan.FromMilliseconds(300);
 
     public static MonitorSnapshot With(this MonitorSnapshot before, Sighting observation, TimeProvider clock)
     {
@@ -29,8 +30,12 @@ internal static class LeaseSnapshotExtensions
 
     /// <summary>Whether a renewal is overdue by more than a busy machine would explain.</summary>
     public static bool IsRenewalOverdue(this MonitorSnapshot snapshot, TimeProvider clock) =>
-        snapshot.RenewalInterval > TimeSpan.Zero &&
+        snapshot.SeesRenewals && snapshot.RenewalInterval > TimeSpan.Zero &&
         clock.GetElapsedTime(snapshot.RenewedAt) > snapshot.RenewalInterval * 1.2 + RenewalTolerance;
+
+    /// <summary>Whether the lease is known to have expired, although the store has not reported it as free.</summary>
+    public static bool HasLeaseExpired(this MonitorSnapshot snapshot, TimeProvider clock) =>
+        snapshot.SeesRenewals && snapshot.LeaseRemaining(clock) < -ExpiryGrace;
 
     /// <summary>The remaining lease time, which is negative after the lease has expired.</summary>
     public static TimeSpan LeaseRemaining(this MonitorSnapshot snapshot, TimeProvider clock) =>
@@ -65,6 +70,8 @@ internal static class LeaseSnapshotExtensions
         // free.
         if (before.Liveness is { EndedAt: { } ended } liveness && liveness.Term == before.Leader.Term)
             return new Vacancy(ended, false, before.Leader, released);
+        if (!before.SeesRenewals)
+            return new Vacancy(now, IsLowerBound: before.Outage is not null, before.Leader, released);
         var left = before.LeaseRemaining(clock);
         return new Vacancy(!released && left < TimeSpan.Zero ? now + left : now, false, before.Leader, released);
     }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using AspireElection.Dashboard.Partitioning;
 using AspireElection.History;
 using AspireElection.Jobs;
+using AspireElection.Stores;
 
 namespace AspireElection.Dashboard.Watching;
 
@@ -83,6 +84,12 @@ public sealed record MonitorSnapshot(string Election, string Store)
     public bool IsUnused =>
         Leader is null && Vacancy is not { PreviousLeader: not null } && Members.Count == 0 && Jobs.Count == 0 &&
         History.Count == 0;
+
+    /// <summary>Whether <see cref="LeaseEndsAt"/> follows the leader's renewals, and not the page's reads.</summary>
+    internal bool SeesRenewals => !StoreCapabilities.OfKind(Store).HidesRenewals;
+
+    /// <summary>When the last outage ended, or null if there was none.</summary>
+    internal DateTimeOffset? RecoveredAt { get; init; }
 
     /// <summary>Whether the members and the jobs have ever been read.</summary>
     internal bool HasLists { get; init; }

@@ -9,7 +9,7 @@ namespace AspireElection.Dashboard.Watching;
 /// earlier.
 /// </param>
 /// <param name="PreviousLeader">The previous leader, if the election page observed one.</param>
-/// <param name="Released">Whether the previous leader released the lease instead of letting it expire.</param>
+/// <param name="Released">Whether the lease was released before it expired.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Vacancy(DateTimeOffset Since, bool IsLowerBound, Leader? PreviousLeader, bool Released)
 {
@@ -17,7 +17,8 @@ public sealed record Vacancy(DateTimeOffset Since, bool IsLowerBound, Leader? Pr
     internal string? Cause => PreviousLeader switch
     {
         null => null,
-        { } previous when Released => $"{previous.NodeId} released the lease",
+        // A follower releases the lease of a leader whose process has exited, so a release proves no handover.
+        { } previous when Released => $"the term of {previous.NodeId} ended",
         { } previous => $"{previous.NodeId} lost the lease",
     };
 }

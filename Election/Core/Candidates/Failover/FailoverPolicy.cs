@@ -85,7 +85,7 @@ internal sealed class FailoverPolicy(ElectionContext context, LeaseObserver obse
         var wasAbandoned = seen.Previous?.Term == Interlocked.Read(ref _abandonedTerm);
         seen = seen with { WasHandedOver = grant.PreviousTermReleased == true && !wasAbandoned };
         seen = seen with { EndReason = GetObservedEnd(seen) };
-        return FailoverRule.Apply(seen, context.Health.HadOutage, context.Times.LeaseDuration);
+        return FailoverRule.Apply(seen, context.Health.HadRealOutage, context.Times.LeaseDuration);
     }
 
     public void Doubt() => context.Node.Doubt();

@@ -16,13 +16,10 @@ internal static class TermEndText
     }
 
     /// <summary>
-    /// Returns the words that follow a failover's duration in a summary, for example <c>graceful</c> or <c>after node-1
-    /// lost the lease</c>.
+    /// Returns the words that follow a failover's duration in a summary, such as <c>after node-1 lost the lease</c>.
     /// </summary>
     public static string Summarize(Transition transition)
     {
-        if (transition.IsHandover)
-            return "graceful";
         if (transition is { Reason: "lost" or "unknown", FollowsOutage: true })
             return "after a store outage";
 

@@ -24,11 +24,15 @@ internal sealed class StoreHealth(ElectionContext context)
     private long _respondedAt = long.MinValue;
     private long _nextReminder;
     private long _failedAt = long.MinValue;
+    private long _errorSince;
     private long _longOutageAt = long.MinValue;
+    private long _realOutageAt = long.MinValue;
     private long _starvationReminder = long.MinValue;
     private long _delayedAt = long.MinValue;
     private string? _error;
     private bool _hasLoggedDenial;
+    private bool _hasRealFailure;
+    private volatile bool _hasInjectedFailure;
     private volatile bool _refusesHeartbeats;
     private volatile bool _hasLostContact;
     private volatile CampaignFailure _campaignFailure;
@@ -43,7 +47,18 @@ internal sealed class StoreHealth(ElectionContext context)
     public string? Error => Volatile.Read(ref _error) ?? (IsOverdue ? $"{Store} has not responded yet." : null);
 
     /// <summary>How long the store has been unavailable, or zero while it is available.</summary>
-    public TimeSpan Outage => Volatile.Read(ref _error) is null && !IsOverdue ? TimeSpan.Zero : SinceLastSuccess;
+    public TimeSpan Outage
+    {
+        get
+        {
+            if (Volatile.Read(ref _error) is null)
+                return IsOverdue ? SinceLastSuccess : TimeSpan.Zero;
+
+            // Zero would mean that the store is available.
+            var elapsed = context.Clock.GetElapsedTime(Interlocked.Read(ref _errorSince));
+            return TimeSpan.FromTicks(Math.Max(1, elapsed.Ticks));
+        }
+    }
 
     /// <summary>
     /// The part of <see cref="Outage"/> that failures prove. A follower to which the store responds again may need a
@@ -55,7 +70,7 @@ internal sealed class StoreHealth(ElectionContext context)
         {
             var hasResponded = FailedAt != long.MinValue && Interlocked.Read(ref _respondedAt) >= FailedAt;
             var awaitsProof = hasResponded && _campaignFailure == CampaignFailure.Failed;
-            return awaitsProof ? context.Clock.GetElapsedTime(Interlocked.Read(ref _lastSuccessAt), FailedAt) : Outage;
+            return awaitsProof ? context.Clock.GetElapsedTime(Interlocked.Read(ref _errorSince), FailedAt) : Outage;
         }
     }
 
@@ -72,8 +87,14 @@ internal sealed class StoreHealth(ElectionContext context)
     /// Whether the store has hung or failed several requests in a row, so recently that the next term may only now be
     /// starting. A starved thread pool does not count, because the leader's work can cause it.
     /// </summary>
-    public bool HadOutage => (IsOverdue && !WasPoolStarved) ||
-        Interlocked.Read(ref _longOutageAt) > context.Clock.After(context.Times.LeaseDuration * -3);
+    public bool HadOutage => IsHanging || IsRecent(Interlocked.Read(ref _longOutageAt));
+
+    /// <summary>Like <see cref="HadOutage"/>, but without the failures that a failover test has injected.</summary>
+    public bool HadRealOutage => IsReallyHanging || IsRecent(Interlocked.Read(ref _realOutageAt));
+
+    private bool IsHanging => IsOverdue && !WasPoolStarved;
+
+    private bool IsReallyHanging => IsHanging && !_hasInjectedFailure;
 
     /// <summary>
     /// Whether a response from the store is overdue, given that a heartbeat is sent at least once per lease duration.
@@ -90,11 +111,15 @@ internal sealed class StoreHealth(ElectionContext context)
             return;
         lock (this)
         {
-            var outage = SinceLastSuccess;
-            if (IsOverdue && !WasPoolStarved)
+            var outage = Outage;
+            if (IsHanging)
                 Interlocked.Exchange(ref _longOutageAt, context.Clock.GetTimestamp());
+            if (IsReallyHanging)
+                Interlocked.Exchange(ref _realOutageAt, context.Clock.GetTimestamp());
 
             Interlocked.Exchange(ref _lastSuccessAt, context.Clock.GetTimestamp());
+            _hasRealFailure = false;
+            _hasInjectedFailure = false;
             _hasLoggedDenial = false;
             _hasLostContact = false;
             if (Interlocked.Exchange(ref _error, null) is not (null or StarvedPool))
@@ -190,10 +215,14 @@ internal sealed class StoreHealth(ElectionContext context)
         {
             var first = _error is null or StarvedPool;
             Interlocked.Exchange(ref _failedAt, context.Clock.GetTimestamp());
+            if (_error is null)
+                Interlocked.Exchange(ref _errorSince, FindStartOfOutage(exception));
+
             // An outage that began before the starvation is still the store's.
             _error = isStarved && first ? StarvedPool : Describe(exception);
-            if (_error != StarvedPool && !first)
-                Interlocked.Exchange(ref _longOutageAt, context.Clock.GetTimestamp());
+            if (_error != StarvedPool)
+                CountFailure(exception, first);
+
             var isDenied = exception is StoreUnavailableException { IsDenied: true };
             var isNew = first || (isDenied && !_hasLoggedDenial);
             if (_error == StarvedPool || (!isNew && context.Clock.GetTimestamp() < _nextReminder))
@@ -204,14 +233,34 @@ internal sealed class StoreHealth(ElectionContext context)
             else if (first)
                 ElectionLog.StoreUnavailable(context.Logger, Store, context.Election, _error);
             else
-                ElectionLog.StoreStillUnavailable(
-                    context.Logger,
-                    Store,
-                    context.Election,
-                    context.Clock.GetElapsedTime(_lastSuccessAt).TotalSeconds,
-                    _error);
+                ElectionLog.StoreStillUnavailable(context.Logger, Store, context.Election, Outage.TotalSeconds, _error);
         }
     }
+
+    private static bool IsTimeout(Exception? exception) => exception is not null &&
+        (exception is TimeoutException or OperationCanceledException || IsTimeout(exception.InnerException));
+
+    /// <summary>
+    /// An idle follower's last request can be a lease duration old. Only a store that hangs may have been unavailable
+    /// since then without an error.
+    /// </summary>
+    private long FindStartOfOutage(Exception firstFailure) =>
+        IsOverdue || IsTimeout(firstFailure) ? _lastSuccessAt : _failedAt;
+
+    private void CountFailure(Exception exception, bool isFirst)
+    {
+        if (!isFirst)
+            Interlocked.Exchange(ref _longOutageAt, _failedAt);
+
+        if (exception is StoreUnavailableException { IsInjected: true })
+            _hasInjectedFailure = true;
+        else if (_hasRealFailure)
+            Interlocked.Exchange(ref _realOutageAt, _failedAt);
+        else
+            _hasRealFailure = true;
+    }
+
+    private bool IsRecent(long timestamp) => timestamp > context.Clock.After(context.Times.LeaseDuration * -3);
 
     private string Store => context.Store.Kind;
 

@@ -78,12 +78,13 @@ internal sealed class Drill(TimeProvider clock) : IDisposable
         lock (_gate)
         {
             var now = clock.GetTimestamp();
-            if (now < timestamp)
-                throw new StoreUnavailableException(
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"a failover test has {effect} for another " +
-                        $"{clock.GetElapsedTime(now, timestamp).TotalSeconds:0.0} s"));
+            if (now >= timestamp)
+                return;
+
+            var seconds = clock.GetElapsedTime(now, timestamp).TotalSeconds;
+            var message = string.Create(
+                CultureInfo.InvariantCulture, $"a failover test has {effect} for another {seconds:0.0} s");
+            throw new StoreUnavailableException(message) { IsInjected = true };
         }
     }
 }

@@ -116,5 +116,5 @@ internal sealed class DrilledStore(IElectionStore store, Drill drill) : Delegati
     }
 
     private static StoreUnavailableException CreateCutException() =>
-        new("a failover test has disconnected this node from its store");
+        new("a failover test has disconnected this node from its store") { IsInjected = true };
 }

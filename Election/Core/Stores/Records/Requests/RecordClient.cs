@@ -161,7 +161,9 @@ internal sealed class RecordClient
         }
     }
 
-    private StoreUnavailableException CreateTimeoutException(TimeSpan timeout) => CreateException(string.Create(
-        CultureInfo.InvariantCulture,
-        $"the server did not respond within {timeout.TotalSeconds:0} s; check its load and the network"));
+    private StoreUnavailableException CreateTimeoutException(TimeSpan timeout) => CreateException(
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"the server did not respond within {timeout.TotalSeconds:0} s; check its load and the network"),
+        new TimeoutException());
 }

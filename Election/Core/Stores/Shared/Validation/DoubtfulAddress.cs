@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 
 namespace AspireElection.Stores;
@@ -17,6 +18,8 @@ internal static class DoubtfulAddress
 
     /// <summary>Describes a string for which <see cref="IsQuoted"/> is true.</summary>
     public const string Quoted = "starts with a quote, which is a part of the value; remove the quotes around it";
+
+    private static readonly SearchValues<char> s_separators = SearchValues.Create("=@;/\"'");
 
     /// <summary>Some readers of environment files keep the quotes that a shell removes.</summary>
     public static bool IsQuoted(string text) => text.TrimStart() is ['"' or '\'', ..];
@@ -47,7 +50,7 @@ internal static class DoubtfulAddress
             return false;
 
         var hasExtraColon = host.AsSpan().Count(':') > 1 && !IPEndPoint.TryParse(host, out _);
-        return hasExtraColon || host.AsSpan().ContainsAny("=@;/\"'") || host.Any(char.IsWhiteSpace);
+        return hasExtraColon || host.AsSpan().ContainsAny(s_separators) || host.Any(char.IsWhiteSpace);
     }
 
     /// <summary>Whether a client throws such an exception for a connection string, which it then quotes.</summary>
@@ -71,5 +74,6 @@ internal static class DoubtfulAddress
     }
 
     /// <summary>Replaces a client's exception, and keeps only whether it was a timeout.</summary>
-    public static Exception? Conceal(Exception? cause) => cause is TimeoutException ? new TimeoutException() : null;
+    public static Exception? Conceal(Exception? cause) =>
+        cause is TimeoutException or { InnerException: TimeoutException } ? new TimeoutException() : null;
 }
