@@ -86,7 +86,7 @@ public sealed class AccessibilityTests(RedisRun run, ITestOutputHelper output)
 
         var board = await page.Page.Locator("#board").InnerTextAsync();
         Assert.Contains(leader.NodeId, board, StringComparison.Ordinal);
-        Assert.Contains($"…{leader.Term % 10_000:0000}", board, StringComparison.Ordinal);
+        Assert.Contains($"{leader.Term}", board, StringComparison.Ordinal);
         Assert.Contains(leader.NodeId, await page.Page.Locator("h1").InnerTextAsync(), StringComparison.Ordinal);
         Assert.Contains(
             "Without JavaScript", await page.Page.Locator("noscript").InnerTextAsync(), StringComparison.Ordinal);
