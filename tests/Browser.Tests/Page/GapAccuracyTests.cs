@@ -102,7 +102,7 @@ public abstract partial class GapAccuracyTests(ElectionRun run, ITestOutputHelpe
             s =>
                 s.Term >= measured.Term && GapInTransition().IsMatch(s.Transition) &&
                 s.Transition.Contains(leader.NodeId, StringComparison.Ordinal) &&
-                s.Transition.Contains($"term {measured.Term}", StringComparison.Ordinal));
+                s.TransitionTerm == measured.Term);
         using var http = new HttpClient();
         var incident = await http.GetStringAsync(new Uri(run.Page, $"/incident.md?term={measured.Term}"));
         output.WriteLine(
