@@ -117,8 +117,11 @@ internal static class RedisErrors
         _ => server.ToString() ?? "?",
     };
 
+    /// <summary>The server does not know the client's address settings, so its response cannot repeat them.</summary>
     private static string Quote(Exception exception, ConfigurationOptions? options, bool isDoubtful) =>
-        isDoubtful ? exception.GetType().Name : Quote(exception.Message, options);
+        isDoubtful && exception is not RedisServerException
+            ? exception.GetType().Name
+            : Quote(exception.Message, options);
 
     private static string Describe(
         IConnectionMultiplexer connection, ServerDiagnosis diagnosis, Exception exception, TimeSpan timeout)
