@@ -133,6 +133,18 @@ public sealed class LaneTests
         Assert.Equal(hasNoData ? first : null, Assert.Single(rows).KeptSince);
     }
 
+    [Fact]
+    public void The_time_before_the_store_lost_its_data_has_no_data_for_a_job()
+    {
+        var timeline = LeadershipTimeline.Build(Led("n1", 5, "14:00"), new FixedClock());
+        var lane = Lane.Create(timeline, FixedClock.At("14:00"), FixedClock.At("14:04"), TimelineRange.Minute);
+        var lostUntil = FixedClock.At("14:02");
+
+        var rows = JobRunsLane.Create([new JobState { Job = "cache", Schedule = "1 s" }], lane, lostUntil);
+
+        Assert.Equal(lostUntil, Assert.Single(rows).KeptSince);
+    }
+
     [Theory]
     [InlineData(1700, "The phases cover 10.5 s, from the previous leader's last known sign of life to the first job")]
     [InlineData(10_490, null)]

@@ -50,7 +50,7 @@ public sealed record FailoverBreakdown(PlacedTransition Transition, IReadOnlyLis
             _ => "the end of the previous term",
         };
         var end = Phases[^1].Step.Name == "first job" ? "the first job" : "the new term";
-        return $"The phases cover {total}, from {start} to {end}. The time above is only the part without a leader.";
+        return $"The phases cover {total}, from {start} to {end}. The takeover counts only the time without a leader.";
     }
 }
 

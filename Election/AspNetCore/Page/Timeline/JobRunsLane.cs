@@ -27,19 +27,26 @@ public sealed record JobRunsLane(string Job, IReadOnlyList<(PastRun Run, double 
     /// jobs come first, and then those with an unsuccessful run in it.
     /// </summary>
     public static IReadOnlyList<JobRunsLane> Create(IReadOnlyList<JobState> jobs, Lane lane) =>
+        Create(jobs, lane, lostUntil: null);
+
+    /// <param name="jobs">The jobs.</param>
+    /// <param name="lane">The leadership timeline.</param>
+    /// <param name="lostUntil">The start of the first term after the store lost its data, or null.</param>
+    internal static IReadOnlyList<JobRunsLane> Create(
+        IReadOnlyList<JobState> jobs, Lane lane, DateTimeOffset? lostUntil) =>
     [
         .. from job in jobs
         let runs = ListRuns(job, lane).Where(run => EndOf(run, lane) >= lane.From && run.Started <= lane.To).ToList()
-        let keptSince = FindKeptSince(job.LastRuns, lane)
+        let keptSince = FindKeptSince(job.LastRuns, lane, lostUntil)
         where runs.Count > 0 || keptSince is not null
         orderby JobFailure.Of(job) is null, runs.TrueForAll(IsHealthy), runs.Count == 0
         select new JobRunsLane(job.Job, runs.ConvertAll(run => Place(run, lane))) { KeptSince = keptSince },
     ];
 
-    private static DateTimeOffset? FindKeptSince(IReadOnlyList<PastRun> runs, Lane lane)
+    private static DateTimeOffset? FindKeptSince(IReadOnlyList<PastRun> runs, Lane lane, DateTimeOffset? lostUntil)
     {
         if (runs.Count < PastRun.Kept)
-            return null;
+            return lostUntil > lane.From && runs.All(run => run.Started >= lostUntil) ? lostUntil : null;
 
         // The last attempt is kept even if later retries and misses have been dropped.
         var oldest = ReferenceEquals(runs[0], PastRun.LastAttemptOf(runs)) ? runs[1] : runs[0];
