@@ -9,6 +9,9 @@ env:
   RunAnalyzers: true
 jobs:
   list:
+    # A private repository pays for its minutes, so its owner has to enable the schedule.
+    if: >-
+      github.event_name != 'schedule' || github.event.repository.visibility == 'public' || vars.NIGHTLY_TESTS == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     outputs:

@@ -18,11 +18,17 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: ./.github/actions/set-up-dotnet
-      - run: dotnet test
+      - run: dotnet test --logger trx --results-directory artifacts/test-results
+      - uses: actions/upload-artifact@v7
+        if: failure() || cancelled()
+        with:
+          name: test-results-${{ matrix.os }}
+          path: artifacts/test-results
+          overwrite: true
 
   integration:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ startsWith(github.ref, 'refs/tags/') && 150 || 30 }}
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v6
         with:
@@ -31,9 +37,12 @@ jobs:
       - uses: ./.github/actions/set-up-integration
       - run: .ci/run
       - run: dotnet format AspireElection.sln --verify-no-changes
-      # A release must not wait for the nightly run to test its packages.
-      - run: ./test integration
-        if: startsWith(github.ref, 'refs/tags/')
+      - uses: actions/upload-artifact@v7
+        if: failure() || cancelled()
+        with:
+          name: test-results-integration
+          path: artifacts/test-results
+          overwrite: true
 
   sql-server:
     strategy:
@@ -68,3 +77,9 @@ jobs:
           docker logs sql-server
           exit 1
       - run: ./test sqlserver
+      - uses: actions/upload-artifact@v7
+        if: failure() || cancelled()
+        with:
+          name: test-results-sql-server-${{ matrix.read-committed-snapshot }}
+          path: artifacts/test-results
+          overwrite: true

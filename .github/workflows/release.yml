@@ -2,12 +2,38 @@ name: release
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+", "v[0-9]+.[0-9]+.[0-9]+-*"]
+  # A manual run is a rehearsal, even if it selects a tag.
+  workflow_dispatch:
 permissions: {}
 jobs:
   test:
     uses: ./.github/workflows/ci.yml
     permissions:
       contents: read
+
+  # These are the suites of ./test integration. A release must not depend on a nightly run to test its packages.
+  integration:
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [conformance, faults, stores, topology, packaging]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The rolling-update tests build earlier releases from the history.
+          fetch-depth: 0
+      - uses: ./.github/actions/set-up-integration
+      - run: ./test ${{ matrix.suite }}
+      - uses: actions/upload-artifact@v7
+        if: failure() || cancelled()
+        with:
+          name: test-results-${{ matrix.suite }}
+          path: artifacts/test-results
+          overwrite: true
 
   pack:
     runs-on: ubuntu-24.04
@@ -26,6 +52,7 @@ jobs:
           -p:ContinuousIntegrationBuild=true -p:RunAnalyzers=true
       # MinVer ignores a tag that is not a valid version, and takes the highest if a commit has several.
       - name: Check that every package has the version of the tag
+        if: github.event_name == 'push' && startsWith(github.ref, 'refs/tags/')
         run: |
           for package in packages/*.nupkg; do
             if [[ $package != *".${GITHUB_REF_NAME#v}.nupkg" ]]; then
@@ -41,7 +68,8 @@ jobs:
 
   # Only this job can obtain a key, and it runs no code from the repository.
   publish:
-    needs: [test, pack]
+    if: github.event_name == 'push' && startsWith(github.ref, 'refs/tags/')
+    needs: [test, integration, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release

@@ -6,6 +6,8 @@ namespace AspireElection.Tests.Packages;
 [Collection(SdkCommands.Name)]
 public sealed class ReleaseTests
 {
+    private const string IsPushedTag = "github.event_name == 'push' && startsWith(github.ref, 'refs/tags/')";
+
     private static readonly YamlNode s_release = Workflow("release.yml");
 
     [Fact]
@@ -15,9 +17,37 @@ public sealed class ReleaseTests
             "dotnet", ["msbuild", "Election/Core/Core.csproj", "-getProperty:EnablePackageValidation"])).Trim());
 
     [Fact]
-    public void Only_a_version_tag_starts_a_release()
+    public async Task A_package_that_GitHub_builds_links_to_its_repository_and_its_release()
     {
-        Assert.Equal(["push"], Keys(s_release["on"]));
+        var properties = await Command.SucceedAsync(
+            "dotnet",
+            [
+                "msbuild", "Election/Core/Core.csproj", "-getProperty:PackageProjectUrl,PackageReleaseNotes",
+                "-p:GITHUB_SERVER_URL=https://example.org;GITHUB_REPOSITORY=shop/election",
+                "-p:GITHUB_REF_TYPE=tag;GITHUB_REF_NAME=v1.0.0",
+            ]);
+
+        Assert.Contains("\"https://example.org/shop/election\"", properties, StringComparison.Ordinal);
+        Assert.Contains("https://example.org/shop/election/releases/tag/v1.0.0", properties, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_manual_run_skips_only_the_version_check_and_the_publication()
+    {
+        var jobs = s_release["jobs"];
+        var check = ((YamlSequenceNode)jobs["pack"]["steps"]).Single(step => Keys(step).Contains("if"));
+
+        Assert.Equal(["publish"], Keys(jobs).Where(job => Keys(jobs[job]).Contains("if")));
+        Assert.Equal(IsPushedTag, (string?)check["if"]);
+        Assert.Contains("version of the tag", (string?)check["name"], StringComparison.Ordinal);
+        Assert.DoesNotContain(Scalars(Workflow("ci.yml")), text => text.Contains("github.ref"));
+    }
+
+    [Fact]
+    public void Only_the_push_of_a_version_tag_publishes()
+    {
+        Assert.Equal(IsPushedTag, (string?)s_release["jobs"]["publish"]["if"]);
+        Assert.Equal(["push", "workflow_dispatch"], Keys(s_release["on"]));
         Assert.Equal(["tags"], Keys(s_release["on"]["push"]));
         Assert.StartsWith("v[0-9]", (string?)s_release["on"]["push"]["tags"][0], StringComparison.Ordinal);
     }
@@ -28,7 +58,10 @@ public sealed class ReleaseTests
         var jobs = s_release["jobs"];
         Assert.Equal("./.github/workflows/ci.yml", (string?)jobs["test"]["uses"]);
         Assert.Contains("workflow_call", Keys(Workflow("ci.yml")["on"]));
-        Assert.Equal(["test", "pack"], ((YamlSequenceNode)jobs["publish"]["needs"]).Select(job => (string?)job));
+        Assert.Equal(["test", "integration", "pack"], Scalars(jobs["publish"]["needs"]));
+        var suites = string.Join(' ', Scalars(jobs["integration"]["strategy"]["matrix"]["suite"]));
+        var script = File.ReadAllText(Path.Combine(SourceFolder.Root, "test"));
+        Assert.Contains($"$(shards_of {suites})", script, StringComparison.Ordinal);
     }
 
     [Fact]
