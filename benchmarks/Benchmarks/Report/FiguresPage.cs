@@ -16,11 +16,11 @@ internal static class FiguresPage
         var cache = new CacheTable(findings).Section;
         var partRuns = findings.PartRuns.Select(run => Describe(run, machine));
         var firstStart = new FirstStartTable(findings).Section;
-        return string.Create(CultureInfo.InvariantCulture, $"""
+        var page = string.Create(CultureInfo.InvariantCulture, $"""
             # Benchmarks
 
             This page compares failover times and steady-state costs with other libraries on the same servers.
-            Figures are medians unless stated otherwise, and each table names the commit of [its run](#environment).
+            Figures are medians unless stated otherwise. [Environment](#environment) names the measured commit.
             `benchmarks/Benchmarks/committed.json` has the number of rounds and the spread.
 
             A *handover* follows a resignation, and a *failover* a SIGKILL of the leader. The lease duration is 10 s,
@@ -49,6 +49,13 @@ internal static class FiguresPage
             - **Versions:** {string.Join(", ", machine.Servers.Select(s => $"{s.Key} {s.Value}"))}.
             {string.Concat(partRuns)}
             """).ReplaceLineEndings("\n");
+        if (findings.PartRuns.Any(run => run.Machine.Commit != machine.Commit))
+            return page;
+
+        // Every table has the same caption, which the last section makes redundant.
+        var caption = findings.Caption(findings.Rows.Select(row => row.Figure));
+        return page.Replace($"{caption}\n\n", "", StringComparison.Ordinal)
+            .Replace($"{caption}\n", "", StringComparison.Ordinal);
     }
 
     private static string Describe(Machine machine) => string.Create(

@@ -59,7 +59,7 @@ public sealed partial class DocumentTests
     [Fact]
     public void The_demo_documentation_has_a_table_row_for_every_worker_setting()
     {
-        var lines = Manual.Read("docs/guides/demo.md").Split('\n');
+        var lines = Manual.Read("docs/reference/demo.md").Split('\n');
         Assert.All(SettingsTable.All, setting => Assert.Contains(
             lines,
             l =>
@@ -73,7 +73,7 @@ public sealed partial class DocumentTests
     [Fact]
     public void The_demo_documentation_names_every_setting_of_the_election_page()
     {
-        var settings = Manual.Read("docs/guides/demo.md");
+        var settings = Manual.Read("docs/reference/demo.md");
         var page = Section(settings, "The election page");
         var helpLines = Setting().Matches(DashboardSettings.Help).ToList();
         Assert.True(helpLines.Count > 10, DashboardSettings.Help);

@@ -22,7 +22,7 @@ public sealed partial class ReferencePageTests
 {
     private static readonly string s_telemetry = Manual.Read("docs/reference/telemetry.md");
     private static readonly string s_logEvents = Manual.Read("docs/reference/log-events.md");
-    private static readonly string s_demo = Manual.Read("docs/guides/demo.md");
+    private static readonly string s_demo = Manual.Read("docs/reference/demo.md");
 
     private static readonly JsonSerializerOptions s_strictJson = new(JsonSerializerDefaults.Web)
     {
