@@ -65,7 +65,7 @@ public sealed class ElectionOptions
     /// <summary>
     /// Gets or sets how often a follower polls the store when notifications are unavailable, and the initial backoff
     /// after a store error. Must be greater than zero and less than <see cref="LeaseDuration"/>. The default is one
-    /// fifth of the lease duration, up to 2 seconds.
+    /// fifth of the lease duration, up to 2 seconds. It also paces job commands and partitions.
     /// </summary>
     public TimeSpan? RetryPeriod { get; set; }
 

@@ -261,7 +261,7 @@ public sealed class ElectionBuilder
     /// leader or its partitions need it. A failure is retried after a delay that doubles from 1 to 30 seconds.
     /// </remarks>
     /// <param name="migrate">
-    /// Applies the migrations. Must be idempotent: it is called on every start and must apply only what is pending.
+    /// Applies the migrations. Must be idempotent: later starts call it again, so it must apply only what is pending.
     /// </param>
     /// <param name="version">
     /// An optional version of the migration step. If set, the step is skipped once this version has succeeded, even if
