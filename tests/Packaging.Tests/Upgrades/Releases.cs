@@ -19,6 +19,7 @@ internal static class Releases
         new("86da8cf", Defines: [WarmCaches]),
         new("b73c0c6", Defines: ["lossy and request marks of warm caches"]),
         new("62c5220", Defines: ["unshared values", "relayed waiters"]),
+        new("9fb43e2", Defines: []),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
