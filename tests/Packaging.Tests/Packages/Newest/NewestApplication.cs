@@ -5,18 +5,19 @@ namespace AspireElection.Tests.Packages.Newest;
 /// <summary>Builds applications whose dependencies float to their newest stable versions.</summary>
 internal static class NewestApplication
 {
-    private static readonly string[] s_drivers =
+    private static readonly string[] s_optional =
     [
         "Microsoft.Data.SqlClient", "Microsoft.Data.Sqlite", "MySqlConnector", "Microsoft.EntityFrameworkCore.Sqlite",
+        "Autofac", "Autofac.Extensions.DependencyInjection",
     ];
 
-    /// <summary>Every package that is not for an AppHost, its dependencies, and the SQL drivers.</summary>
+    /// <summary>Every package that is not for an AppHost, its dependencies, the SQL drivers and Autofac.</summary>
     public static IEnumerable<string> Packages =>
         XDocument.Load(Path.Combine(SourceFolder.Root, "Election", "Package", "MinimumVersions.props"))
             .Descendants("PackageReference")
             .Select(reference => reference.Attribute("Update")!.Value)
             .Except(["Aspire.Hosting"])
-            .Concat(s_drivers)
+            .Concat(s_optional)
             // Later major versions of EF Core do not support net10.0.
             .Select(id => id.Contains("EntityFrameworkCore", StringComparison.Ordinal) ? $"{id}/10.*" : $"{id}/*")
             .Concat(PackageContentTests.Ids.Except(["AspireElection.Aspire"]));
