@@ -132,12 +132,25 @@ public sealed partial class CacheJsonTests
         Fails(new Dictionary<string, Box<IEnumerable<int>>[]> { ["a"] = [new([1]), new(rows)] });
         Fails(deep);
         Fails((IPAddress.Loopback, LoadTeam(), rows));
+        Fails(new { Team = LoadTeam(), Rows = rows });
+        Fails((LoadTeam(), new Batch(rows)));
+        Fails(Tuple.Create(LoadTeam(), KeyValuePair.Create("a", rows)));
 
         static void Fails<T>(T value)
         {
             var error = Record.Exception(() => Json<T>().ThrowIfUnreadable(Json<T>().Encode(value).Served));
             Assert.Equal("bad row", error?.GetBaseException().Message);
         }
+    }
+
+    [Fact]
+    public void The_check_of_an_unshared_value_calls_no_computed_property()
+    {
+        var batch = new Batch([1, 2]);
+
+        Json<Batch[]>().ThrowIfUnreadable([batch]);
+
+        Assert.Equal(0, batch.Computations);
     }
 
     [Fact]
@@ -180,6 +193,20 @@ public sealed partial class CacheJsonTests
     private sealed class Amount(int cents)
     {
         public Amount Negated => new(-cents);
+    }
+
+    private sealed class Batch(IEnumerable<int> source)
+    {
+        private readonly IEnumerable<int> _items = source;
+        private List<int>? _sorted;
+
+        public int Computations { get; private set; }
+
+        public IEnumerable<int> Items => _items;
+
+        public List<int> Related => [++Computations];
+
+        public List<int> Sorted => _sorted ??= [++Computations];
     }
 
     private sealed class Employee
