@@ -31,4 +31,38 @@ public sealed class BannerTests
 
         Assert.Matches("b: The job 'sync' is overdue by [0-9]+ s for '0'", WebUtility.HtmlDecode(page));
     }
+
+    [Fact]
+    public async Task After_an_undone_rollout_the_banner_keeps_its_warning_and_says_how_to_clear_it()
+    {
+        const string Warning = "migrations</a> failed";
+        await using var replicas = new Replicas();
+        replicas.Extend = election => election.AddMigrations<IConfiguration>((_, _) => Task.CompletedTask);
+        var old = await replicas.StartLeaderAsync("old");
+        await old.Node.WaitForJobAsync("migrations");
+        replicas.Extend += election =>
+            election.AddMigrations<IServiceProvider>((_, _) => throw new InvalidOperationException(), version: "2");
+        var broken = (Candidate)(await replicas.StartAsync("new")).Node;
+        await WaitForPageAsync(">new</th>");
+        var waiting = Record.ExceptionAsync(() => broken.WaitForJobAsync("migrations"));
+        Assert.DoesNotContain("no longer running", await WaitForPageAsync(Warning));
+
+        await broken.StopAsync();
+        await waiting;
+        Assert.Contains(Warning, await WaitForPageAsync("failed on new, which is no longer running"));
+
+        await old.Node.RunJobAsync("migrations");
+        Assert.DoesNotContain("no longer running", await WaitForPageAsync("Healthy: old"));
+
+        async Task<string> WaitForPageAsync(string text)
+        {
+            var page = "";
+            await Wait.UntilAsync(
+                async () => (page = await replicas.Http.GetStringAsync(old.Root)).Contains(text),
+                $"the page shows '{text}'",
+                () => page,
+                TimeSpan.FromMinutes(1));
+            return page;
+        }
+    }
 }

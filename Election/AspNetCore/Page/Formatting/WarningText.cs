@@ -1,5 +1,6 @@
 using AspireElection.Dashboard.Watching;
 using AspireElection.Jobs;
+using AspireElection.Migrations;
 
 namespace AspireElection.Dashboard.Formatting;
 
@@ -13,7 +14,7 @@ internal static class WarningText
     {
         var problems = snapshot.FindProblems(now);
         var jobs = problems.FindAll(work => !work.IsPartitioned);
-        var failed = NamesOf(jobs.Where(job => job.Has(ProblemReason.Failed) || job.Has(ProblemReason.Failing)));
+        var failed = NamesOf(jobs.Where(HasFailed));
         var overdue = NamesOf(jobs.Where(job => job.Has(ProblemReason.Overdue)));
         var partitioned = NamesOf(problems.Where(work => work.IsPartitioned));
         var reported = StatusSummary.GetReports(snapshot, now).Select(report => report.Job).Concat(NamesOf(jobs))
@@ -38,6 +39,28 @@ internal static class WarningText
                 parts.AddRange([new(parts.Count == 0 ? before : $" and {before}"), .. List(names), new(after)]);
         }
     }
+
+    /// <summary>
+    /// Explains migrations that failed on a node that is not a member, or returns null. The warning itself stays,
+    /// because a node in a crash loop is also absent most of the time.
+    /// </summary>
+    public static string? DescribeAbandonedMigrations(MonitorSnapshot snapshot, DateTimeOffset now)
+    {
+        var showsWarnings = snapshot is { IsComplete: true, Outage: null, Leader: not null };
+        if (!showsWarnings)
+            return null;
+
+        var migrations = snapshot.Jobs.FirstOrDefault(job => job.Job == MigrationJob.JobName);
+        if (migrations?.LastNode is not { } node || !HasFailed(snapshot.Assess(migrations, now)))
+            return null;
+        if (snapshot.Members.Any(member => member.Id.NodeId == node))
+            return null;
+
+        return $"The migrations of {snapshot.Election} failed on {node}, which is no longer running, or cannot reach " +
+            "the store. If its rollout was undone, run the migrations again to clear this warning.";
+    }
+
+    private static bool HasFailed(JobStanding job) => job.Has(ProblemReason.Failed) || job.Has(ProblemReason.Failing);
 
     /// <summary>A restarted node is responsive even if its previous incarnation is still listed.</summary>
     private static IEnumerable<string> FindUnresponsiveNodes(MonitorSnapshot snapshot, DateTimeOffset now)
