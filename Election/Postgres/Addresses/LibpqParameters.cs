@@ -53,7 +53,7 @@ internal static class LibpqParameters
 
     /// <exception cref="FormatException">A parameter is unknown or invalid. Do not show the message.</exception>
     /// <exception cref="ArgumentException">Npgsql rejects a value. Do not show the message.</exception>
-    public static NpgsqlConnectionStringBuilder Convert(IEnumerable<KeyValuePair<string, string>> parameters)
+    public static ConvertedSettings Convert(IEnumerable<KeyValuePair<string, string>> parameters)
     {
         var settings = new NpgsqlConnectionStringBuilder();
         var others = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
@@ -72,13 +72,17 @@ internal static class LibpqParameters
         }
 
         SetPorts(settings, others.GetValueOrDefault("port", "").Split(','));
-        SetSslMode(settings, ApplySslFlag(others.GetValueOrDefault("ssl"), others.GetValueOrDefault("sslmode")));
+        // The root is found first, because setting the mode erases "system".
+        var root = RootCertificate.Find(settings.RootCertificate);
+        var sslMode = ApplySslFlag(others.GetValueOrDefault("ssl"), others.GetValueOrDefault("sslmode"));
+        SetSslMode(settings, sslMode, hasRoot: root is not null);
         SetGssEncryption(settings, others.GetValueOrDefault("gssencmode"));
         // Npgsql rejects this setting for a single host, and the store checks by itself that the server is a primary.
         if (settings.Host?.Contains(',') != true)
             settings.TargetSessionAttributes = null;
 
-        return settings;
+        var verifiesIssuer = settings.SslMode is SslMode.VerifyCA or SslMode.VerifyFull;
+        return new(settings, RootFile: verifiesIssuer && root != RootCertificate.SystemIssuers ? root : null);
     }
 
     private static void SetPorts(NpgsqlConnectionStringBuilder settings, string[] ports)
@@ -116,7 +120,7 @@ internal static class LibpqParameters
         _ => throw new FormatException(),
     };
 
-    private static void SetSslMode(NpgsqlConnectionStringBuilder settings, string? text)
+    private static void SetSslMode(NpgsqlConnectionStringBuilder settings, string? text, bool hasRoot)
     {
         SslMode? mode = text?.ToUpperInvariant() switch
         {
@@ -125,16 +129,16 @@ internal static class LibpqParameters
             "ALLOW" => SslMode.Allow,
             "PREFER" => SslMode.Prefer,
             // With a root certificate, libpq verifies the issuer in this mode. Npgsql's Require never does.
-            "REQUIRE" when HasRootCertificate(settings) => SslMode.VerifyCA,
+            "REQUIRE" when hasRoot => SslMode.VerifyCA,
             "REQUIRE" or "NO-VERIFY" => SslMode.Require,
             // Without a root certificate, libpq refuses this mode, and Npgsql would accept any public certificate.
-            "VERIFY-CA" or "VERIFYCA" => HasRootCertificate(settings) ? SslMode.VerifyCA : SslMode.VerifyFull,
+            "VERIFY-CA" or "VERIFYCA" => hasRoot ? SslMode.VerifyCA : SslMode.VerifyFull,
             "VERIFY-FULL" or "VERIFYFULL" => SslMode.VerifyFull,
             _ => throw new FormatException(),
         };
 
         // Anyone can get a certificate from a public issuer, so libpq always checks the host name as well.
-        if (settings.RootCertificate == "system")
+        if (settings.RootCertificate == RootCertificate.SystemIssuers)
         {
             settings.RootCertificate = null;
             mode = SslMode.VerifyFull;
@@ -142,16 +146,6 @@ internal static class LibpqParameters
 
         if (mode is not null)
             settings.SslMode = mode.Value;
-    }
-
-    /// <summary>Npgsql finds the certificate in the same three places as libpq.</summary>
-    private static bool HasRootCertificate(NpgsqlConnectionStringBuilder settings)
-    {
-        var folder = OperatingSystem.IsWindows()
-            ? Path.Join(Environment.GetEnvironmentVariable("APPDATA"), "postgresql")
-            : Path.Join(Environment.GetEnvironmentVariable("HOME"), ".postgresql");
-        var named = settings.RootCertificate ?? Environment.GetEnvironmentVariable("PGSSLROOTCERT");
-        return !string.IsNullOrEmpty(named) || File.Exists(Path.Join(folder, "root.crt"));
     }
 
     /// <summary>Npgsql 9 has no GSS encryption, which matters only if it is required.</summary>

@@ -23,6 +23,13 @@ internal static class PostgresAddress
     public static string? PoolName(NpgsqlConnectionStringBuilder settings) =>
         IsDoubtful(settings) || settings.SslPassword is not null ? Hidden : null;
 
+    /// <summary>With <c>Persist Security Info</c>, Npgsql 9 puts the password into spans and metrics.</summary>
+    public static void StopPersistingPassword(NpgsqlConnectionStringBuilder settings)
+    {
+        if (settings.PersistSecurityInfo)
+            settings.Remove("Persist Security Info");
+    }
+
     /// <param name="setting">Where the string was configured, or null if the application created the source.</param>
     public static string Advice(string? setting) => setting is null
         ? "check that the connection string of the application's data source has the form " +

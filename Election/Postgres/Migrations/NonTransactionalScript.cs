@@ -56,7 +56,8 @@ internal sealed partial class NonTransactionalScript(
             throw new InvalidOperationException(
                 $"{File}: an earlier attempt is still running in the database. " +
                 "The file is retried when that has ended; no action is needed.");
-        var applied = await AppliedMigrations.ReadAsync(database, searchPath: null, cancellationToken);
+        // Only this session is certain to be on the primary. A standby may lack steps, which would then be repeated.
+        var applied = await AppliedMigrations.ReadAsync(connection, searchPath: null, cancellationToken);
         if (!applied.ContainsKey(File))
             await RunStepsAsync(connection, applied, fileSpan, cancellationToken);
     }

@@ -42,8 +42,16 @@ internal sealed class SqlMigrationStep(
     {
         try
         {
-            var applied = await AppliedMigrations.ReadAsync(Database, _searchPath, cancellationToken);
-            return files.All(file => applied.GetValueOrDefault(file.File) == file.Checksum);
+            var database = Database;
+            // An observer's role may be read-only, so it must not have to search for a writable host.
+            if (database is NpgsqlMultiHostDataSource hosts)
+            {
+                var reachable = hosts.WithTargetSession(TargetSessionAttributes.PreferPrimary);
+                if (await HasAllFilesAsync(reachable, cancellationToken))
+                    return true;
+            }
+
+            return await HasAllFilesAsync(database, cancellationToken);
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -108,6 +116,12 @@ internal sealed class SqlMigrationStep(
             if (!file.HasNotRenamedMarker && formerNames[file.Checksum].FirstOrDefault() is { } former)
                 throw SqlFileErrors.Renamed(file, former);
         }
+    }
+
+    private async Task<bool> HasAllFilesAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
+    {
+        var applied = await AppliedMigrations.ReadAsync(database, _searchPath, cancellationToken);
+        return files.All(file => applied.GetValueOrDefault(file.File) == file.Checksum);
     }
 
     private async Task<Dictionary<string, string>> ReadAppliedAsync(CancellationToken cancellationToken)

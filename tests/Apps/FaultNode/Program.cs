@@ -13,7 +13,8 @@ namespace AspireElection.FaultNodes;
 /// The worker for fault tests. It is the regular worker plus extra jobs, one of which writes continuously, and
 /// endpoints that starve the thread pool. The first argument can select another mode: <c>crowd</c> hosts many
 /// candidates, <c>leaders</c> leads many elections, <c>shop</c> runs a typical user application, <c>busy</c> one
-/// whose work blocks the pool, <c>idle</c> one that prints its exceptions, and <c>account</c> its telemetry.
+/// whose work blocks the pool, <c>idle</c> one that prints its exceptions, <c>account</c> its telemetry, and
+/// <c>migrate</c> the outcome of its SQL files.
 /// </summary>
 internal static class Program
 {
@@ -32,6 +33,8 @@ internal static class Program
             return await IdleCommand.RunAsync(store, work);
         if (arguments is [AccountCommand.CommandName, var accountStore])
             return await AccountCommand.RunAsync(accountStore);
+        if (arguments is [MigrateCommand.CommandName, var migrateStore, var connectionString])
+            return await MigrateCommand.RunAsync(migrateStore, connectionString);
         if (SettingsLoader.Read(arguments, out var exitCode) is not { } settings)
             return exitCode;
         var app = TestWorker.Build(settings, new LineWriter(Console.OpenStandardOutput()), Extend);

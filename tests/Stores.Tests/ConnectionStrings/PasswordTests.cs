@@ -24,63 +24,77 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
     /// <summary>The end of this password could be a second server, so the client tries to resolve it.</summary>
     private const string PasswordWithComma = "127.0.0.1:PORT,connectTimeout=200,password=a,SECRET.invalid";
 
-    private static readonly string[] s_redis =
-    [
-        "127.0.0.1:PORT,password=SECRET",
-        "redis://default:SECRET@127.0.0.1:PORT",
-        "rediss://:SECRET@127.0.0.1:PORT/0?family=6",
-        "redis://default:1#SECRET@127.0.0.1:PORT",
-        "\"redis://default:SECRET@127.0.0.1:PORT\"",
-        "SECRET@127.0.0.1:PORT",
-        "127.0.0.1:PORT:SECRET",
-        "127.0.0.1:PORT,password SECRET",
-        "127.0.0.1:PORT,ssl=true;password=SECRET",
-        "127.0.0.1:PORT,name=shop;password=SECRET",
-        "127.0.0.1:PORT,password=a,SECRET=",
-        "!missing.sock;password=SECRET",
-        PasswordWithComma,
-    ];
+    private static readonly Texts s_redis = new(
+        Native: ["127.0.0.1:PORT,password=SECRET"],
+        Converted: ["redis://default:SECRET@127.0.0.1:PORT"],
+        Mistyped:
+        [
+            "rediss://:SECRET@127.0.0.1:PORT/0?family=6",
+            "redis://default:1#SECRET@127.0.0.1:PORT",
+            "\"redis://default:SECRET@127.0.0.1:PORT\"",
+            "SECRET@127.0.0.1:PORT",
+            "127.0.0.1:PORT:SECRET",
+            "127.0.0.1:PORT,password SECRET",
+            "127.0.0.1:PORT,ssl=true;password=SECRET",
+            "127.0.0.1:PORT,name=shop;password=SECRET",
+            "127.0.0.1:PORT,password=a,SECRET=",
+            "!missing.sock;password=SECRET",
+            PasswordWithComma,
+        ]);
 
-    private static readonly string[] s_postgres =
-    [
-        "Host=127.0.0.1:PORT;Username=u;Password=SECRET",
-        "postgres://u:SECRET@127.0.0.1:PORT/d?sslmode=require",
-        "postgres://u@127.0.0.1:PORT/d&password=SECRET",
-        "postgres://u@127.0.0.1:PORT/d?password=a&SECRET=b",
-        "\"postgres://u:SECRET@127.0.0.1:PORT/d?sslmode=require\"",
-        "jdbc:postgresql://127.0.0.1:PORT/d?user=u&password=SECRET",
-        "host=127.0.0.1 port=PORT user=u password=SECRET",
-        "host=127.0.0.1 port=PORT password=SECRET colour=red",
-        "postgres://u@127.0.0.1:PORT/d?sslpassword=SECRET",
-        "Host=127.0.0.1:PORT:shop:u:SECRET",
-        "Host=127.0.0.1:LIVE;Password=wrong;Username=u:SECRET",
-        "Host=u:SECRET@127.0.0.1;Port=PORT",
-        "Host=127.0.0.1:PORT,Username=u,Password=SECRET",
-        "Host=127.0.0.1:PORT;Password=a;SECRET;Username=u",
-        "Host=127.0.0.1:LIVE;Password=wrong;Username=u Password=SECRET",
-    ];
+    private static readonly Texts s_postgres = new(
+        Native:
+        [
+            "Host=127.0.0.1:PORT;Username=u;Password=SECRET",
+            "Host=127.0.0.1:PORT;Username=u;Password=SECRET;Persist Security Info=true",
+        ],
+        Converted:
+        [
+            "postgres://u:SECRET@127.0.0.1:PORT/d?sslmode=require",
+            "postgres://u:SECRET@127.0.0.1:PORT,localhost:PORT/d?target_session_attrs=read-write",
+            "postgres://u@127.0.0.1:PORT/d?sslpassword=SECRET",
+            "host=127.0.0.1 port=PORT user=u password=SECRET",
+        ],
+        Mistyped:
+        [
+            "postgres://u@127.0.0.1:PORT/d&password=SECRET",
+            "postgres://u@127.0.0.1:PORT/d?password=a&SECRET=b",
+            "\"postgres://u:SECRET@127.0.0.1:PORT/d?sslmode=require\"",
+            "jdbc:postgresql://127.0.0.1:PORT/d?user=u&password=SECRET",
+            "host=127.0.0.1 port=PORT password=SECRET colour=red",
+            "Host=127.0.0.1:PORT:shop:u:SECRET",
+            "Host=127.0.0.1:LIVE;Password=wrong;Username=u:SECRET",
+            "Host=u:SECRET@127.0.0.1;Port=PORT",
+            "Host=127.0.0.1:PORT,Username=u,Password=SECRET",
+            "Host=127.0.0.1:PORT;Password=a;SECRET;Username=u",
+            "Host=127.0.0.1:LIVE;Password=wrong;Username=u Password=SECRET",
+        ]);
 
-    private static readonly string[] s_etcd =
-    [
-        "http://127.0.0.1:PORT;Username=u;Password=SECRET",
-        "http://u:SECRET@127.0.0.1:PORT",
-        "http://127.0.0.1:PORT,Username=u,Password=SECRET",
-        "http://127.0.0.1:PORT;Username=u;Password=a;SECRET",
-    ];
+    private static readonly Texts s_etcd = new(
+        Native: ["http://127.0.0.1:PORT;Username=u;Password=SECRET"],
+        Converted: [],
+        Mistyped:
+        [
+            "http://u:SECRET@127.0.0.1:PORT",
+            "http://127.0.0.1:PORT,Username=u,Password=SECRET",
+            "http://127.0.0.1:PORT;Username=u;Password=a;SECRET",
+        ]);
 
-    private static readonly string[] s_blob =
-    [
-        "AccountName=shop;AccountKey=SECRET;BlobEndpoint=http://127.0.0.1:PORT/shop",
-        "BlobEndpoint=http://127.0.0.1:PORT/shop,AccountKey=SECRET",
-        "http://127.0.0.1:PORT/shop?sv=2024-01-01&sig=SECRET",
-        "http://127.0.0.1:PORT/shop&sig=SECRET",
-        "\"http://127.0.0.1:PORT/shop?sig=SECRET\"",
-    ];
+    private static readonly Texts s_blob = new(
+        Native: ["AccountName=shop;AccountKey=SECRET;BlobEndpoint=http://127.0.0.1:PORT/shop"],
+        Converted: ["http://127.0.0.1:PORT/shop?sv=2024-01-01&sig=SECRET"],
+        Mistyped:
+        [
+            "BlobEndpoint=http://127.0.0.1:PORT/shop,AccountKey=SECRET",
+            "http://127.0.0.1:PORT/shop&sig=SECRET",
+            "\"http://127.0.0.1:PORT/shop?sig=SECRET\"",
+        ]);
 
     private static readonly Dictionary<string, Way> s_ways = new()
     {
         ["Redis by name"] = new(s_redis, (election, _) => election.UseRedis(Name)),
-        ["Redis with the string as its name"] = new(s_redis, (election, text) => election.UseRedis(text)),
+        ["Redis with the string as its name"] =
+            new(s_redis.AsMistyped(), (election, text) => election.UseRedis(text)),
         ["Redis by options"] = new(s_redis, (election, text) => election.UseRedis(o => o.ConnectionString = text)),
         ["Redis client"] = new(
             s_redis, (election, text) => AddRedisClient(election, text).UseRedis(), HasOwnClient: true),
@@ -95,7 +109,8 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
             Job: "catalog",
             HasOwnClient: true),
         ["PostgreSQL by name"] = new(s_postgres, (election, _) => election.UsePostgres(Name)),
-        ["PostgreSQL with the string as its name"] = new(s_postgres, (election, text) => election.UsePostgres(text)),
+        ["PostgreSQL with the string as its name"] =
+            new(s_postgres.AsMistyped(), (election, text) => election.UsePostgres(text)),
         ["PostgreSQL by options"] =
             new(s_postgres, (election, text) => election.UsePostgres(o => o.ConnectionString = text)),
         ["PostgreSQL constructor"] =
@@ -111,20 +126,33 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
         ["etcd by address"] = new(s_etcd, (election, text) => election.UseEtcd(text)),
         ["etcd by options"] = new(s_etcd, (election, text) => election.UseEtcd(o => o.ConnectionString = text)),
         ["Azure Blob by name"] = new(s_blob, (election, _) => election.UseAzureBlob(Name)),
-        ["Azure Blob with the string as its name"] = new(s_blob, (election, text) => election.UseAzureBlob(text)),
+        ["Azure Blob with the string as its name"] =
+            new(s_blob.AsMistyped(), (election, text) => election.UseAzureBlob(text)),
         ["Azure Blob by options"] =
             new(s_blob, (election, text) => election.UseAzureBlob(o => o.ConnectionString = text)),
     };
 
-    public static TheoryData<string> Ways => [.. s_ways.Keys];
+    public static TheoryData<string> Ways => [.. s_ways.Keys.Select(CreateRow)];
 
     [Theory]
     [MemberData(nameof(Ways))]
     public async Task No_output_of_an_application_shows_the_password(string way)
     {
-        var leaks = await Task.WhenAll(s_ways[way].Texts.Select(text => FindLeakAsync(s_ways[way], text)));
+        var leaks = await Task.WhenAll(s_ways[way].Texts.All.Select(text => FindLeakAsync(s_ways[way], text)));
 
         Assert.True(leaks.All(leak => leak is null), string.Join('\n', leaks.OfType<string>()));
+    }
+
+    [Fact]
+    public async Task A_password_that_a_job_puts_into_its_error_is_found()
+    {
+        var leaking = new Way(
+            s_redis,
+            (election, text) => election.UseInProcess()
+                .AddLeaderJob("leak", JobSchedule.Once("1"), (_, _) => Task.FromException(new IOException(text))),
+            Job: "leak");
+
+        Assert.NotNull(await FindLeakAsync(leaking, s_redis.Native[0]));
     }
 
     [Theory]
@@ -151,6 +179,8 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
     {
         var secret = Guid.NewGuid().ToString("N");
         var application = await RunAsync(way, template, secret);
+        Assert.True(application.HasStarted || !way.Accepts(template), $"{template} fails: {application.Error}");
+
         var leaks = application.Output.Where(line => line.Contains(secret, StringComparison.OrdinalIgnoreCase));
         if (way.HasOwnClient || template == PasswordWithComma)
             leaks = leaks.Where(line => !IsMetricOfClient(line));
@@ -165,6 +195,15 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
             .Replace("PORT", $"{refusing.Port}", StringComparison.Ordinal)
             .Replace("LIVE", $"{server.Port}", StringComparison.Ordinal);
         return await ObservedApplication.RunAsync(text, election => way.Register(election, text), way.Job);
+    }
+
+    private static TheoryDataRow<string> CreateRow(string way)
+    {
+        var row = new TheoryDataRow<string>(way);
+        if (way.StartsWith("EF Core", StringComparison.Ordinal))
+            row.Traits[DriverTrait.Name] = [DriverTrait.Current];
+
+        return row;
     }
 
     private static bool IsMetricOfClient(string line) =>
@@ -207,10 +246,24 @@ public sealed class PasswordTests(PostgresServer server) : IClassFixture<Postgre
         election.UseInProcess().AddMigrations<ShopContext>();
     }
 
+    /// <param name="Native">Valid strings in the client's format.</param>
+    /// <param name="Converted">Valid strings in the formats that only the library reads.</param>
+    /// <param name="Mistyped">Strings that may fail the start.</param>
+    private sealed record Texts(string[] Native, string[] Converted, string[] Mistyped)
+    {
+        public string[] All => [.. Native, .. Converted, .. Mistyped];
+
+        public Texts AsMistyped() => new([], [], All);
+    }
+
     /// <param name="Texts">The connection strings to try.</param>
     /// <param name="Register">Names the server.</param>
     /// <param name="Job">The job that uses the server, or null if the election does.</param>
     /// <param name="HasOwnClient">Whether the application creates the client, and so decides what it reports.</param>
     private sealed record Way(
-        string[] Texts, Action<ElectionBuilder, string> Register, string? Job = null, bool HasOwnClient = false);
+        Texts Texts, Action<ElectionBuilder, string> Register, string? Job = null, bool HasOwnClient = false)
+    {
+        public bool Accepts(string template) =>
+            Texts.Native.Contains(template) || (!HasOwnClient && Texts.Converted.Contains(template));
+    }
 }

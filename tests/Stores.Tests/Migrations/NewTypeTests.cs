@@ -21,13 +21,15 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Theory]
-    [InlineData("data source")]
-    [InlineData("keyed data source")]
-    [InlineData("context")]
-    public async Task The_next_step_and_a_replica_that_waits_can_use_a_new_type(string registration)
+    [InlineData("data source", "127.0.0.1")]
+    [InlineData("data source", "127.0.0.1,localhost")]
+    [InlineData("keyed data source", "127.0.0.1")]
+    [InlineData("context", "127.0.0.1", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    [InlineData("context", "127.0.0.1,localhost", Traits = [DriverTrait.Name, DriverTrait.Current])]
+    public async Task The_next_step_and_a_replica_that_waits_can_use_a_new_type(string registration, string hosts)
     {
-        await using var migrators = await ConnectAsync();
-        await using var waiters = await ConnectAsync();
+        await using var migrators = await ConnectAsync(hosts);
+        await using var waiters = await ConnectAsync(hosts);
         await using var migrator = Create("migrator", migrators, registration);
         await using var waiter = Create("waiter", waiters, registration);
 
@@ -95,9 +97,9 @@ public sealed class NewTypeTests(PostgresServer postgres) : IClassFixture<Postgr
         return (Size)(await command.ExecuteScalarAsync())!;
     }
 
-    private async Task<NpgsqlDataSource> ConnectAsync()
+    private async Task<NpgsqlDataSource> ConnectAsync(string hosts = "127.0.0.1")
     {
-        var builder = new NpgsqlDataSourceBuilder($"{postgres.ConnectionString};Database={_database}");
+        var builder = new NpgsqlDataSourceBuilder($"{postgres.ConnectionString};Host={hosts};Database={_database}");
         var source = builder.MapEnum<Size>("size").Build();
         await using var connection = await source.OpenConnectionAsync();
         return source;

@@ -66,14 +66,20 @@ public sealed class PostgresServer : RealServer
     public async Task<X509Certificate2> EnableTlsAsync()
     {
         var certificate = TestCertificate.Create();
+        await EnableTlsAsync(certificate.ExportPemWithKey());
+        return certificate;
+    }
+
+    /// <summary>Restarts the server with a certificate, its private key and any intermediate certificates.</summary>
+    public async Task EnableTlsAsync(string pem)
+    {
         // The PostgreSQL server writes the certificate and key files itself, because it must own its key file.
         await QueryAsync($"""
-            COPY (SELECT string_to_table('{certificate.ExportPemWithKey()}', chr(10)))
+            COPY (SELECT string_to_table('{pem}', chr(10)))
             TO PROGRAM 'umask 077 && tee server.crt > server.key'
             """);
         await QueryAsync("ALTER SYSTEM SET ssl = on");
         await RestartAsync(keepData: true);
-        return certificate;
     }
 
     internal override async Task ProbeAsync(CancellationToken cancellation)

@@ -11,15 +11,17 @@ internal sealed class TestIssuer : IDisposable
     private readonly DirectoryInfo _folder =
         Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"issuer-{Guid.NewGuid():N}"));
 
-    private readonly X509Certificate2 _root;
+    private readonly X509Certificate2 _certificate;
 
-    public TestIssuer()
+    /// <param name="parent">The issuer of an intermediate authority, or null for a root.</param>
+    public TestIssuer(TestIssuer? parent = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={_folder.Name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        _root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
-        File.WriteAllText(CertificateFile, _root.ExportCertificatePem());
+        _certificate = parent?.Sign(request, key) ??
+            request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        File.WriteAllText(CertificateFile, _certificate.ExportCertificatePem());
     }
 
     public string CertificateFile => Path.Combine(_folder.FullName, "issuer.pem");
@@ -38,17 +40,22 @@ internal sealed class TestIssuer : IDisposable
             names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
 
-        var serial = Guid.NewGuid();
-        using var certificate = request.Create(_root, _root.NotBefore, _root.NotAfter, serial.ToByteArray());
-        using var withKey = certificate.CopyWithPrivateKey(key);
-        var file = Path.Combine(_folder.FullName, $"{serial:N}.pem");
+        using var withKey = Sign(request, key);
+        var file = Path.Combine(_folder.FullName, $"{withKey.SerialNumber}.pem");
         File.WriteAllText(file, withKey.ExportPemWithKey());
         return file;
     }
 
     public void Dispose()
     {
-        _root.Dispose();
+        _certificate.Dispose();
         _folder.Delete(recursive: true);
+    }
+
+    private X509Certificate2 Sign(CertificateRequest request, ECDsa key)
+    {
+        var serial = Guid.NewGuid().ToByteArray();
+        using var signed = request.Create(_certificate, _certificate.NotBefore, _certificate.NotAfter, serial);
+        return signed.CopyWithPrivateKey(key);
     }
 }

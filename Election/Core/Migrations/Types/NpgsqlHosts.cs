@@ -1,0 +1,42 @@
+using System.Data.Common;
+using System.Reflection;
+
+namespace AspireElection.Migrations;
+
+/// <summary>
+/// Finds the pools behind an Npgsql data source with several hosts. Each pool has its own list of types, which Npgsql's
+/// reload misses.
+/// </summary>
+internal static class NpgsqlHosts
+{
+    private const BindingFlags Internal = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    private static readonly MethodInfo? WithTargetSession =
+        Type.GetType("Npgsql.NpgsqlMultiHostDataSource, Npgsql")?.GetMethod("WithTargetSession");
+
+    private static readonly PropertyInfo? Connector =
+        Type.GetType("Npgsql.NpgsqlConnection, Npgsql")?.GetProperty("Connector", Internal);
+
+    private static readonly PropertyInfo? Pool =
+        Type.GetType("Npgsql.Internal.NpgsqlConnector, Npgsql")?.GetProperty("DataSource", Internal);
+
+    /// <summary>Returns a view of the data source that prefers the primary, or null if it offers no choice.</summary>
+    public static DbDataSource? FindPrimary(DbDataSource source)
+    {
+        if (WithTargetSession?.DeclaringType!.IsInstanceOfType(source) != true)
+            return null;
+
+        var target = Enum.Parse(WithTargetSession.GetParameters()[0].ParameterType, "PreferPrimary");
+        return (DbDataSource?)WithTargetSession.Invoke(source, [target]);
+    }
+
+    /// <summary>Returns the pool of an open Npgsql connection, or null if that is its data source itself.</summary>
+    public static DbDataSource? FindHostPool(DbConnection connection)
+    {
+        if (Connector?.GetValue(connection) is not { } connector)
+            return null;
+
+        var pool = Pool?.GetValue(connector) as DbDataSource;
+        return pool?.ConnectionString == connection.ConnectionString ? null : pool;
+    }
+}
