@@ -10,8 +10,8 @@ namespace AspireElection.Tests.Page;
 /// </summary>
 public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
 {
-    private const string Healthy = @"^Healthy: \S+ has led ";
     private const string SteppedDown = @"^VICTIM, the leader of \S+, has stepped down\.$";
+    private const string Warning = @"^VICTIM, the leader of \S+, has (stepped down|missed a renewal)\.$";
     private const string NoLeader = @"^\S+ has had no leader since \S+ UTC: ";
 
     private bool IsOnRedis => run.Store == "redis";
@@ -61,6 +61,9 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
         }
 
         Findings.AssertNone("The page said something untrue", findings);
+        // A leader steps down a second before its lease expires, so the page can warn while it still shows that term.
+        var paused = leaders[Array.FindIndex(Faults, fault => fault.Name == "Pause renewals")];
+        Assert.Contains(states, state => state.Term == paused.Term && Matches(state.Sentence, Warning, paused));
         Assert.Equal(IsOnRedis, states.Exists(state => state.Board.Contains("unless renewed")));
         Assert.Equal(IsOnRedis, states.Exists(state => state.Sentence.Contains("has missed a renewal")));
         Assert.Equal(!IsOnRedis, states[^1].Board.Contains("database session holds the lock"));
@@ -73,8 +76,12 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
     /// <summary>Returns a finding, or null if the banner is true.</summary>
     private string? Judge(PageState state, List<PageState> leaders)
     {
-        if (Regex.IsMatch(state.Sentence, Healthy))
-            return null;
+        if (state.Sentence.StartsWith("Healthy", StringComparison.Ordinal))
+        {
+            var current = leaders.FindLast(leader => leader.At <= state.At)?.Leader;
+            var namesCurrent = state.Sentence.StartsWith($"Healthy: {current} has led ", StringComparison.Ordinal);
+            return namesCurrent && state.Leader == current ? null : $"while {current} leads: {state.Sentence}";
+        }
 
         var index = Array.FindIndex(Faults, fault => state.Drill.StartsWith(fault.Name, StringComparison.Ordinal));
         if (index < 0)
@@ -115,9 +122,9 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
     /// <param name="Banners">The patterns of the banners that are true until another node leads.</param>
     private sealed record Fault(string Name, string Reason, string[] Banners)
     {
-        /// <summary>A healthy successor gets no warning, but its predecessor may still be cut off.</summary>
+        /// <summary>A healthy successor gets no warning, but its predecessor may still be cut off or restarting.</summary>
         public string[] WarningsAfterTakeover =>
-            Name == "Disconnect from store" ? [@" UTC, but VICTIM stopped sending heartbeats\.$"] : [];
+            Name is "Disconnect from store" or "Kill process" ? [@" UTC, but VICTIM stopped sending heartbeats\.$"] : [];
     }
 }
 

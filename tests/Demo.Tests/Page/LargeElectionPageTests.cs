@@ -15,10 +15,16 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
         var worker = await LeaderAsync("--node-id z-last");
         using var queried = new StubHttpServer(_ => StubHttpServer.Http("404 Not Found"));
         using var notQueried = new StubHttpServer(_ => "");
+        // The page reads a copy in memory. On a slow machine, reading 251 files would time out, and the worker would
+        // remove the members that send no heartbeats.
+        await Wait.UntilAsync(async () => (await Files.ListAsync(Election, default)).Count > 0, "the worker joins");
+        var leader = (await Files.ListAsync(Election, default))[0];
+        await Memory.AcquireAsync(new Candidacy(Election, leader.Id, TimeSpan.FromMinutes(10)), default);
+        await Memory.HeartbeatAsync(leader, default);
         // Members with equal priority are sorted by ID.
         for (var i = 0; i < 250; i++)
-            await JoinAsync($"n{i:000}", i < 16 ? queried.Address : notQueried.Address);
-        var dashboard = await AdminDashboardAsync();
+            await JoinAsync($"n{i:000}", i < 16 ? queried.Address : notQueried.Address, Memory);
+        var dashboard = await AdminDashboardAsync(Memory);
         var version = Regex.Escape((await worker.ElectionAsync()).GetProperty("version").GetString()!);
         const string reason =
             "Not queried: the page queries only the leader and the first 16 members of each election, up to 64 nodes";
@@ -30,7 +36,8 @@ public sealed class LargeElectionPageTests(ITestOutputHelper output) : PageTestB
                         $"(?s)>z-last</th>.*data-role=\"leader\">leader</span>.*data-fact=\"version\">{version}</span>")
                     && Regex.Count(page, $"title=\"{reason}\"") == 2 * (200 - 16)
                     && !page.Contains("Not queried yet", StringComparison.Ordinal),
-            "the leader's row shows its version and the other rows explain why they have none");
+            "the leader's row shows its version and the other rows explain why they have none",
+            within: TimeSpan.FromSeconds(90));
 
         Assert.Empty(notQueried.Requests);
         using var visitor = new Visitor(dashboard);

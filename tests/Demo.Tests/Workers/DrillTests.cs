@@ -182,8 +182,17 @@ public sealed class DrillTests : IDisposable
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, $"{worker.Address}{Drills}/kill");
         request.Headers.Authorization = new("Bearer", Token);
-        using var response = await http.SendAsync(request);
-        Assert.Equal(202, (int)response.StatusCode);
+        try
+        {
+            using var response = await http.SendAsync(request);
+            Assert.Equal(202, (int)response.StatusCode);
+        }
+        catch (HttpRequestException lost) when (lost.InnerException is IOException)
+        {
+            // The kill can reset the connection before a slow client has read the response. The exit code proves that
+            // the command was accepted.
+        }
+
         Assert.Equal(OperatingSystem.IsWindows() ? -1 : 128 + Signal.Kill, await worker.WaitForExitAsync());
         Assert.DoesNotContain(worker.Output, l => l.Contains("LOST LEADERSHIP", StringComparison.Ordinal));
     }

@@ -39,8 +39,8 @@ public abstract class PageTestBase : IAsyncLifetime
         (await store.AcquireAsync(
             new Candidacy(Election, new CandidateId(node, "1"), TimeSpan.FromMinutes(1)), default)).Term;
 
-    protected async Task JoinAsync(string node, string? address = null) =>
-        await Files.HeartbeatAsync(
+    protected async Task JoinAsync(string node, string? address = null, IElectionStore? store = null) =>
+        await (store ?? Files).HeartbeatAsync(
             new Member(Election, new CandidateId(node, "1"), Role.Follower, 0, address, 0), default);
 
     private protected async Task<WorkerInProcess> LeaderAsync(
@@ -59,8 +59,8 @@ public abstract class PageTestBase : IAsyncLifetime
         IElectionStore? store = null, params string[] variables) =>
         Own(await DashboardInProcess.StartAsync(Folder, store, variables));
 
-    private protected Task<DashboardInProcess> AdminDashboardAsync() =>
-        DashboardAsync(null, $"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
+    private protected Task<DashboardInProcess> AdminDashboardAsync(IElectionStore? store = null) =>
+        DashboardAsync(store, $"DASHBOARD_ADMIN_TOKEN={PageToken}", $"ELECTION_ADMIN_TOKEN={WorkersToken}");
 
     protected T Own<T>(T owned)
         where T : IAsyncDisposable
