@@ -51,3 +51,8 @@ jobs:
         with:
           name: test-results-${{ matrix.suite }}
           path: artifacts/test-results
+
+  minimum-drivers:
+    # This job is skipped together with the list.
+    needs: list
+    uses: ./.github/workflows/minimum-drivers.yml

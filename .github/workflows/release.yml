@@ -35,6 +35,11 @@ jobs:
           path: artifacts/test-results
           overwrite: true
 
+  minimum-drivers:
+    uses: ./.github/workflows/minimum-drivers.yml
+    permissions:
+      contents: read
+
   pack:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
@@ -69,7 +74,7 @@ jobs:
   # Only this job can obtain a key, and it runs no code from the repository.
   publish:
     if: github.event_name == 'push' && startsWith(github.ref, 'refs/tags/')
-    needs: [test, integration, pack]
+    needs: [test, integration, minimum-drivers, pack]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
