@@ -73,7 +73,8 @@ public sealed class WarmCache<T>
     /// </summary>
     /// <remarks>
     /// It works on any replica, also before the host has started and while the job is paused. Concurrent calls share a
-    /// load. A replica loads for itself if the cache's Redis is unavailable, if it cannot use the shared value, if
+    /// load. It needs the election's store, so it throws during an outage of a Redis that also holds the election.
+    /// A replica loads for itself if only the cache's Redis is unavailable, if it cannot use the shared value, if
     /// there is none and no run will come, or if a test or a deployment on standby has no leader.
     /// The caller then receives any exception of the loader. After a failure, the previous copy stays.
     /// </remarks>
