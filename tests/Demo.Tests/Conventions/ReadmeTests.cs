@@ -7,7 +7,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace AspireElection.Tests.Conventions;
 
-/// <summary>Compiles every C# example in the README and in <c>docs/</c>, and runs several.</summary>
+/// <summary>Compiles the C# examples in the README and in <c>docs/</c>, and runs several.</summary>
 [Suite(TestSuite.Smoke)]
 public sealed class ReadmeTests
 {
@@ -28,6 +28,40 @@ public sealed class ReadmeTests
         global using Microsoft.Extensions.DependencyInjection;
         global using Microsoft.Extensions.Hosting;
         global using Microsoft.Extensions.Logging;
+        """;
+
+    /// <summary>Declares what the fragments of the README and the cache guide take for granted.</summary>
+    private const string FragmentContext = """
+        global using System.Net;
+        global using System.Text.Json;
+        global using System.Text.Json.Serialization;
+        global using AspireElection.Caching;
+        global using AspireElection.Hosting;
+        global using Microsoft.EntityFrameworkCore;
+        global using static Given;
+
+        static class Given
+        {
+            public static WebApplicationBuilder builder;
+            public static ElectionBuilder election;
+            public static ShopContext shop;
+            public static WarmCache<Catalog> catalog;
+            public static WarmCache<Rates> rates;
+            public static ILogger logger;
+            public static CancellationToken token;
+            public static string code;
+
+            public static Task<Catalog> LoadCatalogAsync(IServiceProvider services, CancellationToken token) => null;
+        }
+
+        sealed record Catalog;
+
+        sealed record Currency(string Code, decimal Price);
+
+        sealed class ShopContext : DbContext
+        {
+            public DbSet<Currency> Currencies => Set<Currency>();
+        }
         """;
 
     /// <summary>
@@ -56,6 +90,18 @@ public sealed class ReadmeTests
     }
 
     [Fact]
+    public void The_fragments_of_the_readme_and_the_cache_guide_compile_as_one_program()
+    {
+        var statementsFirst = CodeBlocks.Read("README.md", "cs")
+            .Concat(CodeBlocks.Read("docs/guides/cache-warming.md", "cs"))
+            .SelectMany(block => SyntaxFactory.ParseCompilationUnit(block).Members)
+            .OrderByDescending(member => member.IsKind(SyntaxKind.GlobalStatement));
+        var program = string.Concat(statementsFirst.Select(member => member.ToFullString()));
+
+        Assert.Empty(Compile("fragments", [FragmentContext, program], Stream.Null));
+    }
+
+    [Fact]
     public void A_copy_of_the_worker_compiles_without_the_demo_plumbing_and_without_internals()
     {
         var worker = Path.Combine(SourceFolder.Root, "Workers");
@@ -77,6 +123,21 @@ public sealed class ReadmeTests
                         Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")),
                 "the job has run");
             // Windows has no SIGTERM, so the example's graceful exit is not checked there.
+            if (!OperatingSystem.IsWindows())
+            {
+                running.Stop();
+                Assert.Equal(0, await running.WaitForExitAsync());
+            }
+        });
+
+    [Fact]
+    public Task The_example_that_waits_after_the_start_exits_with_code_0_on_SIGTERM() =>
+        RunAsync("docs/reference/jobs.md", 0, async running =>
+        {
+            await Wait.UntilAsync(
+                () => running.Output.Any(line => line.Contains("Application started", StringComparison.Ordinal)),
+                "the host has started",
+                within: WorkerProcess.StartTimeout);
             if (!OperatingSystem.IsWindows())
             {
                 running.Stop();
@@ -132,7 +193,7 @@ public sealed class ReadmeTests
                 Assert.Empty(Compile(Path.GetFileNameWithoutExtension(program), Programs(page)[number], file));
             var configuration = Path.Combine(AppContext.BaseDirectory, "Workers.runtimeconfig.json");
             var info = new ProcessStartInfo(
-                "dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\"")
+                "dotnet", $"exec --runtimeconfig \"{configuration}\" \"{program}\" --urls http://127.0.0.1:0")
             { WorkingDirectory = folder.Path };
             await using var running = new WorkerProcess(info, folder.AsTempDirectory);
             await verify(running);
