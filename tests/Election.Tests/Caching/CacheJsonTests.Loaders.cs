@@ -198,6 +198,7 @@ public sealed partial class CacheJsonTests
     private sealed class Batch(IEnumerable<int> source)
     {
         private readonly IEnumerable<int> _items = source;
+        private readonly Lazy<List<int>> _oldest = new();
         private List<int>? _sorted;
 
         public int Computations { get; private set; }
@@ -207,6 +208,10 @@ public sealed partial class CacheJsonTests
         public List<int> Related => [++Computations];
 
         public List<int> Sorted => _sorted ??= [++Computations];
+
+        public List<int> Newest => field ??= [++Computations];
+
+        public List<int> Oldest => [.. _oldest.Value, ++Computations];
     }
 
     private sealed class Employee

@@ -57,7 +57,7 @@ internal static class MemberLiveness
         (snapshot.IsUnused || !AwaitsHeartbeats(snapshot, now));
 
     /// <summary>Whether running nodes may be missing, because the store was unavailable or has lost its data.</summary>
-    private static bool AwaitsHeartbeats(MonitorSnapshot snapshot, DateTimeOffset now)
+    public static bool AwaitsHeartbeats(this MonitorSnapshot snapshot, DateTimeOffset now)
     {
         // A leader that stops releases its lease, and one that crashes stays a member.
         var lostAt = snapshot is { Members: [], Vacancy: { PreviousLeader: not null, Released: false } vacancy }

@@ -47,7 +47,7 @@ internal static class WarningText
     public static string? DescribeAbandonedMigrations(MonitorSnapshot snapshot, DateTimeOffset now)
     {
         var showsWarnings = snapshot is { IsComplete: true, Outage: null, Leader: not null };
-        if (!showsWarnings)
+        if (!showsWarnings || snapshot.AwaitsHeartbeats(now))
             return null;
 
         var migrations = snapshot.Jobs.FirstOrDefault(job => job.Job == MigrationJob.JobName);

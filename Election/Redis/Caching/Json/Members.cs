@@ -56,7 +56,7 @@ internal static class Members
         property.Set is not null || property.AssociatedParameter is not null;
 
     /// <summary>Lists the fields, including inherited ones, except for the framework's non-public fields.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A trimmed field is only not compared.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A trimmed field is only not checked.")]
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null
         ? []
         : type.GetFields(Declared).Where(field => field.IsPublic || !IsFramework(type)).Concat(FieldsOf(type.BaseType));
