@@ -33,6 +33,8 @@ internal sealed class SqlMigrationStep(
 
     public IReadOnlyList<SqlMigration> Files => files;
 
+    public bool IsObserver { get; init; }
+
     private NpgsqlDataSource Database =>
         findDatabase?.Invoke()
         ?? throw new InvalidOperationException(
@@ -43,15 +45,15 @@ internal sealed class SqlMigrationStep(
         try
         {
             var database = Database;
-            // An observer's role may be read-only, so it must not have to search for a writable host.
-            if (database is NpgsqlMultiHostDataSource hosts)
+            // An observer's role may be read-only, and the search for a writable host waits for any that is down.
+            if (IsObserver && database is NpgsqlMultiHostDataSource)
             {
-                var reachable = hosts.WithTargetSession(TargetSessionAttributes.PreferPrimary);
-                if (await HasAllFilesAsync(reachable, cancellationToken))
+                await using var anyHost = await database.OpenConnectionAsync(cancellationToken);
+                if (HasAllFiles(await AppliedMigrations.ReadAsync(anyHost, _searchPath, cancellationToken)))
                     return true;
             }
 
-            return await HasAllFilesAsync(database, cancellationToken);
+            return HasAllFiles(await AppliedMigrations.ReadAsync(database, _searchPath, cancellationToken));
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -118,11 +120,8 @@ internal sealed class SqlMigrationStep(
         }
     }
 
-    private async Task<bool> HasAllFilesAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
-    {
-        var applied = await AppliedMigrations.ReadAsync(database, _searchPath, cancellationToken);
-        return files.All(file => applied.GetValueOrDefault(file.File) == file.Checksum);
-    }
+    private bool HasAllFiles(Dictionary<string, string> applied) =>
+        files.All(file => applied.GetValueOrDefault(file.File) == file.Checksum);
 
     private async Task<Dictionary<string, string>> ReadAppliedAsync(CancellationToken cancellationToken)
     {

@@ -44,7 +44,10 @@ public static class SqlMigrationsExtensions
             FindDatabase(services, name),
             files(services),
             CandidateFactory.GetOptions(services, name).LeaseDuration,
-            CandidateFactory.CreateLogger(services)));
+            CandidateFactory.CreateLogger(services))
+        {
+            IsObserver = CandidateFactory.GetOptions(services, name).Observer,
+        });
     }
 
     /// <summary>

@@ -64,6 +64,7 @@ public sealed class SeveralHostsMigrationTests : IAsyncLifetime
     [InlineData("none")]
     [InlineData("standby")]
     [InlineData("primary")]
+    [InlineData("frozen primary")]
     public async Task An_observer_with_a_read_only_role_sees_the_migrations_while_a_host_is_down(string stopped)
     {
         await using var migrator = Create("migrator", _primary.ConnectionString);
@@ -73,11 +74,14 @@ public sealed class SeveralHostsMigrationTests : IAsyncLifetime
         await Wait.UntilAsync(
             async () => await _standby.QueryAsync($"SELECT pg_last_wal_replay_lsn() >= '{position}'") is true,
             "the standby has the migrations");
-        if (stopped != "none")
+        if (stopped == "frozen primary")
+            _primary.Freeze();
+        else if (stopped != "none")
             await (stopped == "standby" ? _standby : _primary).StopAsync();
 
-        // Npgsql would otherwise skip the stopped host at the second attempt.
-        await using var observer = Create("observer", $"{ConnectionString};Username=reader;Host Recheck Seconds=0");
+        // With these settings, the observer cannot succeed by waiting until Npgsql skips the host that is down.
+        var settings = $"{ConnectionString};Username=reader;Host Recheck Seconds=0;Timeout=120";
+        await using var observer = Create("observer", settings);
         await observer.WaitForAsync();
 
         Assert.Equal("migrator", (await observer.StateAsync())!.LastNode);
@@ -86,9 +90,7 @@ public sealed class SeveralHostsMigrationTests : IAsyncLifetime
     [Fact]
     public async Task A_former_primary_that_was_made_read_only_is_skipped()
     {
-        await _standby.QueryAsync("SELECT pg_promote()");
-        await _standby.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");
-        await _standby.RestartAsync(keepData: true);
+        await MakeFirstHostAReadOnlyPrimaryAsync();
         await using var migrator = Create("migrator", ConnectionString);
         await using var observer = Create("observer", ConnectionString);
 
@@ -123,13 +125,18 @@ public sealed class SeveralHostsMigrationTests : IAsyncLifetime
         }
     }
 
-    [Fact]
-    public async Task The_types_of_the_primary_are_reloaded()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_types_of_the_writable_host_are_reloaded(bool hasReadOnlyPrimary)
     {
+        if (hasReadOnlyPrimary)
+            await MakeFirstHostAReadOnlyPrimaryAsync();
+
         var builder = new NpgsqlDataSourceBuilder($"{ConnectionString};Maximum Pool Size=1");
         await using var source = builder.MapEnum<DayOfWeek>("weekday").BuildMultiHost();
         await using var command =
-            source.WithTargetSession(TargetSessionAttributes.Primary).CreateCommand("SELECT 'monday'::weekday");
+            source.WithTargetSession(TargetSessionAttributes.ReadWrite).CreateCommand("SELECT 'monday'::weekday");
         await Assert.ThrowsAsync<PostgresException>(() => command.ExecuteScalarAsync());
         await using var replica = new Replica("migrator", _store, election => election
             .AddSqlMigrations(_ => [new SqlMigration("1.sql", "CREATE TYPE weekday AS ENUM ('monday')")])
@@ -138,6 +145,13 @@ public sealed class SeveralHostsMigrationTests : IAsyncLifetime
         await replica.WaitForAsync();
 
         Assert.Equal(DayOfWeek.Monday, await command.ExecuteScalarAsync());
+    }
+
+    private async Task MakeFirstHostAReadOnlyPrimaryAsync()
+    {
+        await _standby.QueryAsync("SELECT pg_promote()");
+        await _standby.QueryAsync("ALTER SYSTEM SET default_transaction_read_only = on");
+        await _standby.RestartAsync(keepData: true);
     }
 
     private Replica Create(string node, string connectionString) => new(

@@ -20,14 +20,16 @@ internal static class NpgsqlHosts
     private static readonly PropertyInfo? Pool =
         Type.GetType("Npgsql.Internal.NpgsqlConnector, Npgsql")?.GetProperty("DataSource", Internal);
 
-    /// <summary>Returns a view of the data source that prefers the primary, or null if it offers no choice.</summary>
-    public static DbDataSource? FindPrimary(DbDataSource source)
-    {
-        if (WithTargetSession?.DeclaringType!.IsInstanceOfType(source) != true)
-            return null;
+    public static bool OffersChoice(DbDataSource source) =>
+        WithTargetSession?.DeclaringType!.IsInstanceOfType(source) == true;
 
-        var target = Enum.Parse(WithTargetSession.GetParameters()[0].ParameterType, "PreferPrimary");
-        return (DbDataSource?)WithTargetSession.Invoke(source, [target]);
+    /// <summary>Returns a view of a data source for which <see cref="OffersChoice"/> is true.</summary>
+    /// <param name="source">The data source.</param>
+    /// <param name="target">The name of a member of <c>TargetSessionAttributes</c>.</param>
+    public static DbDataSource Choose(DbDataSource source, string target)
+    {
+        var attributes = Enum.Parse(WithTargetSession!.GetParameters()[0].ParameterType, target);
+        return (DbDataSource)WithTargetSession.Invoke(source, [attributes])!;
     }
 
     /// <summary>Returns the pool of an open Npgsql connection, or null if that is its data source itself.</summary>
