@@ -122,9 +122,10 @@ public abstract class RunAllTests(ElectionRun run, ITestOutputHelper output)
     /// <param name="Banners">The patterns of the banners that are true until another node leads.</param>
     private sealed record Fault(string Name, string Reason, string[] Banners)
     {
-        /// <summary>A healthy successor gets no warning, but its predecessor may still be cut off or restarting.</summary>
-        public string[] WarningsAfterTakeover =>
-            Name is "Disconnect from store" or "Kill process" ? [@" UTC, but VICTIM stopped sending heartbeats\.$"] : [];
+        /// <summary>A healthy successor gets no warning, but its predecessor may be cut off or restarting.</summary>
+        public string[] WarningsAfterTakeover => Name is "Disconnect from store" or "Kill process"
+            ? [@" UTC, but VICTIM stopped sending heartbeats\.$"]
+            : [];
     }
 }
 

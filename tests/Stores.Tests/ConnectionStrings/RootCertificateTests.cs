@@ -17,7 +17,6 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
     [InlineData("sslmode=verify-ca&sslrootcert=PRIVATE", null, null)]
     [InlineData("sslmode=verify-full&sslrootcert=PRIVATE", "system", null)]
     [InlineData("sslmode=require sslrootcert=PRIVATE", null, null)]
-    [InlineData("sslmode=verify-full&sslrootcert=PUBLIC.missing", null, null)]
     [InlineData("sslmode=require", "PRIVATE", "PUBLIC")]
     [InlineData("sslmode=verify-ca", null, "PRIVATE")]
     public async Task The_store_and_SQL_files_refuse_an_issuer_that_only_the_system_trusts(
@@ -25,6 +24,14 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
     {
         Assert.Contains("handshake", await MigrateAsync("postgres", parameters, variable, defaultFile));
         Assert.Contains("handshake", await MigrateAsync("memory", parameters, variable, defaultFile));
+    }
+
+    [Fact]
+    public async Task A_missing_root_file_is_named_although_the_system_trusts_the_server()
+    {
+        var error = await MigrateAsync("postgres", "sslmode=verify-full&sslrootcert=PUBLIC.missing", null, null);
+
+        Assert.Contains(server.Expand("PUBLIC.missing"), error);
     }
 
     [Theory]
@@ -50,7 +57,7 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
     {
         var outcome = await MigrateAsync("postgres", parameters, variable, defaultFile);
 
-        Assert.Contains(IsNpgsql9 ? MigrateCommand.Migrated : "handshake", outcome);
+        Assert.Matches(IsNpgsql9 ? MigrateCommand.Migrated : "handshake|Could not find file", outcome);
     }
 
     private async Task<string> MigrateAsync(string store, string parameters, string? variable, string? defaultFile)

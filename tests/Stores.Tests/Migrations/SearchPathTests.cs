@@ -20,7 +20,7 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     private readonly string _database = $"shop_{Guid.NewGuid():N}";
 
     [Theory]
-    [InlineData(true, "acme,public", "acme")]
+    [InlineData(true, "acme,public", "acme", Traits = [DriverTrait.Name, DriverTrait.Current])]
     [InlineData(false, "acme", null)]
     public async Task A_tenant_that_finds_other_tables_is_warned_once_for_each_and_the_remedy_migrates_it(
         bool usesContext, string correctedPath, string? schema)
@@ -37,7 +37,7 @@ public sealed class SearchPathTests(PostgresServer postgres) : IClassFixture<Pos
     }
 
     [Theory]
-    [InlineData(true)]
+    [InlineData(true, Traits = [DriverTrait.Name, DriverTrait.Current])]
     [InlineData(false)]
     public async Task A_database_that_is_older_than_its_first_schema_is_not_migrated_twice(bool usesContext)
     {
