@@ -134,6 +134,7 @@ public sealed partial class CacheJsonTests
         Fails((IPAddress.Loopback, LoadTeam(), rows));
         Fails(new { Team = LoadTeam(), Rows = rows });
         Fails((LoadTeam(), new Batch(rows)));
+        Fails((LoadTeam(), new Batch([]).WithLate(rows)));
         Fails(Tuple.Create(LoadTeam(), KeyValuePair.Create("a", rows)));
 
         static void Fails<T>(T value)
@@ -200,6 +201,7 @@ public sealed partial class CacheJsonTests
         private readonly IEnumerable<int> _items = source;
         private readonly Lazy<List<int>> _oldest = new();
         private List<int>? _sorted;
+        private IEnumerable<int>? _late;
 
         public int Computations { get; private set; }
 
@@ -212,6 +214,14 @@ public sealed partial class CacheJsonTests
         public List<int> Newest => field ??= [++Computations];
 
         public List<int> Oldest => [.. _oldest.Value, ++Computations];
+
+        public IEnumerable<int>? Late => _late;
+
+        public Batch WithLate(IEnumerable<int> late)
+        {
+            _late = late;
+            return this;
+        }
     }
 
     private sealed class Employee
