@@ -187,10 +187,10 @@ public sealed class DrillTests : IDisposable
             using var response = await http.SendAsync(request);
             Assert.Equal(202, (int)response.StatusCode);
         }
-        catch (HttpRequestException lost) when (lost.InnerException is IOException)
+        catch (HttpRequestException)
         {
-            // The kill can reset the connection before a slow client has read the response. The exit code proves that
-            // the command was accepted.
+            // The kill can reset the connection before a slow client has read the response, and the client's retry is
+            // then refused. The exit code proves that the command was accepted.
         }
 
         Assert.Equal(OperatingSystem.IsWindows() ? -1 : 128 + Signal.Kill, await worker.WaitForExitAsync());

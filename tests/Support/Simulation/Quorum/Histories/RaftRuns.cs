@@ -21,8 +21,10 @@ internal static class RaftRuns
         var run = Parallel.For(0, (long)count, new ParallelOptions { MaxDegreeOfParallelism = threads }, (i, loop) =>
         {
             var history = new RaftHistory(new RaftPlan(first + (ulong)i));
-            if (RunAndCatch(history) is not null)
+            if (RunAndCatch(history) is { } failure)
             {
+                // The report comes from a replay, which lacks the exception if its cause was outside the simulation.
+                output.WriteLine($"seed {first + (ulong)i} failed with {failure}");
                 loop.Break();
                 return;
             }
