@@ -20,6 +20,7 @@ internal static class Releases
         new("b73c0c6", Defines: ["lossy and request marks of warm caches"]),
         new("62c5220", Defines: ["unshared values", "relayed waiters"]),
         new("9fb43e2", Defines: []),
+        new("f4174cc", Defines: []),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
