@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using AspireElection.FaultNodes;
 using AspireElection.Tests.Servers;
 using Npgsql;
@@ -47,6 +48,18 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
         string parameters, string? variable, string? defaultFile) =>
         Assert.Equal(MigrateCommand.Migrated, await MigrateAsync("postgres", parameters, variable, defaultFile));
 
+    /// <summary>Behind a firewall, each download would delay a login until it times out.</summary>
+    [Theory]
+    [InlineData("PUBLIC")]
+    [InlineData("PUBLIC.der")]
+    [InlineData("BUNDLE")]
+    public async Task A_root_in_a_PEM_or_DER_file_is_not_downloaded(string file) =>
+        Assert.Equal(0, await CountDownloadsAsync(file));
+
+    [Fact]
+    public async Task A_root_in_a_PFX_file_is_accepted_although_Npgsql_9_tries_to_download_it() =>
+        Assert.Equal(IsNpgsql9, await CountDownloadsAsync("PUBLIC.pfx") > 0);
+
     /// <summary>Npgsql 10 trusts only the file that it finds, and takes "system" for the name of one.</summary>
     [Theory]
     [InlineData("sslmode=verify-full", "system", null)]
@@ -58,6 +71,14 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
         var outcome = await MigrateAsync("postgres", parameters, variable, defaultFile);
 
         Assert.Matches(IsNpgsql9 ? MigrateCommand.Migrated : "handshake|Could not find file", outcome);
+    }
+
+    private async Task<int> CountDownloadsAsync(string file)
+    {
+        var before = server.Downloads;
+        var outcome = await MigrateAsync("postgres", $"sslmode=verify-full&sslrootcert={file}", null, null);
+        Assert.Equal(MigrateCommand.Migrated, outcome);
+        return server.Downloads - before;
     }
 
     private async Task<string> MigrateAsync(string store, string parameters, string? variable, string? defaultFile)
@@ -92,8 +113,12 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
     {
         private readonly TestIssuer _public = new();
         private readonly TestIssuer _private = new();
+        private readonly StubHttpServer _issuerSite = new(_ => StubHttpServer.Http("404 Not Found"));
 
         public PostgresServer Postgres { get; } = new();
+
+        /// <summary>The number of requests for the root at the URL in the intermediate certificate.</summary>
+        public int Downloads => _issuerSite.Requests.Count;
 
         private string BundleFile => Path.ChangeExtension(_private.CertificateFile, "bundle");
 
@@ -105,7 +130,11 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
 
         public async ValueTask InitializeAsync()
         {
-            using var intermediate = new TestIssuer(_public);
+            using var root = X509CertificateLoader.LoadCertificateFromFile(_public.CertificateFile);
+            await File.WriteAllBytesAsync(Expand("PUBLIC.der"), root.Export(X509ContentType.Cert));
+            await File.WriteAllBytesAsync(Expand("PUBLIC.pfx"), root.Export(X509ContentType.Pfx));
+
+            using var intermediate = new TestIssuer(_public, $"{_issuerSite.Address}/root.cer");
             var certificate = intermediate.Issue(includesAddress: true);
             await File.WriteAllTextAsync(BundleFile, Concatenate(_private.CertificateFile, _public.CertificateFile));
             await Postgres.StartAsync();
@@ -116,6 +145,7 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
         {
             _public.Dispose();
             _private.Dispose();
+            _issuerSite.Dispose();
             return Postgres.DisposeAsync();
         }
 

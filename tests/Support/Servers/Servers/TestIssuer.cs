@@ -14,11 +14,15 @@ internal sealed class TestIssuer : IDisposable
     private readonly X509Certificate2 _certificate;
 
     /// <param name="parent">The issuer of an intermediate authority, or null for a root.</param>
-    public TestIssuer(TestIssuer? parent = null)
+    /// <param name="parentUrl">Where the certificate tells clients to download that of its issuer.</param>
+    public TestIssuer(TestIssuer? parent = null, string? parentUrl = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={_folder.Name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        if (parentUrl is not null)
+            request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(null, [parentUrl]));
+
         _certificate = parent?.Sign(request, key) ??
             request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
         File.WriteAllText(CertificateFile, _certificate.ExportCertificatePem());
