@@ -87,7 +87,10 @@ public sealed class WarmCache<T>
     /// <exception cref="StoreUnavailableException">
     /// The election's store did not accept the request. The replica repeats it in the background.
     /// </exception>
-    /// <exception cref="OperationCanceledException">The token was canceled, or the host is stopping.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// The token was canceled, or the host is stopping. A stopping host first waits up to 5 seconds to store the
+    /// request, so that the other replicas still get the edit.
+    /// </exception>
     public ValueTask<T> RefreshAsync(CancellationToken cancellationToken = default) =>
         _replica is null ? new(_fixed!.Value) : new(ValueOfAsync(_replica.RefreshAsync().AbandonOn(cancellationToken)));
 

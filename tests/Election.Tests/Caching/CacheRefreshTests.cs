@@ -336,20 +336,18 @@ public sealed partial class CacheRefreshTests : SimulatedHostTests
         return Assert.Single(report.Entries).Value;
     }
 
-    private async Task<Replica> WarmAsync(string node)
+    private async Task<Replica> WarmAsync(string node, IElectionStore? store = null)
     {
-        var replica = await Create(node).StartAsync();
+        var replica = await Create(node, store: store).StartAsync();
         await CacheOf(replica).GetAsync();
         return replica;
     }
 
-    private Replica Create(string node, Action<ElectionBuilder>? add = null)
+    private Replica Create(string node, Action<ElectionBuilder>? add = null, IElectionStore? store = null)
     {
-        return CreateHost(node, election =>
-        {
-            election.AddCacheWarming(Name, Period, LoadAsync);
-            add?.Invoke(election);
-        });
+        return CreateHost(node, AddCache + add, store: store);
+
+        void AddCache(ElectionBuilder election) => election.AddCacheWarming(Name, Period, LoadAsync);
 
         async Task<int> LoadAsync(IServiceProvider services, CancellationToken token)
         {
@@ -360,10 +358,14 @@ public sealed partial class CacheRefreshTests : SimulatedHostTests
         }
     }
 
-    private Replica CreateHost(string node, Action<ElectionBuilder> add, Action<ElectionOptions>? configure = null) =>
+    private Replica CreateHost(
+        string node,
+        Action<ElectionBuilder> add,
+        Action<ElectionOptions>? configure = null,
+        IElectionStore? store = null) =>
         new(
             node,
-            Store,
+            store ?? Store,
             add + (election => election.Services.AddSingleton<ISharedValue>(Redis)),
             configure + (options => options.LeaseDuration = Replica.DefaultLeaseDuration));
 }
