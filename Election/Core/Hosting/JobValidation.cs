@@ -26,11 +26,23 @@ internal static class JobValidation
                 $"{(work.Class == Function ? "a job's name" : $"{work.Class}.Name")} is '{work.Name}'; " +
                 $"allowed: {ElectionOptionsValidator.NameRule}")
             .Concat(all.GroupBy(work => work.Name, work => work.Class).Where(same => same.Count() > 1)
-                .Select(same => $"'{same.Key}' is the name of {string.Join(" and ", same)}; job names must be unique"))
+                .Select(same => DescribeDuplicate(same.Key, same, hosted)))
             .Concat(jobs.Select(ValidateSchedule).Concat(hosted.Select(s => s.Validate(services))).OfType<string>())
             .ToList();
         if (problems.Count > 0)
             throw new InvalidOperationException($"Jobs of election '{election}': {string.Join("; ", problems)}");
+    }
+
+    private static string DescribeDuplicate(
+        string name, IEnumerable<string> classes, IReadOnlyList<ServiceRegistration> hosted)
+    {
+        var problem = $"'{name}' is the name of {string.Join(" and ", classes)}; job names must be unique";
+        if (!hosted.Any(service => service.Name == name))
+            return problem;
+
+        // A service is named after its class by default, so the application's code may have no name to change.
+        return $"{problem}, so give each service its own, as in AddHostedService<T>(name: \"orders\") or with " +
+            "PartitionOptions.Name";
     }
 
     /// <summary>Returns the name of the application's class, even if the library wraps it.</summary>

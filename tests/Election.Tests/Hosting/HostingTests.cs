@@ -83,11 +83,29 @@ public sealed class HostingTests
         var exception = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
         Assert.StartsWith(
             "Jobs of election 'jobs': Idle.Name is 'no name'; allowed: 1 to 128 characters of A-Z a-z 0-9 . _ -; "
-            + "'Idle' is the name of Idle and Idle; job names must be unique; InvalidCronJob.Schedule: "
+            + "'Idle' is the name of Idle and Idle; job names must be unique, so give each service its own, as in "
+            + "AddHostedService<T>(name: \"orders\") or with PartitionOptions.Name; InvalidCronJob.Schedule: "
             + "'0 25 * * *' is not a valid cron expression: ",
             exception.Message,
             StringComparison.Ordinal);
         Assert.DoesNotContain('\n', exception.Message);
+    }
+
+    [Fact]
+    public async Task Two_services_of_one_generic_class_start_once_they_are_named_as_the_error_advises()
+    {
+        using var unnamed = Build(election => election.UseInProcess()
+            .AddHostedService<Outbox<int>>()
+            .AddHostedService<Outbox<string>>());
+        using var named = Build(election => election.UseInProcess()
+            .AddHostedService<Outbox<int>>(name: "orders")
+            .AddHostedService<Outbox<string>>(name: "mails"));
+
+        var exception = await Assert.ThrowsAsync<InvalidOperationException>(() => unnamed.StartAsync());
+        await named.StartAsync();
+        await named.StopAsync();
+
+        Assert.Contains("AddHostedService<T>(name: \"orders\")", exception.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -122,6 +140,11 @@ public sealed class HostingTests
 
         public Task<JobOutcome> RunAsync(JobContext context, CancellationToken stopping) =>
             Task.FromResult(JobOutcome.Done);
+    }
+
+    private sealed class Outbox<TMessage> : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.CompletedTask;
     }
 
     private sealed class Idle : IHostedService

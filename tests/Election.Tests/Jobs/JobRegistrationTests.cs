@@ -53,6 +53,7 @@ public sealed class JobRegistrationTests
 
         Assert.Contains("a job's name is 'my job'", error.Message, StringComparison.Ordinal);
         Assert.Contains("'twice' is the name of a function and a function", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("AddHostedService", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
