@@ -18,7 +18,7 @@ internal sealed class TestPlans(
     private readonly SemaphoreSlim _oneAtATime = new(1);
     private readonly HashSet<PartitionNode> _nodes = [];
 
-    /// <summary>Gives a partition to a node, or to none, and takes it from every other node.</summary>
+    /// <summary>Assigns a partition to a node and revokes it from all others, or revokes it from that node.</summary>
     public async Task SetOwnerAsync(PartitionNode node, string key, bool owns, CancellationToken cancellationToken)
     {
         await _oneAtATime.WaitAsync(cancellationToken);
@@ -26,7 +26,8 @@ internal sealed class TestPlans(
         {
             _nodes.Add(node);
             var peers = _nodes.Where(peer => peer.Service.PlanElection == node.Service.PlanElection).ToList();
-            var previous = peers.Where(peer => owns != (peer == node) && peer.Local.Find(key) is not null).ToList();
+            var mustRelease = owns ? peers.Where(peer => peer != node) : [node];
+            var previous = mustRelease.Where(peer => peer.Local.Find(key) is not null).ToList();
             if (previous.Count > 0)
                 await WriteAsync(node, key, null, peers, cancellationToken);
             foreach (var peer in previous)

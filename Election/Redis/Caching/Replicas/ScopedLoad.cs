@@ -19,6 +19,8 @@ internal sealed class ScopedLoad<T>(CacheContext<T> cache, IServiceScopeFactory 
         }
         catch (InvalidOperationException unreadable) when (unreadable.InnerException is ObjectDisposedException)
         {
+            // The value has a deferred query whose scope has been disposed, so it can no longer be read. A second load
+            // encodes the value while its scope is open, which runs that query and gives readers a parsed copy.
             return (await LoadEncodedAsync(cancellationToken)).Served;
         }
     }
