@@ -79,7 +79,9 @@ public sealed partial class ReferencePageTests
             .Select(message =>
                 string.Create(
                     CultureInfo.InvariantCulture, $"| {message.EventId} | {message.Level} | {message.Message} |"))
-            .Select(row => row.Replace("| Election '{Election}': ", "| ", StringComparison.Ordinal));
+            .Select(row => row.Replace("| Election '{Election}': ", "| ", StringComparison.Ordinal))
+            // Markdown would hide a type argument as an HTML tag.
+            .Select(row => row.Replace("<T>", @"\<T>", StringComparison.Ordinal));
         Assert.Equal(events, s_logEvents.Split('\n').Where(line => LogEvent().IsMatch(line)));
     }
 
