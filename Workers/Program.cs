@@ -20,7 +20,7 @@ else
 election.AddSqlMigrations(_ => SqlMigration.InAssembly(typeof(Product).Assembly, "Migrations/"))
     .AddCacheWarming("cache-warming", TimeSpan.FromSeconds(10), ProductQuery.LoadNewestAsync,
         options => options.Retry = new() { TimeLimit = TimeSpan.FromSeconds(30) })
-    .AddLeaderJob<StaleMembers>()
+    .AddLeaderJob<StaleMembers>() // Only an example: the library removes stale members itself.
     .AddLeaderJob<Alerts>()
     .AddLeaderJob("report", JobSchedule.Cron("* * * * *"), Report.WriteAsync)
     .AddHostedService<ReplicaWatcher>("replica-watcher");

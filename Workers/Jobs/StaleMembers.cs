@@ -3,7 +3,10 @@ using Microsoft.Extensions.Options;
 
 namespace AspireElection.Workers.Jobs;
 
-/// <summary>Removes members whose heartbeats have stopped, because a killed node cannot deregister itself.</summary>
+/// <summary>
+/// An example of a cleanup job, which removes members whose heartbeats have stopped. Your application does not need
+/// it, because the library's leader already removes them.
+/// </summary>
 internal sealed class StaleMembers(
     ILeaderElection election, IOptionsMonitor<ElectionOptions> options, IServiceProvider services) : ILeaderJob
 {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using AspireElection.DemoPlumbing.AppHost;
 using AspireElection.Resources;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -66,7 +67,11 @@ internal sealed partial class ExitedRestart(
     private async Task RestartAsync(
         string replica, int? exitCode, Func<bool> stillExited, CancellationToken stoppingToken)
     {
-        Console.WriteLine($"{replica} exited with code {exitCode}; restarting it in {s_delay.TotalSeconds} s");
+        var line = $"{replica} exited with code {exitCode}; restarting it in {s_delay.TotalSeconds} s";
+        if (exitCode == Demo.InvalidSettingsExitCode)
+            line += ". Its settings are invalid; for the reason, see its console log in the Aspire dashboard";
+
+        Console.WriteLine(line);
         await Task.Delay(s_delay, clock, stoppingToken);
         if (!stillExited()) return;
         using var limit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
