@@ -50,7 +50,7 @@ tools_of() {
         case $shard:$(shard_field "$shard" 3) in
             *:Election* | *:LongRunning | smoke-* | packaging-layers:*) ;;
             topology-containers:* | packaging-libraries:* | mutants-store-sources:* | sqlserver:*) ;;
-            faults-redis:* | faults-postgres:*) echo redis postgres ;;
+            faults-redis:* | faults-postgres:* | topology-migrations:*) echo redis postgres ;;
             faults-network:*) echo postgres ip nft ;;
             packaging-update:* | packaging-*-redis:*) echo redis ;;
             packaging-*-postgres:*) echo postgres ;;
@@ -64,7 +64,9 @@ tools_of() {
             *:Topology | mutants-*) echo redis postgres etcd ;;
             *:Browser) echo redis postgres chromium ;;
             conformance-variants-*) echo redis valkey-server garnet-server mysqld postgres pgbouncer ;;
-            conformance-*) echo redis postgres etcd kube-apiserver mariadbd azurite-blob ;;
+            conformance-kubernetes:*) echo etcd kube-apiserver ;;
+            conformance-blob:*) echo azurite-blob ;;
+            conformance-*) echo redis postgres etcd mariadbd ;;
             *) echo "$servers" azurite-blob kubectl ;;
         esac
     done | tr ' ' '\n' | sort -u

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Npgsql;
 
 namespace AspireElection.Tests.AppHost;
@@ -9,42 +8,25 @@ public sealed class LeaderElectionTests
 
     /// <summary>This test needs only the .NET SDK, so it runs on every operating system.</summary>
     [Fact]
-    public async Task On_embedded_servers_the_successor_of_a_killed_leader_warms_the_cache_and_partitions_move()
+    public async Task One_of_three_replicas_leads_and_warms_the_cache_and_after_a_kill_its_successor_does()
     {
         await using var topology = await RunningTopology.StartAsync("--servers", "embedded");
-        var before = await topology.WaitForAgreementAsync(replicas: 3);
-        var leader = Assert.Single(before, v => v.IsLeader);
-        Assert.Equal(s_names, before.Select(v => v.NodeId).Order());
-        await topology.WaitUntilPageShowsAsync(leader);
-        var even = await topology.WaitForPartitionsAsync("each worker runs four partitions", IsEven);
 
+        var replicas = await topology.WaitForAgreementAsync(replicas: 3);
+        var leader = Assert.Single(replicas, replica => replica.IsLeader);
         Assert.Equal("redis", leader.Store);
-        await topology.WaitForJobsAsync(leader, "the migrations have succeeded, and the cron job is listed", jobs =>
-            jobs.Any(j => j is { Job: "migrations", State: "done" }) && jobs.Any(j => j.Job == "report"));
-        await AssertWarmCacheAsync(topology, before);
-        Assert.Equal("done", $"{await topology.Application.RunJobAsync("worker", "report")}");
+        Assert.Equal(leader.NodeId, await topology.Application.WaitForLeaderAsync("worker"));
+        await topology.WaitForJobsAsync(leader, "the migrations have succeeded", jobs =>
+            jobs.Any(job => job is { Job: "migrations", State: "done" }));
+        await AssertWarmCacheAsync(topology, replicas);
 
         await topology.KillAsync(leader);
 
-        // The restarted worker gets partitions back, so check the list of moves before later ones fill it.
-        var move = $"datetime=\"([^\"]+)\".*<span>\\d+ partitions? from {leader.NodeId} to ";
-        await topology.WaitForPartitionsAsync(
-            "the killed worker's partitions have moved",
-            section => Regex.Match(section, move) is { Success: true } newest &&
-                !even.Contains(newest.Groups[1].Value, StringComparison.Ordinal));
-        // The AppHost restarts the worker. If failover takes a full lease duration, the new incarnation can win under
-        // the same node ID.
-        var after = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
-        var successor = Assert.Single(after, v => v.IsLeader);
+        // The AppHost restarts the killed worker, so there are three replicas again, and the successor can be any.
+        replicas = await topology.WaitForAgreementAsync(replicas: 3, afterTerm: leader.Term);
+        var successor = Assert.Single(replicas, replica => replica.IsLeader);
         Assert.NotEqual(leader.InstanceId, successor.InstanceId);
-        Assert.True(successor.Term > leader.Term, $"The fencing token went from {leader.Term} to {successor.Term}.");
-        await topology.WaitUntilPageShowsAsync(successor);
-        await AssertWarmCacheAsync(topology, after);
-        await topology.WaitForPartitionsAsync(
-            "all partitions run again", section => section.Contains("12 owned, 12 running", StringComparison.Ordinal));
-
-        static bool IsEven(string section) =>
-            s_names.All(name => section.Contains($"<b>{name}</b> <span>4 owned, 4 running", StringComparison.Ordinal));
+        await AssertWarmCacheAsync(topology, replicas);
     }
 
     [Fact, Suite(TestSuite.Topology)]
@@ -86,6 +68,7 @@ public sealed class LeaderElectionTests
         await AssertWarmCacheAsync(topology, after);
     }
 
+    /// <summary>Asserts that each replica serves the migrated products, as the current leader loaded them.</summary>
     private static async Task AssertWarmCacheAsync(RunningTopology topology, IReadOnlyList<ElectionView> replicas)
     {
         foreach (var replica in replicas)

@@ -65,9 +65,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
             {
                 var views = await ViewsAsync();
                 var leaders = views.Where(v => v.IsLeader).ToList();
-                // The replicas are queried one after another, so two leaders prove a split brain only if they have the
-                // same term.
-                Assert.Distinct(leaders.Select(v => v.Term));
+                await AssertNoSplitBrainAsync(leaders);
                 var agreed = views.Count == replicas
                     && leaders is [var leader]
                     && leader.Term > afterTerm
@@ -80,7 +78,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
         ElectionView replica, string description, Func<IReadOnlyList<JobView>, bool> predicate) =>
         Wait.UntilAsync<IReadOnlyList<JobView>>(description, Wait.Startup, async () =>
         {
-            var jobs = await http.GetFromJsonAsync<JobView[]>(new Uri(AddressOf(replica), "/jobs")) ?? [];
+            var jobs = await http.GetFromJsonAsync<JobView[]>(new Uri(replica.Address, "/jobs")) ?? [];
             return (predicate(jobs) ? jobs : null, string.Join(" | ", jobs.AsEnumerable()));
         });
 
@@ -88,7 +86,7 @@ internal sealed partial class RunningTopology : IAsyncDisposable
     public Task<ProductsView> WaitForProductsAsync(ElectionView replica, long term) =>
         Wait.UntilAsync<ProductsView>($"{replica.NodeId} serves the products of term {term}", Wait.Startup, async () =>
         {
-            var cached = await http.GetFromJsonAsync<ProductsView>(new Uri(AddressOf(replica), "/products"));
+            var cached = await http.GetFromJsonAsync<ProductsView>(new Uri(replica.Address, "/products"));
             return (cached?.Term >= term ? cached : null, $"{cached}");
         });
 
@@ -141,16 +139,38 @@ internal sealed partial class RunningTopology : IAsyncDisposable
         await Application.DisposeAsync();
     }
 
+    /// <summary>
+    /// The replicas are queried one after another, so two of them can claim different terms around a handover. The
+    /// newer term has then begun, and the older leader must have stepped down before it is queried again.
+    /// </summary>
+    private async Task AssertNoSplitBrainAsync(List<ElectionView> leaders)
+    {
+        Assert.Distinct(leaders.Select(leader => leader.Term));
+        var newest = leaders.MaxBy(leader => leader.Term);
+        foreach (var older in leaders.Where(leader => leader != newest))
+        {
+            var current = await ViewAsync(older.Address);
+            Assert.False(
+                current.IsLeader && current.Term == older.Term,
+                $"{older.NodeId} still leads term {older.Term}, although {newest!.NodeId} leads term {newest.Term}.");
+        }
+    }
+
+    private async Task<ElectionView> ViewAsync(Uri address)
+    {
+        var elections = await http.GetFromJsonAsync<ElectionView[]>(new Uri(address, "/election"));
+        return elections![0] with { Address = address };
+    }
+
     private async Task<IReadOnlyList<ElectionView>> ViewsAsync()
     {
-        var one = (await http.GetFromJsonAsync<ElectionView[]>(new Uri(workerAddress, "/election")))![0];
+        var one = await ViewAsync(workerAddress);
         var views = new List<ElectionView>();
         foreach (var member in one.Members.Where(m => m.Address is not null && !killed.Contains(m.InstanceId)))
         {
             try
             {
-                views.Add(
-                    (await http.GetFromJsonAsync<ElectionView[]>(new Uri(new Uri(member.Address!), "/election")))![0]);
+                views.Add(await ViewAsync(new Uri(member.Address!)));
             }
             catch (HttpRequestException)
             {
@@ -167,7 +187,4 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     [GeneratedRegex("<section class=\"partitions\".*?</section>", RegexOptions.Singleline)]
     private static partial Regex PartitionsInPage();
-
-    private static Uri AddressOf(ElectionView replica) =>
-        new(replica.Members.Single(m => m.NodeId == replica.NodeId && m.InstanceId == replica.InstanceId).Address!);
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace AspireElection.Tests.AppHost;
 
 /// <summary>The fields of a worker's <c>/election</c> response that these tests use.</summary>
@@ -10,7 +12,12 @@ internal sealed record ElectionView(
     long Term,
     bool IsLeader,
     LeaderView? Leader,
-    MemberView[] Members);
+    MemberView[] Members)
+{
+    /// <summary>The address at which <see cref="RunningTopology"/> has queried the worker.</summary>
+    [JsonIgnore]
+    public Uri Address { get; init; } = null!;
+}
 
 internal sealed record LeaderView(string NodeId, string? Address, long Term, DateTimeOffset Since);
 
