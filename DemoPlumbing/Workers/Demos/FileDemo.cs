@@ -10,10 +10,10 @@ internal static class FileDemo
     private const int WorkerCount = 3;
 
     private static readonly TimeSpan StepDelay = TimeSpan.FromSeconds(3.2);
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    // This timeout is longer than a worker needs to resign, deregister and exit.
-    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(10);
+    // These timeouts only end a demo that hangs. On a busy machine, three workers can take a minute to start.
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromMinutes(1);
 
     public static async Task<int> RunAsync(DemoScreen screen, CancellationToken stopping)
     {

@@ -121,13 +121,9 @@ public sealed class ReadmeTests
                 () =>
                     running.Output.Any(line =>
                         Regex.IsMatch(line, "^Only the leader says this. Its fencing token is [0-9]+[.]$")),
-                "the job has run");
-            // Windows has no SIGTERM, so the example's graceful exit is not checked there.
-            if (!OperatingSystem.IsWindows())
-            {
-                running.Stop();
-                Assert.Equal(0, await running.WaitForExitAsync());
-            }
+                "the job has run",
+                within: WorkerProcess.StartTimeout);
+            await AssertExitsOnSigtermAsync(running);
         });
 
     [Fact]
@@ -138,11 +134,7 @@ public sealed class ReadmeTests
                 () => running.Output.Any(line => line.Contains("Application started", StringComparison.Ordinal)),
                 "the host has started",
                 within: WorkerProcess.StartTimeout);
-            if (!OperatingSystem.IsWindows())
-            {
-                running.Stop();
-                Assert.Equal(0, await running.WaitForExitAsync());
-            }
+            await AssertExitsOnSigtermAsync(running);
         });
 
     [Fact]
@@ -177,6 +169,13 @@ public sealed class ReadmeTests
             await Task.Run(() => Assembly.Load(assembly.ToArray()).EntryPoint!.Invoke(null, [Array.Empty<string>()]))
                 .WaitAsync(TimeSpan.FromMinutes(1));
         }
+    }
+
+    private static async Task AssertExitsOnSigtermAsync(WorkerProcess example)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "The example runs, but Windows has no SIGTERM to stop it with.");
+        example.Stop();
+        Assert.Equal(0, await example.WaitForExitAsync());
     }
 
     private static async Task RunAsync(string page, int number, Func<WorkerProcess, Task> verify)

@@ -54,7 +54,7 @@ public sealed class UntrustedInputTests : PageTestBase
         Assert.DoesNotContain(page, c => char.IsControl(c) && c is not ('\n' or '\r' or '\t') || c == '\u202e');
 
         await using var worker = await WorkerInProcess.StartAsync($"--lock-dir \"{Folder}\" --node-id n2");
-        Assert.Equal(200, (await worker.GetAsync("/jobs")).Status);
+        Assert.NotEqual(0, (await worker.JobsAsync()).GetArrayLength());
 
         async Task WriteAsync(string job, string state) =>
             await Files.WriteAsync(term, JobState.KeyPrefix + job, state, CancellationToken.None);

@@ -72,7 +72,7 @@ public sealed class DrillTests : IDisposable
 
         Assert.Equal(HttpStatusCode.Accepted, await PostAsync("pause"));
         Assert.Matches(
-            "\"job\":\"alerts\",[^}]*\"state\":\"paused\"[^}]*\"isPaused\":true", await http.GetStringAsync("/jobs"));
+            "\"job\":\"alerts\",[^}]*\"state\":\"paused\"[^}]*\"isPaused\":true", await http.GetJobsJsonAsync());
         await Wait.UntilAsync(
             () => worker.Output.Any(l => l.EndsWith(" - standby - paused: alerts", StringComparison.Ordinal)),
             "the status line shows the standby and the paused job");
@@ -85,7 +85,7 @@ public sealed class DrillTests : IDisposable
         Assert.False(worker.BecameLeader);
 
         Assert.Equal(HttpStatusCode.Accepted, await PostAsync("resume"));
-        Assert.DoesNotContain("\"isPaused\":true", await http.GetStringAsync("/jobs"), StringComparison.Ordinal);
+        Assert.DoesNotContain("\"isPaused\":true", await http.GetJobsJsonAsync(), StringComparison.Ordinal);
 
         async Task<HttpStatusCode> PostAsync(string command)
         {

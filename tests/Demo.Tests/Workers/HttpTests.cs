@@ -67,10 +67,10 @@ public sealed class HttpTests
         await using var second =
             await WorkerInProcess.StartAsync($"--lock-dir \"{folder.Path}\" --node-id n2 --lease-duration 5s");
         await Wait.UntilAsync(
-            async () => (await second.JsonAsync("/jobs"))[1].GetProperty("state").GetString() == "skipped: no database",
+            async () => (await second.JobsAsync())[1].GetProperty("state").GetString() == "skipped: no database",
             "cache warming is skipped");
 
-        var jobs = await second.JsonAsync("/jobs");
+        var jobs = await second.JobsAsync();
         Assert.Equal(
             ["migrations", "cache-warming", "stale-members", "alerts"],
             jobs.EnumerateArray().Select(j => j.GetProperty("job").GetString()));

@@ -106,7 +106,7 @@ public sealed class AdminApiTests : IAsyncDisposable
         ConcurrentQueue<DateTimeOffset> starts = [];
         _replicas.Extend = election => election.AddLeaderJob(
             "bill",
-            JobSchedule.Cron("* * * * * *", "Asia/Tokyo"),
+            JobSchedule.Cron("* * * * * *", TimeZones.Tokyo),
             (context, _) =>
             {
                 starts.Enqueue(context.ScheduledTime);

@@ -7,9 +7,9 @@ namespace AspireElection.Tests.Jobs;
 
 public sealed class JobConfigurationTests : SimulatedHostTests
 {
-    private static readonly JobSchedule Nightly = JobSchedule.Cron("0 2 * * *", "Europe/Berlin");
-
     private readonly Journal _journal = new();
+
+    private static JobSchedule Nightly => JobSchedule.Cron("0 2 * * *", TimeZones.Berlin);
 
     [Theory]
     [InlineData("0 3 * * * Europe/Berlin", "Jobs:job:Schedule=0 3 * * *")]

@@ -104,7 +104,7 @@ public sealed class JobTimingTests
     public void A_daily_schedule_uses_its_time_zone_and_is_due_once_across_daylight_saving_changes(
         string expression, string after, string first, string second)
     {
-        var schedule = JobSchedule.Cron(expression, "Europe/Berlin");
+        var schedule = JobSchedule.Cron(expression, TimeZones.Berlin);
         var next = schedule.NextAfter(Time(after))!.Value;
         Assert.Equal(Time(first), next);
         Assert.Equal(Time(second), schedule.NextAfter(next));

@@ -127,7 +127,7 @@ public sealed class ScheduleTests
     public void A_cron_interval_runs_in_both_passes_of_the_hour_repeated_when_daylight_saving_time_ends() =>
         Assert.Equal(
             Time("2026-10-25T01:00:00Z"),
-            JobSchedule.Cron("*/30 * * * *", "Europe/Berlin").NextAfter(Time("2026-10-25T00:30:00Z")));
+            JobSchedule.Cron("*/30 * * * *", TimeZones.Berlin).NextAfter(Time("2026-10-25T00:30:00Z")));
 
     [Theory]
     [InlineData("H 2 * * *", "H (a hashed value")]

@@ -15,11 +15,11 @@ public sealed class JobPageTests : IAsyncDisposable
     private const string SameOrigin = "Sec-Fetch-Site: same-origin";
     private const string Method = nameof(SumInvoices);
 
-    private static readonly JobSchedule s_everySecond = JobSchedule.Cron("* * * * * *", "Europe/Berlin");
-
     private readonly Replicas _replicas = new();
     private readonly ConcurrentQueue<DateTimeOffset> _succeeded = [];
     private volatile bool _fails = true;
+
+    private static JobSchedule EverySecond => JobSchedule.Cron("* * * * * *", TimeZones.Berlin);
 
     public ValueTask DisposeAsync() => _replicas.DisposeAsync();
 
@@ -28,7 +28,7 @@ public sealed class JobPageTests : IAsyncDisposable
     {
         _replicas.Extend = election => election
             .AddLeaderJob("invoices", JobSchedule.Once("1").InBackground(), SumInvoices, JobRetry.Never)
-            .AddPartitionedJob("bill", s_everySecond, 2, SumInvoices);
+            .AddPartitionedJob("bill", EverySecond, 2, SumInvoices);
         var one = await _replicas.StartLeaderAsync("one");
         await _replicas.SignInAsync(one);
         await _replicas.PostAsync(one, "shop/jobs/report/pause");
@@ -62,7 +62,7 @@ public sealed class JobPageTests : IAsyncDisposable
     [Fact]
     public async Task Without_JavaScript_an_admin_retries_an_unfinished_run_and_returns_to_the_page_of_the_job()
     {
-        _replicas.Extend = election => election.AddLeaderJob("invoices", s_everySecond, SumInvoices, JobRetry.Never);
+        _replicas.Extend = election => election.AddLeaderJob("invoices", EverySecond, SumInvoices, JobRetry.Never);
         var one = await _replicas.StartLeaderAsync("one");
         var two = await _replicas.StartAsync("two");
         await _replicas.SignInAsync(one);
@@ -72,7 +72,7 @@ public sealed class JobPageTests : IAsyncDisposable
 
         var page = await ReadAsync(one, PageOf("invoices"), "The <b>invoice</b> server is down. Try later.");
         var (form, time) = Retry(page);
-        var local = TimeZoneInfo.ConvertTime(time, s_everySecond.Zone!);
+        var local = TimeZoneInfo.ConvertTime(time, EverySecond.Zone!);
         Assert.Matches(FormattableString.Invariant($"{local:HH:mm}(:{local:ss})? Europe/Berlin</time>"), page);
         Assert.DoesNotContain("<b>invoice", await _replicas.Http.GetStringAsync(new Uri(one.Root, PageOf("invoices"))));
         var response = await _replicas.PostAsync(two, "drills", form, SameOrigin);

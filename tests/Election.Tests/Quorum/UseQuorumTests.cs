@@ -1,5 +1,6 @@
 using AspireElection.Hosting;
 using AspireElection.Stores.Quorum;
+using AspireElection.Tests.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,9 +9,19 @@ using Microsoft.Extensions.Logging;
 namespace AspireElection.Tests.Quorum;
 
 /// <summary>Tests peers configured as in an application: one web host each, registered with <c>UseQuorum</c>.</summary>
-public sealed class UseQuorumTests
+public sealed class UseQuorumTests(ITestOutputHelper output) : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    /// <summary>This exceeds the 30 s for which a stopping host may wait for its connections.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    private readonly List<(string Peer, CapturingLogger Log)> _logs = [];
+
+    /// <summary>The test runner shows this output if the test has failed.</summary>
+    public void Dispose()
+    {
+        foreach (var (peer, log) in _logs)
+            output.WriteLine($"The log of {peer}:\n{string.Join('\n', log.Lines)}");
+    }
 
     [Fact]
     public async Task Three_web_hosts_elect_a_leader_and_elect_another_when_it_stops()
@@ -114,12 +125,13 @@ public sealed class UseQuorumTests
             StringComparison.Ordinal);
     }
 
-    private static WebApplication Build(
-        string id, Dictionary<string, Uri> peers, string folder, bool hasMigrations = false)
+    private WebApplication Build(string id, Dictionary<string, Uri> peers, string folder, bool hasMigrations = false)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls(peers[id].GetLeftPart(UriPartial.Authority));
-        builder.Logging.ClearProviders();
+        var log = new CapturingLogger(LogLevel.Information);
+        _logs.Add((id, log));
+        builder.Logging.ClearProviders().AddProvider(log);
         var election = builder.AddElection("jobs", options =>
         {
             options.NodeId = id;

@@ -54,7 +54,7 @@ public sealed class WorkerTests(KubernetesServer server) : KubernetesFacts(serve
             async () => (await second.JsonAsync("/election"))[0].GetProperty("members").GetArrayLength() == 2,
             "two members are listed");
         await Wait.UntilAsync(
-            async () => (await second.JsonAsync("/jobs")).GetArrayLength() > 0, "the job states are listed");
+            async () => (await second.JobsAsync()).GetArrayLength() > 0, "the job states are listed");
         await first.StopAsync();
         await second.WaitUntilLeaderAsync();
     }

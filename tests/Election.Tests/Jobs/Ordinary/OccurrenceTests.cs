@@ -16,7 +16,8 @@ public sealed class OccurrenceTests
         Deployment.Run(async cluster =>
         {
             var due = cluster.Now.AddMinutes(2).ToOffset(TimeSpan.FromHours(9));
-            var job = new Billing(cluster, JobSchedule.Cron($"{due.Minute} {due.Hour} * * *", "Asia/Tokyo"), tenants);
+            var schedule = JobSchedule.Cron($"{due.Minute} {due.Hour} * * *", TimeZones.Tokyo);
+            var job = new Billing(cluster, schedule, tenants);
             var store = new InterceptedStore(cluster.Store);
             job.Manner = "fails";
             var first = await cluster.StartAsync(job.Add, store: store);

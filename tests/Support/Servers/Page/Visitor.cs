@@ -14,7 +14,8 @@ internal sealed partial class Visitor(DashboardInProcess dashboard) : IDisposabl
     public HttpClient Http => _http ??= new(new HttpClientHandler { AllowAutoRedirect = false })
     {
         BaseAddress = dashboard.Http.BaseAddress,
-        Timeout = TimeSpan.FromSeconds(20),
+        // The page responds to a command only after its worker has.
+        Timeout = TimeSpan.FromSeconds(90),
     };
 
     /// <summary>The admin key, or an empty string if the visitor has no access.</summary>

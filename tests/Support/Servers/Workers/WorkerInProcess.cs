@@ -71,8 +71,10 @@ internal sealed class WorkerInProcess : IAsyncDisposable
     /// <summary>Returns the first election in the response to <c>GET /election</c>.</summary>
     public async Task<JsonElement> ElectionAsync() => (await JsonAsync("/election"))[0];
 
+    public async Task<JsonElement> JobsAsync() => JsonElement.Parse(await Http.GetJobsJsonAsync());
+
     public async Task<JsonElement> JobAsync(string job) =>
-        (await JsonAsync("/jobs")).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
+        (await JobsAsync()).EnumerateArray().Single(j => j.GetProperty("job").GetString() == job);
 
     public Task WaitForMembersAsync(int count) =>
         Wait.UntilAsync(

@@ -26,7 +26,7 @@ internal sealed class JobLife
         // The start is near a change of daylight saving time in Europe or America.
         var start = _random.Pick<DateTime>(new(2026, 3, 7), new(2026, 3, 27), new(2026, 10, 23), new(2026, 10, 31));
         _now = new(new DateTimeOffset(start, TimeSpan.Zero) + Duration(1, 200_000), default);
-        var zone = _random.Pick("UTC", "Europe/Berlin", "America/New_York");
+        var zone = _random.Pick("UTC", TimeZones.Berlin, TimeZones.NewYork);
         _schedule = _random.Next(5) switch
         {
             0 => JobSchedule.Manual,
