@@ -93,6 +93,8 @@ public sealed class ReadmeTests
     public void The_fragments_of_the_readme_and_the_cache_guide_compile_as_one_program()
     {
         var statementsFirst = CodeBlocks.Read("README.md", "cs")
+            // The AppHost is a separate program, whose packages this project lacks.
+            .Where(block => !block.Contains("AddProject", StringComparison.Ordinal))
             .Concat(CodeBlocks.Read("docs/guides/cache-warming.md", "cs"))
             .SelectMany(block => SyntaxFactory.ParseCompilationUnit(block).Members)
             .OrderByDescending(member => member.IsKind(SyntaxKind.GlobalStatement));

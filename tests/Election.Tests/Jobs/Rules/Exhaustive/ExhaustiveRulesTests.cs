@@ -3,6 +3,10 @@ using AspireElection.Tests.Simulation;
 namespace AspireElection.Tests.Jobs.Rules.Exhaustive;
 
 /// <summary>Checks the rules for runs against an independent oracle, for every short sequence of events.</summary>
+/// <remarks>
+/// A sequence has two events, or four in the nightly suite, and also starts from prepared states that take several
+/// events to reach. Each crash during a save is tried with every combination of lost writes.
+/// </remarks>
 public sealed class ExhaustiveRulesTests
 {
     public static MatrixTheoryData<string, bool> Scenarios => new(Scenario.Kinds, [true, false]);
