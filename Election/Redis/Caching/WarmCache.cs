@@ -88,8 +88,8 @@ public sealed class WarmCache<T>
     /// The election's store did not accept the request. The replica repeats it in the background.
     /// </exception>
     /// <exception cref="OperationCanceledException">
-    /// The token was canceled, or the host is stopping. A stopping host first waits up to 5 seconds to store the
-    /// request, so that the other replicas still get the edit.
+    /// The token was canceled, or the host is stopping. A stopping host still tries to store the request, so that the
+    /// other replicas get the edit. The call waits at most 5 seconds for that.
     /// </exception>
     public ValueTask<T> RefreshAsync(CancellationToken cancellationToken = default) =>
         _replica is null ? new(_fixed!.Value) : new(ValueOfAsync(_replica.RefreshAsync().AbandonOn(cancellationToken)));
