@@ -44,7 +44,10 @@ public sealed class LeaderElectionTests
 
     private static async Task ElectMigrateAndStopAsync(string store, int maxRuns)
     {
-        await using var topology = await RunningTopology.StartAsync("--store", store);
+        // With the demo's schedule, the test would wait up to a minute for the cron job.
+        await using var topology = await RunningTopology.StartAsync(
+            ["--store", store],
+            worker => worker.WithEnvironment("AspireElection__Jobs__report__Schedule", "*/5 * * * * *"));
 
         // A leader that is elected before the migrations have succeeded runs them too.
         await MigrationsAsync(topology, await topology.WaitForAgreementAsync(replicas: 3), maxRuns);

@@ -14,7 +14,7 @@ internal sealed class TestIssuer : IDisposable
     private readonly X509Certificate2 _certificate;
 
     /// <param name="parent">The issuer of an intermediate authority, or null for a root.</param>
-    /// <param name="parentUrl">Where the certificate tells clients to download that of its issuer.</param>
+    /// <param name="parentUrl">The URL from which clients can download the parent's certificate.</param>
     public TestIssuer(TestIssuer? parent = null, string? parentUrl = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

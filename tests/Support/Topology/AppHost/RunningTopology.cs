@@ -33,13 +33,17 @@ internal sealed partial class RunningTopology : IAsyncDisposable
 
     public DistributedApplication Application { get; }
 
-    public static async Task<RunningTopology> StartAsync(params string[] args)
+    public static Task<RunningTopology> StartAsync(params string[] args) => StartAsync(args, _ => { });
+
+    public static async Task<RunningTopology> StartAsync(
+        string[] args, Action<IResourceBuilder<ProjectResource>> configureWorker)
     {
         // Aspire's version check would query the package feed. Finding the store servers can download them, which has a
         // separate timeout.
         args = [.. MachineServers.Prefer(args), "--ASPIRE_VERSION_CHECK_DISABLED=true"];
         using var timeout = new CancellationTokenSource(Wait.Startup);
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(args, timeout.Token);
+        configureWorker(builder.CreateResourceBuilder<ProjectResource>("worker"));
         var application = await builder.BuildAsync(timeout.Token);
         try
         {
