@@ -51,10 +51,21 @@ public sealed class RootCertificateTests(RootCertificateTests.PublicServer serve
     /// <summary>Behind a firewall, each download would delay a login until it times out.</summary>
     [Theory]
     [InlineData("PUBLIC")]
-    [InlineData("PUBLIC.der")]
     [InlineData("BUNDLE")]
-    public async Task A_root_in_a_PEM_or_DER_file_is_not_downloaded(string file) =>
+    public async Task A_root_in_a_PEM_file_is_not_downloaded(string file) =>
         Assert.Equal(0, await CountDownloadsAsync(file));
+
+    /// <summary>Npgsql 10 reads every file that is not PEM as PFX.</summary>
+    [Fact]
+    public async Task A_root_in_a_DER_file_is_not_downloaded_but_only_Npgsql_9_accepts_it()
+    {
+        var before = server.Downloads;
+
+        var outcome = await MigrateAsync("postgres", "sslmode=verify-full&sslrootcert=PUBLIC.der", null, null);
+
+        Assert.Contains(IsNpgsql9 ? MigrateCommand.Migrated : "handshake", outcome);
+        Assert.Equal(before, server.Downloads);
+    }
 
     [Fact]
     public async Task A_root_in_a_PFX_file_is_accepted_although_Npgsql_9_tries_to_download_it() =>
