@@ -7,7 +7,7 @@ public sealed class ElectionPageTests
 {
     private static readonly string[] s_names = ["worker-1", "worker-2", "worker-3"];
 
-    [Fact]
+    [Fact, Suite(TestSuite.Topology)]
     public async Task The_page_shows_each_new_leader_and_the_moves_of_a_killed_workers_partitions()
     {
         await using var topology = await RunningTopology.StartAsync("--servers", "embedded");

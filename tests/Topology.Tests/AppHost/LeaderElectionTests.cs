@@ -69,6 +69,7 @@ public sealed class LeaderElectionTests
         await topology.WaitForJobsAsync(successor, "the cron job has succeeded", jobs =>
             jobs.Any(j => j is { Job: "report", Runs: > 0, LastError: null }));
         await AssertWarmCacheAsync(topology, after);
+        await topology.WaitUntilPageShowsAsync(successor);
     }
 
     /// <summary>Asserts that each replica serves the migrated products, as the current leader loaded them.</summary>
