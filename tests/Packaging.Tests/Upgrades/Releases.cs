@@ -21,6 +21,7 @@ internal static class Releases
         new("62c5220", Defines: ["unshared values", "relayed waiters"]),
         new("9fb43e2", Defines: []),
         new("f4174cc", Defines: []),
+        new("9d95bb1", Defines: []),
     ];
 
     public static IEnumerable<string> All => s_all.Select(release => release.Commit);
