@@ -92,6 +92,9 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
     /// <summary>Builds the links to traces and logs in the Aspire dashboard.</summary>
     public AspireLink Aspire { get; private init; } = new(null);
 
+    /// <inheritdoc cref="PageSettings.DrillTimeout"/>
+    public TimeSpan DrillTimeout { get; init; } = PageSettings.DefaultDrillTimeout;
+
     /// <summary>The flag or variable that supplied <see cref="Urls"/>, named in the error if binding fails.</summary>
     public string UrlsSource { get; private init; } = "";
 
@@ -113,6 +116,7 @@ internal sealed record DashboardSettings(StoreChoice Store, IReadOnlyList<string
         AllowedWorkerHosts = AllowedWorkerHosts,
         Admin = Admin,
         Aspire = Aspire,
+        DrillTimeout = DrillTimeout,
         StartCommandOf = election => StartCommand.For(this, election),
     };
 

@@ -11,6 +11,9 @@ internal sealed class PageSettings
     public const string PageToken = "DASHBOARD_ADMIN_TOKEN", WorkersToken = "ELECTION_ADMIN_TOKEN", WorkerHosts =
         "DASHBOARD_WORKER_HOSTS", PageHosts = "DASHBOARD_HOSTS";
 
+    /// <summary>The default of <see cref="DrillTimeout"/>.</summary>
+    public static readonly TimeSpan DefaultDrillTimeout = TimeSpan.FromSeconds(3);
+
     /// <summary>The election names, in display order. There is at least one.</summary>
     public required IReadOnlyList<string> Elections { get; init; }
 
@@ -33,6 +36,9 @@ internal sealed class PageSettings
 
     /// <summary>The failover tests that the election page offers.</summary>
     public IReadOnlyList<DrillKind> Drills => LocalCandidate is null ? DrillKind.Faults : [DrillKind.Resign];
+
+    /// <summary>The timeout for each HTTP request of a failover test or a job command.</summary>
+    public TimeSpan DrillTimeout { get; init; } = DefaultDrillTimeout;
 
     /// <summary>
     /// Whether other machines can reach the standalone election page. If so, it has no failover tests and queries only

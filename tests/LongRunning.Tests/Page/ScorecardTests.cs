@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using AspireElection.Dashboard;
 
 namespace AspireElection.Tests.Page;
 
@@ -7,6 +8,8 @@ namespace AspireElection.Tests.Page;
 [Suite(TestSuite.Timing)]
 public sealed class ScorecardTests : PageTestBase
 {
+    protected override TimeSpan DrillTimeout => PageSettings.DefaultDrillTimeout;
+
     [Fact]
     public async Task Running_all_failover_tests_produces_a_scorecard_row_for_each_fault()
     {

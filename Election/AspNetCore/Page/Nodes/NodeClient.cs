@@ -11,22 +11,21 @@ namespace AspireElection.Dashboard.Nodes;
 /// so only loopback and explicitly allowed hosts are called, redirects and proxies are disabled, and responses are
 /// limited in time and size.
 /// </summary>
-internal sealed class NodeClient : IDisposable
+internal sealed class NodeClient(PageSettings settings) : IDisposable
 {
     private const int MaxResponseBytes = 256 * 1024;
 
     /// <summary>The timeout for polling a node. It can be short, because the next poll follows soon.</summary>
     public static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>The timeout for each HTTP request of a failover test.</summary>
-    public static readonly TimeSpan DrillTimeout = TimeSpan.FromSeconds(3);
+    private readonly TimeSpan _drillTimeout = settings.DrillTimeout;
 
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         UseProxy = false,
         UseCookies = false,
-        ConnectTimeout = DrillTimeout,
+        ConnectTimeout = settings.DrillTimeout,
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(15),
         MaxConnectionsPerServer = 4,
         MaxResponseHeadersLength = 16,
@@ -111,7 +110,7 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            var details = await GetDetailsAsync(baseUrl, DrillTimeout, cancellationToken);
+            var details = await GetDetailsAsync(baseUrl, _drillTimeout, cancellationToken);
             return details.Any(a => a.Matches(election, node))
                 ? null
                 : $"a different node responded at {baseUrl.Authority}";
@@ -138,7 +137,7 @@ internal sealed class NodeClient : IDisposable
         CancellationToken cancellationToken)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        cancellation.CancelAfter(DrillTimeout);
+        cancellation.CancelAfter(_drillTimeout);
         return await DrillProof.SendAsync(
             _http,
             baseUrl,

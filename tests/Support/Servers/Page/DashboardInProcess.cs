@@ -5,6 +5,7 @@ using AspireElection.DemoPlumbing.Page;
 using AspireElection.Hosting;
 using AspireElection.ServiceDefaults;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AspireElection.Tests.Page;
@@ -16,9 +17,12 @@ internal sealed class DashboardInProcess : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    private DashboardInProcess(DashboardSettings settings, IElectionStore? store)
+    private DashboardInProcess(
+        DashboardSettings settings, IElectionStore? store, Dictionary<string, string?> environment)
     {
-        var builder = WebApplication.CreateBuilder(StartArguments.DisableConfigReload).AddServiceDefaults();
+        var builder = WebApplication.CreateBuilder(StartArguments.DisableConfigReload);
+        builder.Configuration.AddInMemoryCollection(environment);
+        builder.AddServiceDefaults();
         Demo.Apply(settings, builder);
         if (store is not null)
             builder.Services.AddSingleton(_ => store);
@@ -30,18 +34,20 @@ internal sealed class DashboardInProcess : IAsyncDisposable
 
     public HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(20) };
 
+    public IServiceProvider Services => _app.Services;
+
     /// <summary>The number of live update subscribers.</summary>
     public int SubscriberCount => _app.Services.GetRequiredService<ElectionPage>().Get<LiveBoards>().SubscriberCount;
 
     /// <summary>Starts the page with the given environment variables (<c>NAME=value</c>).</summary>
     public static async Task<DashboardInProcess> StartAsync(
-        string folder, IElectionStore? store = null, params string[] variables)
+        string folder, TimeSpan drillTimeout, IElectionStore? store = null, params string[] variables)
     {
         var problems = new List<string>();
-        var environment = variables.ToDictionary(v => v.Split('=', 2)[0], v => v.Split('=', 2)[1]);
+        var environment = variables.ToDictionary(v => v.Split('=', 2)[0], string? (v) => v.Split('=', 2)[1]);
         var settings = DashboardSettings.Read(["--lock-dir", folder], environment.GetValueOrDefault, problems);
         Assert.Empty(problems);
-        var dashboard = new DashboardInProcess(settings!, store);
+        var dashboard = new DashboardInProcess(settings! with { DrillTimeout = drillTimeout }, store, environment);
         await dashboard._app.StartAsync();
         dashboard.Http.BaseAddress = new Uri(dashboard._app.Urls.Single());
         return dashboard;
@@ -61,6 +67,8 @@ internal sealed class DashboardInProcess : IAsyncDisposable
 
     /// <summary>Signals the shutdown. The server keeps responding, as it does while a leader drains.</summary>
     public void BeginShutdown() => _app.Lifetime.StopApplication();
+
+    public Task StopAsync() => _app.StopAsync();
 
     public async ValueTask DisposeAsync()
     {
