@@ -6,7 +6,7 @@ public abstract class SharedPoolStoreTests(SqlDatabase database) : SqlStoreTests
     [Fact]
     public async Task A_pool_of_one_that_the_application_exhausts_is_named_in_the_error()
     {
-        var pool = PoolOf(1);
+        var pool = Database.PoolSettings(Table, 1);
         var adapter = OpenAdapter(pool);
         var version = await adapter.WriteAsync("key", "first", null, default);
         await HoldConnectionsAsync(pool, 1);
@@ -24,7 +24,7 @@ public abstract class SharedPoolStoreTests(SqlDatabase database) : SqlStoreTests
     [InlineData(10)]
     public async Task Leaders_renew_concurrently_while_the_application_exhausts_the_pool(int size)
     {
-        var pool = PoolOf(size);
+        var pool = Database.PoolSettings(Table, size);
         var store = Open(pool);
         var terms = await AcquireManyAsync(store);
         // The store keeps the last connection.
@@ -34,6 +34,4 @@ public abstract class SharedPoolStoreTests(SqlDatabase database) : SqlStoreTests
 
         Assert.All(answers, answer => Assert.Equal(RenewAnswer.Renewed, answer));
     }
-
-    private string PoolOf(int size) => $"Maximum Pool Size={size};Application Name={Table}";
 }

@@ -31,6 +31,22 @@ public abstract class SqlDatabase(SqlDialect dialect) : IAsyncLifetime
         };
     }
 
+    /// <summary>
+    /// Returns the settings of a separate connection pool. The driver writes them, because their keywords differ.
+    /// </summary>
+    public string PoolSettings(string name, int size)
+    {
+        DbConnectionStringBuilder settings = dialect switch
+        {
+            SqlDialect.SqlServer => new SqlConnectionStringBuilder { MaxPoolSize = size, ApplicationName = name },
+            SqlDialect.PostgreSql => new NpgsqlConnectionStringBuilder { MaxPoolSize = size, ApplicationName = name },
+            SqlDialect.MySql =>
+                new MySqlConnectionStringBuilder { MaximumPoolSize = (uint)size, ApplicationName = name },
+            _ => throw new InvalidOperationException($"The driver of {dialect} cannot limit its pool."),
+        };
+        return settings.ConnectionString;
+    }
+
     /// <summary>Executes a statement and returns the first value of its result.</summary>
     public async Task<object?> QueryAsync(string sql)
     {
@@ -120,18 +136,3 @@ public sealed class SqlServerDatabase() : SqlDatabase(SqlDialect.SqlServer)
             ? connectionString
             : throw SkipException.ForSkip($"Set {Variable} to the connection string of a SQL Server database.");
 }
-
-[CollectionDefinition]
-public sealed class SqlOnMariaDb : ICollectionFixture<MariaDbDatabase>;
-
-[CollectionDefinition]
-public sealed class SqlOnMySql : ICollectionFixture<MySqlDatabase>;
-
-[CollectionDefinition]
-public sealed class SqlOnPostgres : ICollectionFixture<PooledPostgresDatabase>;
-
-[CollectionDefinition]
-public sealed class SqlOnSqlite : ICollectionFixture<SqliteDatabase>;
-
-[CollectionDefinition]
-public sealed class SqlOnSqlServer : ICollectionFixture<SqlServerDatabase>;
