@@ -7,15 +7,12 @@ namespace AspireElection.Benchmarks.Caches;
 /// <param name="CreateReplica">Creates the replica with the given number.</param>
 internal sealed record CacheSubject(string Library, Func<CacheSetup, int, ICacheReplica> CreateReplica)
 {
-    public static CacheSubject Own { get; } = new(Names.Own, (setup, node) => new WarmReplica(setup, node));
-
-    public static IReadOnlyList<CacheSubject> Others { get; } =
+    public static IReadOnlyList<CacheSubject> All { get; } =
     [
+        new(Names.Own, (setup, node) => new WarmReplica(setup, node)),
         new("FusionCache", (setup, _) => new FusionReplica(setup, isTuned: false)),
         new("FusionCache, tuned", (setup, _) => new FusionReplica(setup, isTuned: true)),
     ];
-
-    public static IReadOnlyList<CacheSubject> All { get; } = [Own, .. Others];
 
     public string FigureName(CacheMeasurement measurement) => Names.Of("Cache", Library, measurement.Title);
 

@@ -4,7 +4,7 @@ using AspireElection.Benchmarks.Parts;
 
 namespace AspireElection.Benchmarks.Report;
 
-/// <summary>Formats the figures of the warm cache with their targets, and describes how they were measured.</summary>
+/// <summary>Formats the figures of the warm cache, and describes how they were measured.</summary>
 internal sealed class CacheTable(Findings findings)
 {
     private static readonly string[] s_figures =
@@ -47,7 +47,7 @@ internal sealed class CacheTable(Findings findings)
     public bool HasFigures => s_figures.Any(figure => findings.Find(figure) is not null);
 
     public string Table => TextTable.Of(
-        ["3 replicas on Redis", .. CacheSubject.All.Select(subject => $"{subject.Library}:"), "target"],
+        ["3 replicas on Redis", .. CacheSubject.All.Select(subject => $"{subject.Library}:")],
         CacheMeasurement.All.Select(FormatRow));
 
     /// <summary>The section of the benchmark page followed by a blank line, or an empty string.</summary>
@@ -74,21 +74,10 @@ internal sealed class CacheTable(Findings findings)
     }
 
     private string[] FormatRow(CacheMeasurement measurement) =>
-    [
-        measurement.Title,
-        .. CacheSubject.All.Select(subject => FormatCell(subject, measurement)),
-        FormatTarget(measurement),
-    ];
+        [measurement.Title, .. CacheSubject.All.Select(subject => FormatCell(subject, measurement))];
 
     private string FormatCell(CacheSubject subject, CacheMeasurement measurement) =>
         Find(subject, measurement) is { } value ? FiguresTable.Cell(value, measurement.Unit) : "not measured";
-
-    private string FormatTarget(CacheMeasurement measurement)
-    {
-        var bestOther = CacheSubject.Others.Min(subject => Find(subject, measurement));
-        var isMet = Find(CacheSubject.Own, measurement) is { } own && measurement.IsMet(own, bestOther);
-        return isMet ? measurement.Target : $"{measurement.Target} (not met)";
-    }
 
     private double? Find(CacheSubject subject, CacheMeasurement measurement) =>
         findings.Find(subject.FigureName(measurement)) is { } row ? measurement.GetValue(row) : null;

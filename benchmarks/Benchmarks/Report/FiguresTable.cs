@@ -67,11 +67,18 @@ internal sealed class FiguresTable(Findings findings)
         foreach (var (measurement, explanation) in comparison.Rows)
             yield return PadRow(
             [
-                measurement,
+                TitleOf(comparison, measurement),
                 Cell(Find(comparison.Store, Names.Own, measurement)),
                 .. comparison.Others.Select(o =>
                     explanation is null ? "–" : Cell(Find(comparison.Store, o, measurement))),
             ]);
+    }
+
+    /// <summary>Beside the row for the same machine, a plain "failover" would suggest a second machine.</summary>
+    private static string TitleOf(Group comparison, string measurement)
+    {
+        var hasSameMachineRow = comparison.Rows.Any(row => row.What == Names.KilledOnSameMachine);
+        return measurement == Names.Killed && hasSameMachineRow ? "failover, as if on another machine" : measurement;
     }
 
     private string[] OnOtherStores(string measurement) =>
