@@ -13,14 +13,22 @@ public static class LeaderEndpointExtensions
     /// respond with 503 and a <c>Retry-After</c> header.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// Leadership is checked when the request arrives, and the node can lose it while handling the request. Protect
     /// writes that a former leader must not make with the fencing token.
+    /// </para>
+    /// <para>
+    /// <see cref="HttpClient"/> and <c>curl -L</c> drop the <c>Authorization</c> header when they follow the redirect.
+    /// The leader then responds with 401, or runs an endpoint that allows anonymous requests without the user. For such
+    /// callers, set <paramref name="redirect"/> to false, and let them retry after a 503 until they reach the leader.
+    /// </para>
     /// </remarks>
     /// <param name="endpoint">An endpoint or endpoint group of any kind.</param>
     /// <param name="election">The name of an election that is registered with this host.</param>
     /// <param name="redirect">
     /// Whether followers redirect to the leader. If false, they always respond with 503, so that a load balancer tries
-    /// the next node. Use false if clients cannot reach individual nodes. Default: true.
+    /// the next node. Use false if clients cannot reach individual nodes, or send an <c>Authorization</c> header.
+    /// Default: true.
     /// </param>
     public static TBuilder RequireLeader<TBuilder>(this TBuilder endpoint, string election, bool redirect = true)
         where TBuilder : IEndpointConventionBuilder
