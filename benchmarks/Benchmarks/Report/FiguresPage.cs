@@ -24,8 +24,9 @@ internal static class FiguresPage
             `benchmarks/Benchmarks/committed.json` has the number of rounds and the spread.
 
             A *handover* follows a resignation, and a *failover* a SIGKILL of the leader. All processes ran on one
-            machine. Except in the row for the same machine and with the file store, the leader crashes
-            [as if on another machine](guarantees.md#failover-on-process-exit): followers do not watch its process.
+            machine, but the leader crashes [as if on another machine](guarantees.md#failover-on-process-exit):
+            followers do not watch its process. They do so only with the file store, and in the row "failover on
+            the same machine".
 
             The lease duration is 10 s, and CPU time is in percent of one core. [The method](../../benchmarks/README.md)
             has each library's settings, and explains how to repeat a measurement with `./run bench`.
