@@ -53,11 +53,10 @@ internal static class FiguresPage
             - **Versions:** {string.Join(", ", machine.Servers.Select(s => $"{s.Key} {s.Value}"))}.
             {string.Concat(partRuns)}
             """).ReplaceLineEndings("\n");
-        if (findings.PartRuns.Any(run => run.Machine.Commit != machine.Commit))
-            return page;
 
-        // Every table has the same caption, which the last section makes redundant.
-        var caption = findings.Caption(findings.Rows.Select(row => row.Figure));
+        // The last section names the commit of the full run, so only a table from another commit needs its caption.
+        var rowsOfFullRun = findings.Rows.Where(row => findings.PartRuns.All(run => run.Part != row.Part));
+        var caption = findings.Caption(rowsOfFullRun.Select(row => row.Figure));
         return page.Replace($"{caption}\n\n", "", StringComparison.Ordinal)
             .Replace($"{caption}\n", "", StringComparison.Ordinal);
     }
