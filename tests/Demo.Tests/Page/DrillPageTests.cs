@@ -35,7 +35,10 @@ public sealed class DrillPageTests : PageTestBase
             "the leaderless time is shown");
         Assert.Contains(
             "<th role=\"rowheader\" scope=\"row\" class=\"lead-cell\">Resign</th>", page, StringComparison.Ordinal);
-        Assert.Matches("(?s)Last test:</b> Resign on n1.*n2 became leader.*href=\"#drills\">All results", page);
+        // The banner is rendered before the table, so the first response with the result can have it only in the table.
+        Assert.Matches(
+            "(?s)Last test:</b> Resign on n1.*n2 became leader.*href=\"#drills\">All results",
+            await dashboard.PageAsync());
         // The worker's output arrives through a pipe, possibly after the page has updated.
         await Wait.UntilAsync(
             () => first.Output.Any(l => l.EndsWith("reason=resigned", StringComparison.Ordinal)),
